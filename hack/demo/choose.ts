@@ -1,4 +1,4 @@
-/** Where the demo takes place: in containers where they can be had, else on processes. */
+/** Chooses how the demo runs: in containers if a container runtime is available, otherwise as local processes. */
 import { join } from 'node:path';
 import { bash } from '../kind/bash.ts';
 import { operatorLog as containersLog, onContainers } from './containers.ts';
@@ -11,7 +11,7 @@ interface Choice {
   readonly operatorLog: () => Promise<string>;
 }
 
-/** @returns what is wrong with `ENGINE` or `ON`, as a sentence */
+/** @returns the choice, or an error message if `ENGINE` or `ON` is invalid */
 export async function choose(
   environment: NodeJS.ProcessEnv,
   say: (line: string) => void,
@@ -19,21 +19,23 @@ export async function choose(
   const engine = environment['ENGINE'] || 'native';
   const on = environment['ON'] || undefined;
   if (engine !== 'native' && engine !== 'velero')
-    return `ENGINE: "${engine}" is no engine of the demo; use native or velero`;
+    return `ENGINE: "${engine}" is not supported; use native or velero`;
   if (on !== undefined && on !== 'containers' && on !== 'processes')
-    return `ON: "${on}" is no place of the demo; use containers or processes`;
+    return `ON: "${on}" is not supported; use containers or processes`;
   if (engine === 'velero' && on === 'containers')
-    return 'ON: with ENGINE=velero the demo runs on processes only; leave ON out';
+    return 'ON: ENGINE=velero cannot run in containers; omit ON, or use ON=processes';
   const processes = { begin: (stages: Stages) => onProcesses(engine, stages), operatorLog: processesLog };
   if (engine === 'velero' || on === 'processes') return processes;
   const missing = await missingForContainers();
   if (missing === undefined) return { begin: onContainers, operatorLog: containersLog };
-  if (on === 'containers') return `ON: there are no containers: ${missing}`;
-  say(`Without containers, as ${missing}: the demo builds Kubernetes and runs it as processes.`);
+  if (on === 'containers') return `ON: the demo cannot run in containers because ${missing}`;
+  say(
+    `Containers cannot be used because ${missing}. The demo will build Kubernetes and run it as local processes.`,
+  );
   return processes;
 }
 
-/** @returns why clusters of kind cannot be made, or undefined */
+/** @returns why kind clusters cannot be created, or undefined if they can */
 async function missingForContainers(): Promise<string | undefined> {
   const answer = await bash(join(import.meta.dirname, '..', 'kind', 'usable.sh'));
   return answer === '' ? undefined : answer;

@@ -1,6 +1,6 @@
 /**
- * The demo in containers: three clusters of kind with real Pods, on which docs/getting-started/quick-start.md is followed
- * word for word until a shop with its PostgreSQL is protected.
+ * Sets up the demo in containers. It creates three kind clusters with real Pods, and runs the commands in
+ * docs/getting-started/quick-start.md verbatim until a shop and its PostgreSQL database are protected.
  */
 import { cp } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -15,33 +15,33 @@ import type { Count, Place } from './place.ts';
 import type { Stages } from './stages.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
-/** Made anew from the lock file, or of no use to the quick start. */
-const LEFT_OUT = ['node_modules', '.git', 'coverage', 'dist'];
-/** failure.for of the quick start's region is 30 s. */
-const SECONDS = { verdict: 90, failover: 600 };
+/** Not copied to the checkout: the quick start either rebuilds these or does not need them. */
+const EXCLUDED = ['node_modules', '.git', 'coverage', 'dist'];
+/** The quick start sets the region's `failure.for` to 30 s. */
+const TIMEOUT_SECONDS = { verdict: 90, failover: 600 };
 
-/** Of the quick start, up to a scenario that is protected. */
+/** The quick start's sections, up to the one that protects the application. */
 const SECTIONS = [
   ['1', 'Installing the operator'],
   ['2', 'Connecting the regions'],
   ['3', 'Protecting the shop'],
 ] as const;
 
-/** Up to a shop that is protected. */
+/** Resolves when the shop is protected. */
 export async function onContainers(stages: Stages): Promise<Place> {
   const { stage, say, show } = stages;
-  await stage('Building the command line', bundle);
+  await stage('Building the CLI', bundle);
   const clusters = await stage(
-    'Starting three clusters of kind: a shop with 10,000 orders in one, separate storage in each, an S3 server, and DNS',
+    'Starting three kind clusters with separate storage, an S3 server, DNS, and a shop with 10,000 orders',
     async () => {
       await downClusters();
-      const made = await upClusters(say);
+      const created = await upClusters(say);
       await startDns(say);
-      return made;
+      return created;
     },
   );
   const checkout = join(kindDirectory(process.env), 'checkout');
-  await cp(ROOT, checkout, { recursive: true, filter: (path) => !LEFT_OUT.includes(basename(path)) });
+  await cp(ROOT, checkout, { recursive: true, filter: (path) => !EXCLUDED.includes(basename(path)) });
   const reader = {
     cwd: checkout,
     shop: await shopIn(clusters.source.name),
@@ -50,14 +50,14 @@ export async function onContainers(stages: Stages): Promise<Place> {
     say,
   };
   for (const [section, what] of SECTIONS)
-    await stage(`${what}, as docs/getting-started/quick-start.md says`, () =>
+    await stage(`${what} (step ${section} of docs/getting-started/quick-start.md)`, () =>
       follow(reader, 'getting-started/quick-start', section),
     );
-  await stage('Having names move, and failovers start, by themselves', () => automate(clusters, show));
+  await stage('Enabling automatic failover and DNS cutover', () => automate(clusters, show));
   const { objective, source, recovery } = clusters;
   return {
     clusters,
-    seconds: SECONDS,
+    seconds: TIMEOUT_SECONDS,
     loseSource: () => source.kill(),
     count: () => count(clusters),
     recoveryAddress: () => addressOf(recovery.name),
@@ -67,11 +67,11 @@ export async function onContainers(stages: Stages): Promise<Place> {
         '--raw',
         `/api/v1/namespaces/${OPERATOR_NAMESPACE}/services/antipode:http/proxy/metrics`,
       ]),
-    afterwards: [`curl ${await shopIn(recovery.name)}    # the shop that came back`],
+    afterwards: [`curl ${await shopIn(recovery.name)}    # request the recovered shop`],
   };
 }
 
-/** The names of the shop lead to the nodes, which serve it on a port of theirs. */
+/** Enables automatic failover and DNS. The records point to the nodes, which serve the shop on a node port. */
 async function automate({ source, recovery, objective, dns }: Clusters, show: Stages['show']): Promise<void> {
   const record = {
     hostname: `shop.${dns.zone}`,
@@ -80,7 +80,7 @@ async function automate({ source, recovery, objective, dns }: Clusters, show: St
   };
   const answers = { service: 'shop/web', expect: { bodyMatches: '[1-9]' } };
   const spec = {
-    // The API server is on the only node there, and no policy holds for what a Pod sends to its own node.
+    // The API server is on the only node, and NetworkPolicies do not apply to traffic from a Pod to its own node.
     verification: { withoutIsolation: true, checks: [{ name: 'the shop answers', http: answers }] },
     failover: { mode: 'Automatic' },
     dns: { records: [record], authoritativeServers: [dns.server] },
@@ -94,15 +94,15 @@ async function count({ source, recovery }: Clusters): Promise<Count> {
   const { first, taken, missing, missingMillis } = await countOrders(source, recovery);
   if (first !== 10_000 || taken === 0)
     throw new Error(
-      `of the first 10,000 orders ${first} came back, of later ones ${taken - missing} of ${taken}`,
+      `recovered ${first} of the initial 10,000 orders, and ${taken - missing} of ${taken} later orders`,
     );
-  const lost = missing === 0 ? 'none' : `${missing}, of ${(missingMillis / 1000).toFixed(1)} s`;
+  const lost = missing === 0 ? 'none' : `${missing} (the last ${(missingMillis / 1000).toFixed(1)} s)`;
   return {
-    message: `all of the first 10,000 orders are there again; of the ${taken} that were taken later ${lost} are missing`,
+    message: `All 10,000 initial orders were recovered. Orders placed later: ${taken}. Lost: ${lost}.`,
     missingMillis,
   };
 }
 
-/** The end of the operator's log, when it got so far as to be started. */
+/** Returns the last lines of the operator's log. Fails if the operator has not been started. */
 export const operatorLog = (): Promise<string> =>
   bash(`kubectl --context objective -n ${OPERATOR_NAMESPACE} logs deployment/antipode --tail=15`);

@@ -1,7 +1,7 @@
 /**
- * `make demo [ENGINE=native|velero] [ON=containers|processes]`: three real Kubernetes clusters, an online
- * shop, and the loss of the region it runs in. What is shown is read from the clusters, the authoritative
- * DNS server and the operator's metrics, never made up here.
+ * `make demo [ENGINE=native|velero] [ON=containers|processes]`: protects an online shop on three real Kubernetes
+ * clusters, kills its region and fails over. All results are read from the clusters, the authoritative DNS server and
+ * the operator's metrics.
  */
 
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
@@ -19,46 +19,53 @@ const SCENARIO = { namespace: 'dr', scenario: 'shop' };
 
 async function demo(place: Place, stages: Stages): Promise<void> {
   await showProtection(place, stages);
-  await testIt(place, stages);
+  await runDrTest(place, stages);
   await loseRegion(place, stages);
   await showNumbers(place, stages);
   nextSteps(place, stages);
 }
 
 async function showProtection({ clusters }: Place, { stage, say, show }: Stages): Promise<void> {
-  await stage('Waiting until it is protected and its name answers with the source', async () => {
-    const phase = '--for=jsonpath={.status.phase}=Protected';
-    await clusters.objective.kubectl(['-n', 'dr', 'wait', 'drs/shop', phase, '--timeout=120s']);
-    const [address] = await waitFor({ what: `${HOSTNAME} to answer`, seconds: 60 }, () =>
-      askAuthority(clusters.dns.server, HOSTNAME),
-    );
-    say(`${HOSTNAME} -> ${address} (asked of the authoritative server ${clusters.dns.server})`);
-    show(await tables(clusters));
-  });
+  await stage(
+    `Waiting until the shop is protected and ${HOSTNAME} resolves to the source region`,
+    async () => {
+      const phase = '--for=jsonpath={.status.phase}=Protected';
+      await clusters.objective.kubectl(['-n', 'dr', 'wait', 'drs/shop', phase, '--timeout=120s']);
+      const [address] = await waitFor({ what: `${HOSTNAME} to resolve`, seconds: 60 }, () =>
+        askAuthority(clusters.dns.server, HOSTNAME),
+      );
+      say(`${HOSTNAME} -> ${address} (from the authoritative DNS server ${clusters.dns.server})`);
+      show(await tables(clusters));
+    },
+  );
 }
 
-/** While all is quiet, and the shop goes on. */
-async function testIt({ clusters: { objective, recovery }, seconds }: Place, { stage, say, show }: Stages) {
+/** Runs a DR test while the shop keeps running in the source region. */
+async function runDrTest(
+  { clusters: { objective, recovery }, seconds }: Place,
+  { stage, say, show }: Stages,
+) {
   await stage(
-    `Testing it: the shop is restored beside what is in ${recovery.name}, asked, and removed`,
+    `Running a DR test: restoring the shop into isolated namespaces in ${recovery.name}, checking it, and cleaning up`,
     async () => {
       const { namespace, scenario } = SCENARIO;
       const execution = {
         apiVersion: API_VERSION,
         kind: 'DRExecution',
         metadata: { name: 'can-we-come-back', namespace },
-        spec: { scenario, kind: 'Test', reason: 'to know it before it burns' },
+        spec: { scenario, kind: 'Test', reason: 'verify recovery before an outage' },
       };
       await objective.kubectl(['apply', '-f', '-'], { input: JSON.stringify(execution) });
       const { name, status } = await untilExecuted(
         objective,
         { ...SCENARIO, kind: 'Test' },
         seconds.failover,
-        (step) => (step.kind === 'Restore' ? undefined : say(lineOf(step))),
+        (step) => (step.kind === 'Restore' ? undefined : say(formatStep(step))),
       );
       say(`${name}: ${status.message ?? ''}`);
-      for (const warning of status.report?.warnings ?? []) say(warning);
-      if (status.phase !== 'Succeeded') throw new Error(`${name} is ${status.phase}: ${status.message}`);
+      for (const warning of status.report?.warnings ?? []) say(`warning: ${warning}`);
+      if (status.phase !== 'Succeeded')
+        throw new Error(`${name} ended in phase ${status.phase}: ${status.message}`);
       show(await objective.kubectl(['-n', namespace, 'get', 'drs']));
     },
   );
@@ -72,46 +79,49 @@ async function loseRegion(place: Place, { stage, say }: Stages): Promise<void> {
     `KILLING ${source.name}: its Pods, its API server and its storage, all at once`,
     place.loseSource,
   );
-  await stage('Waiting for the verdict', async () => {
+  await stage(`Waiting for Antipode to mark ${source.name} as Failed`, async () => {
     const failed = '--for=jsonpath={.status.verdict}=Failed';
     await objective.kubectl(['wait', `rh/${source.name}`, failed, `--timeout=${place.seconds.verdict}s`]);
-    say(`${source.name} is Failed, ${sinceKilled()} after it was killed:`);
+    say(`${source.name} was marked Failed ${sinceKilled()} after it was killed:`);
     say(await objective.kubectl(['get', 'rh', source.name, '-o', 'jsonpath={.status.message}']));
   });
-  const reportedMillis = await stage('The failover, step by step, in dependency order', async () => {
+  const reportedMillis = await stage(`Failing over to ${recovery.name}, in dependency order`, async () => {
     const { name, status } = await untilExecuted(objective, SCENARIO, place.seconds.failover, (step) =>
-      say(lineOf(step)),
+      say(formatStep(step)),
     );
     say(`${name}: ${status.message ?? ''}`);
     for (const warning of status.report?.warnings ?? []) say(`warning: ${warning}`);
-    if (status.phase !== 'Succeeded') throw new Error(`${name} is ${status.phase}: ${status.message}`);
+    if (status.phase !== 'Succeeded')
+      throw new Error(`${name} ended in phase ${status.phase}: ${status.message}`);
     say(
-      `lost ${status.report?.lost}, took ${status.report?.took}; all ready ${sinceKilled()} after the region was killed`,
+      `Reported data loss: ${status.report?.lost}. Recovery time: ${status.report?.took}. The shop was ready ${sinceKilled()} after the region was killed.`,
     );
     return status.report?.achievedRpoMillis;
   });
-  await stage('Counting what is in the database, on both sides', async () => {
+  await stage('Comparing the recovered database with the original', async () => {
     const { message, missingMillis } = await place.count();
     say(message);
     if (reportedMillis === undefined || reportedMillis < missingMillis)
-      throw new Error(`the report calls less lost than is missing: ${reportedMillis} ms of ${missingMillis}`);
+      throw new Error(
+        `the report understates the data loss: reported ${reportedMillis} ms, actual ${missingMillis} ms`,
+      );
   });
-  await stage('Asking the authoritative DNS server', async () => {
+  await stage('Querying the authoritative DNS server', async () => {
     const [address] = (await askAuthority(dns.server, HOSTNAME)) ?? [];
-    const wanted = await place.recoveryAddress();
-    say(`${HOSTNAME} -> ${address}; the shop in ${recovery.name} is at ${wanted}`);
-    if (address !== wanted) throw new Error(`${HOSTNAME} does not answer with the recovery address`);
+    const expected = await place.recoveryAddress();
+    say(`${HOSTNAME} -> ${address} (the shop's address in ${recovery.name} is ${expected})`);
+    if (address !== expected) throw new Error(`${HOSTNAME} does not resolve to the recovery region`);
   });
 }
 
-/** `12:04:31.402  0.8 s  restore/Deployment.apps/shop/web  ready`. */
-function lineOf({ id, phase, startedAt = '', finishedAt = '', message = '' }: StepStatus): string {
+/** Formats a step as `12:04:31.402    0.8 s  Succeeded  restore/Deployment.apps/shop/web  MESSAGE`. */
+function formatStep({ id, phase, startedAt = '', finishedAt = '', message = '' }: StepStatus): string {
   const took = (Date.parse(finishedAt) - Date.parse(startedAt)) / 1000;
   return `${finishedAt.slice(11, 23)}  ${took.toFixed(1).padStart(5)} s  ${phase.padEnd(9)}  ${id}  ${message}`;
 }
 
 async function showNumbers({ clusters, metrics }: Place, { stage, show }: Stages): Promise<void> {
-  await stage('What it looks like now', async () => {
+  await stage('Showing the state after the failover', async () => {
     show(await tables(clusters));
     show(await clusters.recovery.kubectl(['get', 'deployments,statefulsets,persistentvolumeclaims', '-A']));
     const lines = (await metrics()).split('\n');
@@ -124,24 +134,25 @@ const tables = ({ objective }: Clusters): Promise<string> => objective.kubectl([
 function nextSteps({ clusters, afterwards }: Place, { total }: Stages): void {
   const { source, recovery, objective } = clusters;
   console.log(`
-The demo took ${total().toFixed(0)} s. The clusters go on running:
+The demo took ${total().toFixed(0)} s. The objective and recovery clusters are still running:
 
   objective  export KUBECONFIG=${objective.kubeconfig}
-  source     ${source.kubeconfig} (lost)
+  source     ${source.kubeconfig} (killed)
   recovery   ${recovery.kubeconfig}
 
-See it in the browser:
+Open the web console:
 
   node dist/cli/main.js console --kubeconfig ${objective.kubeconfig}
 
-Try, with that KUBECONFIG:
+With KUBECONFIG exported as above, try:
+  node dist/cli/main.js status shop -n dr
   node dist/cli/main.js doctor
   kubectl -n dr describe drx
   kubectl -n dr describe drs shop
   kubectl describe rh ${source.name}
   kubectl --kubeconfig ${recovery.kubeconfig} get all -n shop
 ${afterwards.map((line) => `  ${line}\n`).join('')}
-When you are done:
+To stop and remove the clusters:
   make demo-down`);
 }
 
@@ -160,7 +171,7 @@ async function main(environment: NodeJS.ProcessEnv): Promise<number> {
     console.error(`\nFailed at: ${error.stage}\n${error.message}\n`);
     console.error(await choice.operatorLog().catch((reason) => `(no operator log: ${reason})`));
     console.error(
-      '\nAll is left as it is, to be looked at. `make demo` starts afresh, `make demo-down` removes it.',
+      '\nNothing was cleaned up, so that you can investigate. Run `make demo` to start again, or `make demo-down` to remove the clusters.',
     );
     return 1;
   }

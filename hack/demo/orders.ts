@@ -1,13 +1,13 @@
-/** The shop's page of orders, for the lab's Pods, which run nothing: it counts what a test has restored. */
+/** Serves the shop's orders page on behalf of the lab's simulated Pods. It counts the rows that a DR test restored. */
 import { createServer } from 'node:http';
 import type { LabCsi } from '../harness/csi.ts';
 import { freePort } from '../harness/ports.ts';
 import { readRows } from '../harness/writer.ts';
 import type { Lab } from '../lab/types.ts';
 
-const CLAIM = 'data-db-0';
+const PVC = 'data-db-0';
 
-/** Has Deployment `shop/web` answer, wherever it is restored. It lasts as long as this process. */
+/** Answers requests to Deployment `shop/web`, wherever it is restored, until this process exits. */
 export async function answerOrders(lab: Lab, csi: LabCsi): Promise<void> {
   const server = createServer((_request, response) => {
     countTested(lab, csi).then(
@@ -24,10 +24,10 @@ export async function answerOrders(lab: Lab, csi: LabCsi): Promise<void> {
   await lab.source.kubectl(['-n', 'shop', 'rollout', 'status', 'deployment/web', '--timeout=60s']);
 }
 
-/** Rows in the copy of the database that the test has made. */
+/** Counts the rows in the database that the running DR test restored. */
 async function countTested({ recovery }: Lab, csi: LabCsi): Promise<number> {
   const names = await recovery.kubectl(['get', 'namespaces', '-l', 'antipode.dev/drill', '-o', 'name']);
   const namespace = /namespace\/(drill-.*-shop-data)/.exec(names)?.[1];
-  if (namespace === undefined) throw new Error('no test is running');
-  return (await readRows(await csi.recovery.volumePath(namespace, CLAIM))).rows;
+  if (namespace === undefined) throw new Error('no DR test is running');
+  return (await readRows(await csi.recovery.volumePath(namespace, PVC))).rows;
 }

@@ -1,24 +1,24 @@
-/** What the demo needs of where it takes place: processes of this machine (`processes.ts`) or containers (`containers.ts`). */
+/** The environment in which the demo runs: local processes (`processes.ts`) or containers (`containers.ts`). */
 import type { Clusters } from '../lab/types.ts';
 
 export interface Place {
   readonly clusters: Clusters;
-  /** Within these the region has to be judged lost, and the failover to have ended. */
+  /** Timeouts for the region to be marked Failed, and for the failover to finish. */
   readonly seconds: { readonly verdict: number; readonly failover: number };
-  /** Ends the source region, and with it all that writes to its database. */
+  /** Kills the source region, and everything that writes to its database. */
   readonly loseSource: () => Promise<void>;
-  /** Counts the database on both sides. @throws Error when it is not what was written, up to some point */
+  /** Compares both databases. @throws Error if the recovered data is not a prefix of the written data */
   readonly count: () => Promise<Count>;
-  /** Where the shop's name has to lead after the failover: an IP address. */
+  /** The IP address to which the shop's hostname must resolve after the failover. */
   readonly recoveryAddress: () => Promise<string>;
-  /** The operator's metrics, as Prometheus reads them. */
+  /** The operator's metrics, in Prometheus text format. */
   readonly metrics: () => Promise<string>;
-  /** What one can look at afterwards: lines of commands. */
+  /** Extra commands to suggest when the demo ends. */
   readonly afterwards: readonly string[];
 }
 
 export interface Count {
   readonly message: string;
-  /** From the first entry that is missing to the last that was written. */
+  /** The time from the first missing entry to the last entry written. */
   readonly missingMillis: number;
 }

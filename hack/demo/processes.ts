@@ -1,6 +1,6 @@
 /**
- * The demo on the lab's processes: three real control planes, nodes that pretend to run Pods, and a
- * database of the lab's own, whose rows are written to real volumes.
+ * Sets up the demo on the lab's processes: three real control planes, simulated nodes and Pods, and the lab's
+ * database, which writes its rows to real volumes.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -23,13 +23,13 @@ import { loadProtection, PROTECTION_FILE } from './protection.ts';
 import type { Stages } from './stages.ts';
 import { startVelero, type VeleroPlan } from './velero.ts';
 
-/** failure.for of the demo's regions is 10 s. */
+/** protection.yaml sets the regions' `failure.for` to 10 s. */
 const VERDICT_SECONDS = 30;
-/** What is said instead of it, with Velero, is 5 m (velero.ts); in protection.yaml objectives.rto is 2 m. */
+/** The RTO: 2m in protection.yaml, and 5m with Velero (velero.ts). */
 const FAILOVER_SECONDS = { native: 120, velero: 300 } as const;
 export type EngineName = keyof typeof FAILOVER_SECONDS;
 
-/** Up to a shop that is protected. */
+/** Resolves when the shop is deployed and its scenario is created. */
 export async function onProcesses(engine: EngineName, stages: Stages): Promise<Place> {
   const { lab, csi } = await prepare(engine, stages);
   const plan = engine === 'velero' ? await prepareVelero(lab, stages) : await prepareBucket(lab, stages);
@@ -58,10 +58,10 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     afterwards: [
       `curl -s ${metricsUrl} | grep antipode_`,
       'npm run lab -- status',
-      `npm run lab -- start ${source.name}    # brings the lost region back, which is then closed`,
-      // The lab's Veleros work in one direction only.
+      `npm run lab -- start ${source.name}    # restart the killed region; Antipode then fences it`,
+      // The lab's Velero servers replicate in one direction only.
       ...(engine === 'native'
-        ? ['node dist/cli/main.js failback shop -n dr    # once it is Protected again']
+        ? ['node dist/cli/main.js failback shop -n dr    # fail back, once the scenario is Protected again']
         : []),
     ],
   };
@@ -70,15 +70,15 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
 async function prepare(engine: EngineName, { stage, say, show }: Stages): Promise<{ lab: Lab; csi: LabCsi }> {
   await stage('Building the operator', bundle);
   const lab = await stage(
-    'Starting three real Kubernetes control planes, nodes in three zones each, and DNS',
+    'Starting DNS and three real Kubernetes control planes, each with simulated nodes in three zones',
     async () => {
       await downLab({ environment: process.env });
       return upLab({ environment: process.env, progress: say });
     },
   );
-  // Velero's data mover needs real Pods, so its regions read the same snapshots here.
+  // Velero's data mover needs real Pods, so with Velero both regions share their snapshots.
   const backend = engine === 'velero' ? 'shared' : 'separate';
-  const csi = await stage(`Giving the regions ${backend} storage that takes snapshots`, () =>
+  const csi = await stage(`Setting up ${backend} CSI storage with snapshots for the two regions`, () =>
     startStorage(lab, { backend, progress: say }),
   );
   const shop = await loadShop();
@@ -94,19 +94,19 @@ async function prepare(engine: EngineName, { stage, say, show }: Stages): Promis
 }
 
 const prepareBucket = (lab: Lab, { stage }: Stages): Promise<object> =>
-  stage('Starting an S3 server, and creating the recovery key', async () => ({
+  stage('Starting an S3 server and creating the recovery key', async () => ({
     replication: { store: (await ensureBucket(lab, 'recovery-points')).store },
   }));
 
-/** Before Antipode, whose chart gives it rights in Velero's namespace, and after the shop (velero.ts). */
+/** Must run after the shop is deployed (velero.ts), and before the chart grants permissions in Velero's namespace. */
 const prepareVelero = (lab: Lab, { stage, say }: Stages): Promise<VeleroPlan> =>
   stage('Starting an S3 server, and Velero in both regions', () => startVelero(lab, say));
 
-/** @returns where the operator's metrics are */
+/** @returns the URL of the operator's metrics */
 async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Promise<string> {
   const port = await freePort();
   await stage(
-    'Installing Antipode with its Helm chart: either region may be closed and restored into',
+    'Installing Antipode from its Helm chart, with bothWays=true for fencing and failback',
     async () => {
       const regionValues = [
         'bothWays=true',
@@ -132,16 +132,17 @@ async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Pr
 }
 
 async function protect(lab: Lab, plan: object, { stage, show }: Stages): Promise<void> {
-  await stage('Declaring two regions and one scenario', async () => {
+  await stage('Creating two RegionHealth objects and a DRScenario', async () => {
     show(readFileSync(PROTECTION_FILE, 'utf8'));
-    if (Object.keys(plan).length > 0) show(`In the scenario's spec, otherwise than above:\n${dump(plan)}`);
+    if (Object.keys(plan).length > 0)
+      show(`The demo also sets these fields in the scenario's spec:\n${dump(plan)}`);
     await lab.objective.kubectl(['create', 'namespace', 'dr']);
     const list = { apiVersion: 'v1', kind: 'List', items: await loadProtection(lab, plan) };
     await lab.objective.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(list) });
   });
 }
 
-/** The end of the operator's log, when it got so far as to be started. */
+/** Returns the last lines of the operator's log. Fails if the operator has not been started. */
 export async function operatorLog(): Promise<string> {
   const { objective } = await attachLab();
   const path = join(dirname(objective.directory), 'operator.log');

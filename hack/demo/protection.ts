@@ -1,4 +1,4 @@
-/** The demo's two regions and its scenario, read from protection.yaml, with the lab's addresses filled in. */
+/** Loads the demo's regions and scenario from protection.yaml, and fills in the lab's addresses. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
@@ -7,7 +7,7 @@ import type { Lab, LabCluster } from '../lab/types.ts';
 
 export const PROTECTION_FILE = join(import.meta.dirname, 'protection.yaml');
 
-/** @param plan replaces fields of the scenario's spec */
+/** @param plan overrides fields of the scenario's spec */
 export async function loadProtection(lab: Lab, plan: object): Promise<readonly Fields[]> {
   const objects = loadAll(await readFile(PROTECTION_FILE, 'utf8')).filter(isFields);
   return objects.map((object) => filledIn(object, lab, plan));
@@ -24,7 +24,7 @@ function filledIn(object: Fields, lab: Lab, plan: object): Fields {
   return { ...object, spec: { ...spec, ...plan, dns } };
 }
 
-/** One HTTP probe a zone: what a user's own load balancer health check would ask. */
+/** Returns one HTTP probe per zone, like a load balancer's health check. */
 export function probesOf(cluster: LabCluster): readonly Fields[] {
   return cluster.zones.map(({ name, probeUrl }) => ({ name, zone: name, http: { url: probeUrl } }));
 }

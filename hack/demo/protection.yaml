@@ -1,4 +1,4 @@
-# What an Antipode user writes: two regions and one scenario.
+# The configuration that you write: two regions and one scenario.
 apiVersion: antipode.dev/v1alpha1
 kind: RegionHealth
 metadata: { name: eu-west }

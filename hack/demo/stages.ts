@@ -1,11 +1,11 @@
-/** Plain progress for people: what is being done, how long it took, and on failure what failed and what to do. */
+/** Prints the demo's progress: each stage's title, its duration, and whether it failed. */
 
 export interface Stages {
-  /** Runs one stage; its title is shown at once, its time when it has ended. */
+  /** Runs one stage. Prints its title immediately, and its duration when it ends. */
   readonly stage: <T>(title: string, work: () => Promise<T>) => Promise<T>;
-  /** A line inside a stage. */
+  /** Prints a line within a stage. */
   readonly say: (line: string) => void;
-  /** A block as printed by another program. */
+  /** Prints another program's output as an indented block. */
   readonly show: (text: string) => void;
   /** Seconds since the first stage. */
   readonly total: () => number;

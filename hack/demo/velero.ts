@@ -1,4 +1,4 @@
-/** `make demo ENGINE=velero`: an S3 server and Velero in both regions, and what the scenario says to use them. */
+/** For `make demo ENGINE=velero`: starts an S3 server, and Velero in both regions. */
 import { OPERATOR_NAMESPACE } from '../harness/install.ts';
 import { ensureVelero } from '../harness/velero.ts';
 import type { Lab } from '../lab/types.ts';
@@ -7,13 +7,13 @@ const BUCKET = 'recovery-points';
 const PREFIX = 'demo';
 const CREDENTIALS = 's3';
 
-/** What the scenario's spec says otherwise than protection.yaml: Velero needs longer for a cycle, and waits in between. */
+/** Overrides for the scenario in protection.yaml. Velero's capture cycles are longer, with pauses in between. */
 export interface VeleroPlan {
   readonly objectives: { readonly rpo: string; readonly rto: string };
   readonly replication: object;
 }
 
-/** Once the application is there: Velero learns of new kinds when it starts, and then every five minutes. */
+/** Call this after deploying the application: Velero discovers new kinds at startup, then every five minutes. */
 export async function startVelero(lab: Lab, progress: (line: string) => void): Promise<VeleroPlan> {
   const { s3 } = await ensureVelero(lab, {
     bucket: BUCKET,

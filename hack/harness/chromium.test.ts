@@ -12,11 +12,11 @@ for (const name of ['google-chrome', 'chromium-browser', 'mine', 'notes']) {
 }
 
 it.each<[string, NodeJS.ProcessEnv, string | undefined]>([
-  ['the one that CHROMIUM names', { PATH, CHROMIUM: join(PATH, 'mine') }, 'mine'],
-  ['the first that is on PATH', { PATH }, 'chromium-browser'],
-  ['the first that is on PATH when CHROMIUM is empty', { PATH, CHROMIUM: '' }, 'chromium-browser'],
-  ['none when CHROMIUM names no program', { PATH, CHROMIUM: join(PATH, 'notes') }, undefined],
-  ['none when none is on PATH', { PATH: '/nowhere' }, undefined],
+  ['the path in CHROMIUM', { PATH, CHROMIUM: join(PATH, 'mine') }, 'mine'],
+  ['the first match on PATH', { PATH }, 'chromium-browser'],
+  ['the first match on PATH when CHROMIUM is empty', { PATH, CHROMIUM: '' }, 'chromium-browser'],
+  ['not found when CHROMIUM is not executable', { PATH, CHROMIUM: join(PATH, 'notes') }, undefined],
+  ['not found when PATH has no browser', { PATH: '/nowhere' }, undefined],
 ])('the browser is %s', (_, environment, name) => {
   expect(findChromium(environment)).toBe(name === undefined ? undefined : join(PATH, name));
 });

@@ -1,4 +1,4 @@
-/** Claims and snapshots as a user of the lab's CSI driver writes them, and waiting for what becomes of them. */
+/** Builds PVCs and snapshots for the lab's CSI driver, and waits for them to become ready. */
 import { z } from 'zod';
 import { textAt } from '../../src/api/fields.ts';
 import type { LabCluster } from '../lab/types.ts';
@@ -15,7 +15,7 @@ export interface ClaimOptions {
   /** @default STORAGE_CLASS */
   readonly storageClass?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Name of a VolumeSnapshot in the same namespace from which the volume is made. Default: it is empty. */
+  /** The VolumeSnapshot, in the same namespace, from which to create the volume. By default the volume is empty. */
   readonly snapshot?: string;
 }
 
@@ -44,7 +44,7 @@ export function aSnapshot({ namespace, name }: Key, claim: string): object {
   };
 }
 
-/** A snapshot that exists in the backend already, under its handle there; the cluster need not have made it. */
+/** Imports a snapshot from the storage backend by its handle. Another cluster may have created it. */
 export function anImportedSnapshot({ namespace, name }: Key, handle: string): readonly object[] {
   const apiVersion = `${SNAPSHOT_API}/v1`;
   const content = `${namespace}-${name}`;
@@ -57,7 +57,7 @@ export function anImportedSnapshot({ namespace, name }: Key, handle: string): re
         driver: CSI_DRIVER,
         deletionPolicy: 'Retain',
         volumeSnapshotClassName: SNAPSHOT_CLASS,
-        // Without it nobody can make a volume of the snapshot.
+        // Required to create a volume from the snapshot.
         sourceVolumeMode: 'Filesystem',
         source: { snapshotHandle: handle },
         volumeSnapshotRef: { apiVersion, kind: 'VolumeSnapshot', namespace, name },
@@ -84,21 +84,21 @@ export function aGroupSnapshot(
   };
 }
 
-/** Creates or updates. @throws LabCommandError */
+/** Creates or updates the objects. @throws LabCommandError */
 export async function applyTo(cluster: LabCluster, objects: readonly object[]): Promise<void> {
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });
   await cluster.kubectl(['apply', '--server-side', '-f', '-'], { input });
 }
 
-/** @throws LabCommandError when the claim is not Bound within `seconds` */
+/** @throws LabCommandError if the PVC is not Bound within `seconds` */
 export async function untilBound(cluster: LabCluster, claim: Key, seconds = 120): Promise<void> {
   await untilField(cluster, claim.namespace, `pvc/${claim.name}`, '{.status.phase}=Bound', seconds);
 }
 
 export interface ReadySnapshot {
-  /** In the backend. */
+  /** The snapshot's ID in the storage backend. */
   readonly handle: string;
-  /** Milliseconds since 1970 of the cut. A VolumeSnapshot itself tells only the second. */
+  /** When the snapshot was taken, in Unix milliseconds. The VolumeSnapshot itself has only whole seconds. */
   readonly cutAt: number;
 }
 
@@ -116,7 +116,7 @@ export async function untilReady(cluster: LabCluster, snapshot: Key, seconds = 1
 const contentSchema = z.object({
   status: z.object({
     snapshotHandle: z.string(),
-    /** Nanoseconds since 1970. As a number it is off by less than a microsecond. */
+    /** Unix nanoseconds. Parsing it as a number loses less than a microsecond. */
     creationTime: z.number(),
   }),
 });
@@ -134,7 +134,7 @@ export async function untilGroupReady(
   return (await cluster.kubectl(names)).split(' ');
 }
 
-/** @returns the object, in which the condition holds */
+/** @returns the object, once it meets the condition */
 async function untilField(
   cluster: LabCluster,
   namespace: string,

@@ -1,4 +1,4 @@
-/** What a cluster must hold before the lab's CSI driver is of use: kinds of snapshots, the driver, and its classes. */
+/** Installs the objects that the lab's CSI driver needs: the snapshot CRDs, the CSIDriver and its classes. */
 
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,21 +6,21 @@ import type { LabCluster } from '../lab/types.ts';
 import { untilEstablished } from './definitions.ts';
 
 export const CSI_DRIVER = 'csi.lab.antipode.dev';
-/** Binds claims at once. */
+/** Binds PVCs immediately. */
 export const STORAGE_CLASS = 'csi-lab';
-/** Binds claims when a pod that uses them is scheduled. */
+/** Binds a PVC when a Pod that uses it is scheduled. */
 export const STORAGE_CLASS_WFFC = 'csi-lab-wffc';
-/** Keeps snapshots whose objects are deleted; marked for Velero. */
+/** Retains snapshots when their objects are deleted. Labelled for use by Velero. */
 export const SNAPSHOT_CLASS = 'csi-lab';
-/** Deletes its snapshots with their object. */
+/** Deletes snapshots with their object. */
 export const GROUP_SNAPSHOT_CLASS = 'csi-lab';
-/** Label of nodes by which the driver tells where its volumes are, when it is asked to. */
+/** The node label by which the driver reports a volume's location, if topology is enabled. */
 export const TOPOLOGY_LABEL = 'topology.kubernetes.io/region';
 
 const CRDS = join(import.meta.dirname, '..', 'lab', 'csi-driver', 'crds');
 const APPLY = ['apply', '--server-side', '--force-conflicts', '-f', '-'];
 
-/** Repeating it is harmless. @throws LabCommandError */
+/** Idempotent. @throws LabCommandError */
 export async function installCsiObjects(cluster: LabCluster, topology: boolean): Promise<void> {
   const files = (await readdir(CRDS)).toSorted();
   const crds = await Promise.all(files.map((file) => readFile(join(CRDS, file), 'utf8')));
@@ -38,7 +38,7 @@ const CLASSES: readonly object[] = [
     apiVersion: 'storage.k8s.io/v1',
     kind: 'CSIDriver',
     metadata: { name: CSI_DRIVER },
-    // Nothing attaches or mounts in the lab, and nothing waits for it to.
+    // The lab does not attach or mount volumes, so nothing may wait for that.
     spec: { attachRequired: false, podInfoOnMount: false, volumeLifecycleModes: ['Persistent'] },
   },
   storageClass(STORAGE_CLASS, 'Immediate'),
@@ -71,7 +71,7 @@ function storageClass(name: string, volumeBindingMode: string): object {
   };
 }
 
-/** What a kubelet writes after it has met the driver; there is none in the lab. */
+/** A kubelet creates this object when the driver registers. The lab has no kubelets. */
 function csiNode(name: string): object {
   return {
     apiVersion: 'storage.k8s.io/v1',

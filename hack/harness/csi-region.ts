@@ -1,7 +1,6 @@
 /**
- * The driver and the sidecars of one cluster as processes beside it. A driver
- * that ends takes the sidecars with it at their next call, so they are started
- * and ended together.
+ * Runs one cluster's CSI driver and sidecars as local processes. They are started and stopped together, because
+ * a sidecar exits on its next call after the driver has stopped.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -15,12 +14,12 @@ import type { Lab, LabCluster } from '../lab/types.ts';
 import { recall, remember, untilServing } from './add-on.ts';
 import { CSI_DRIVER, installCsiObjects, TOPOLOGY_LABEL } from './csi-objects.ts';
 
-/** A build that runs at the same time slows everything. */
+/** Generous, because a concurrent build slows everything down. */
 const READY_SECONDS = 120;
 const DRIVER = fileURLToPath(new URL('../lab/csi-driver/main.ts', import.meta.url));
-const GROUPS = '--feature-gates=CSIVolumeGroupSnapshot=true';
-/** The defaults let a test wait minutes for the next try, and hold a hundred claims to five requests a second. */
-const IMPATIENT = [
+const GROUP_SNAPSHOT_FLAG = '--feature-gates=CSIVolumeGroupSnapshot=true';
+/** With the defaults, retries take minutes, and a hundred PVCs share five requests per second. */
+const FAST_RETRY_FLAGS = [
   '--retry-interval-start=200ms',
   '--retry-interval-max=2s',
   '--kube-api-qps=200',
@@ -28,10 +27,10 @@ const IMPATIENT = [
 ];
 
 /**
- * A snapshot that is deleted at the moment in which it is cut is overlooked by its sidecar until it
- * looks at all of them again, a quarter of an hour later by default.
+ * If a snapshot is deleted just as it is taken, the sidecar misses the deletion until its next resync. The default
+ * period is 15 minutes.
  */
-const LOOKS_AGAIN = '--resync-period=10s';
+const RESYNC_FLAG = '--resync-period=10s';
 
 export interface CsiPrograms {
   readonly provisioner: string;
@@ -41,11 +40,11 @@ export interface CsiPrograms {
 
 export interface CsiRegionPlan {
   readonly programs: CsiPrograms;
-  /** Folder of the volumes and snapshots. */
+  /** The directory that holds volumes and snapshots. */
   readonly backend: string;
-  /** The driver says in which region its volumes are, and pods are scheduled there. */
+  /** Whether the driver reports each volume's region, so that Pods are scheduled there. */
   readonly topology: boolean;
-  /** The sidecar cuts groups of snapshots; off, as it is where nobody sets the feature gate. */
+  /** Whether the sidecar has the feature gate for group snapshots, which is off by default upstream. */
   readonly groups: boolean;
   /** Whether the driver has the capability LIST_SNAPSHOTS. */
   readonly listsSnapshots: boolean;
@@ -53,26 +52,26 @@ export interface CsiRegionPlan {
 
 export interface LabCsiRegion {
   readonly cluster: LabCluster;
-  /** Folder of the volumes and snapshots. */
+  /** The directory that holds volumes and snapshots. */
   readonly backend: string;
-  /** Has a line for each call to the driver. */
+  /** The driver's log, with one line per call. */
   readonly logFile: string;
-  /** Replaces all faults of this region's driver, from its next call on; `{}` ends them. */
+  /** Replaces the faults of this region's driver, starting with its next call. `{}` clears them. */
   setFaults(faults: Faults): void;
-  /** Removes a snapshot from the backend without anybody being told. @throws Error when it is not there */
+  /** Deletes a snapshot from the backend without notifying Kubernetes. @throws Error if it does not exist */
   vanish(snapshotHandle: string): void;
-  /** Folder of a claim's volume, as its pods see it. @throws Error when the claim is not bound to one of ours */
+  /** Returns the directory of a PVC's volume. @throws Error if the PVC is not bound to a volume of this driver */
   volumePath(namespace: string, claim: string): Promise<string>;
-  /** Orderly end of driver and sidecars; volumes and snapshots stay. */
+  /** Stops the driver and sidecars gracefully. Volumes and snapshots remain. */
   stop(): Promise<void>;
-  /** Ends them in the middle of whatever they do, as when the region is lost. */
+  /** Kills the driver and sidecars, as in a region outage. */
   kill(): Promise<void>;
-  /** Starts what does not run; the cluster must be up. Resolves when the driver answers. */
+  /** Starts any stopped processes, and resolves when the driver responds. The cluster must be running. */
   start(): Promise<void>;
 }
 
 const factsSchema = z.object({
-  /** What the programs were started for; anything else needs another start. */
+  /** The serialised options that the programs were started with. Different options require a restart. */
   wish: z.string(),
 });
 
@@ -83,7 +82,7 @@ export async function ensureCsiRegion(
   plan: CsiRegionPlan,
 ): Promise<LabCsiRegion> {
   const cluster = lab[role];
-  const region = placeOf(lab, role);
+  const region = layoutOf(lab, role);
   const factsFile = join(region.home, 'facts.json');
   const { backend, topology, groups, listsSnapshots } = plan;
   const wish = JSON.stringify({ backend, topology, groups, listsSnapshots });
@@ -118,11 +117,11 @@ export async function ensureCsiRegion(
   };
 }
 
-interface Place {
+interface RegionLayout {
   readonly home: string;
   readonly socket: string;
   readonly faults: string;
-  /** Name of its program. */
+  /** The driver's program name in the lab. */
   readonly driver: string;
   readonly sidecars: {
     readonly provisioner: string;
@@ -131,7 +130,7 @@ interface Place {
   };
 }
 
-function placeOf(lab: Lab, role: 'source' | 'recovery'): Place {
+function layoutOf(lab: Lab, role: 'source' | 'recovery'): RegionLayout {
   const home = join(lab.directory, `csi-${role}`);
   return {
     home,
@@ -146,7 +145,7 @@ function placeOf(lab: Lab, role: 'source' | 'recovery'): Place {
   };
 }
 
-function driverCommand(cluster: LabCluster, region: Place, plan: CsiRegionPlan): readonly string[] {
+function driverCommand(cluster: LabCluster, region: RegionLayout, plan: CsiRegionPlan): readonly string[] {
   return [
     process.execPath,
     '--import',
@@ -163,48 +162,52 @@ function driverCommand(cluster: LabCluster, region: Place, plan: CsiRegionPlan):
 
 function sidecars(
   cluster: LabCluster,
-  region: Place,
+  region: RegionLayout,
   { programs, groups }: CsiRegionPlan,
 ): readonly (readonly [name: string, command: readonly string[]])[] {
-  const common = [`--kubeconfig=${cluster.kubeconfig}`, ...IMPATIENT];
+  const common = [`--kubeconfig=${cluster.kubeconfig}`, ...FAST_RETRY_FLAGS];
   const driver = [`--csi-address=${region.socket}`, '--extra-create-metadata'];
   const { provisioner, snapshotter, controller } = region.sidecars;
   return [
-    [controller, [programs.snapshotController, ...common, LOOKS_AGAIN, GROUPS]],
+    [controller, [programs.snapshotController, ...common, RESYNC_FLAG, GROUP_SNAPSHOT_FLAG]],
     [provisioner, [programs.provisioner, ...common, ...driver, '--default-fstype=ext4']],
-    [snapshotter, [programs.snapshotter, ...common, LOOKS_AGAIN, ...driver, ...(groups ? [GROUPS] : [])]],
+    [
+      snapshotter,
+      [programs.snapshotter, ...common, RESYNC_FLAG, ...driver, ...(groups ? [GROUP_SNAPSHOT_FLAG] : [])],
+    ],
   ];
 }
 
-/** @returns the log of the driver */
-async function startAll(lab: Lab, region: Place): Promise<string> {
+/** @returns the path of the driver's log */
+async function startAll(lab: Lab, region: RegionLayout): Promise<string> {
   const names = Object.values(region.sidecars);
-  // Sidecars that lost their driver are about to end, and would be taken for running ones.
-  if (!(await answers(region.socket))) await Promise.all(names.map((name) => lab.program(name).stop()));
+  // Sidecars that have lost their driver are about to exit, but would still count as running.
+  if (!(await acceptsConnections(region.socket)))
+    await Promise.all(names.map((name) => lab.program(name).stop()));
   const logFile = await driverReady(lab, region);
   await Promise.all(names.map((name) => lab.program(name).start()));
   return logFile;
 }
 
-async function driverReady(lab: Lab, region: Place): Promise<string> {
+async function driverReady(lab: Lab, region: RegionLayout): Promise<string> {
   const { logFile } = await lab.program(region.driver).start();
   await untilServing({ name: region.driver, logFile, seconds: READY_SECONDS }, async () =>
-    (await answers(region.socket)) ? true : undefined,
+    (await acceptsConnections(region.socket)) ? true : undefined,
   );
   return logFile;
 }
 
 async function each(
   lab: Lab,
-  region: Place,
+  region: RegionLayout,
   end: (program: ReturnType<Lab['program']>) => Promise<void>,
 ): Promise<void> {
   await Promise.all([region.driver, ...Object.values(region.sidecars)].map((name) => end(lab.program(name))));
-  // So that nobody takes the driver for a running one.
+  // Remove the stale socket, so that the driver does not appear to be running.
   rmSync(region.socket, { force: true });
 }
 
-function answers(socket: string): Promise<boolean> {
+function acceptsConnections(socket: string): Promise<boolean> {
   return new Promise((resolve) => {
     const connection = connect(socket);
     const done = (answered: boolean) => {
@@ -219,9 +222,10 @@ function answers(socket: string): Promise<boolean> {
 async function volumePath(cluster: LabCluster, namespace: string, claim: string): Promise<string> {
   const text = await cluster.kubectl(['-n', namespace, 'get', `pvc/${claim}`, '-o', 'json']);
   const volume = textAt(JSON.parse(text), 'spec', 'volumeName');
-  if (volume === undefined) throw new Error(`claim ${namespace}/${claim} of ${cluster.name} is not bound`);
+  if (volume === undefined) throw new Error(`PVC ${namespace}/${claim} in ${cluster.name} is not bound`);
   const found = await cluster.kubectl(['get', `pv/${volume}`, '-o', 'json']);
   const path = textAt(JSON.parse(found), 'spec', 'csi', 'volumeAttributes', 'path');
-  if (path === undefined) throw new Error(`volume ${volume} of ${cluster.name} is not one of ${CSI_DRIVER}`);
+  if (path === undefined)
+    throw new Error(`volume ${volume} in ${cluster.name} does not belong to ${CSI_DRIVER}`);
   return path;
 }

@@ -1,8 +1,6 @@
 /**
- * Real volumes and snapshots in both regions: the lab's CSI driver with the
- * sidecars and the snapshot controller that a cloud's clusters have. The two
- * drivers serve one backend, as with storage that spans regions, or each its
- * own.
+ * Provides real volumes and snapshots in both regions, using the lab's CSI driver with the upstream sidecars and
+ * snapshot controller. The two drivers either share one backend, like multi-region storage, or have one each.
  */
 import { join } from 'node:path';
 import { provideBinaries } from '../lab/build/ensure.ts';
@@ -10,15 +8,15 @@ import type { Lab } from '../lab/types.ts';
 import { ensureCsiRegion, type LabCsiRegion } from './csi-region.ts';
 
 export interface CsiOptions {
-  /** `shared`: a snapshot of one region can be imported by its handle in the other. */
+  /** With `shared`, a snapshot from one region can be imported by its handle in the other. */
   readonly backend: 'shared' | 'separate';
   /** Volumes are bound to the nodes of their region. @default false */
   readonly topology?: boolean;
-  /** Whether the sidecar of the driver has the feature gate for groups; the snapshot controller has. @default true */
+  /** Whether the driver's sidecar enables group snapshots. The snapshot controller always does. @default true */
   readonly groups?: boolean;
   /** Whether the driver has the capability LIST_SNAPSHOTS. @default true */
   readonly listsSnapshots?: boolean;
-  /** A line for people per program that is built. Default: nothing is said. */
+  /** Receives a line for each program that is built. By default it is discarded. */
   readonly progress?: (line: string) => void;
 }
 
@@ -28,9 +26,9 @@ export interface LabCsi {
 }
 
 /**
- * Driver and sidecars of both regions, running and without faults: started now, or by an earlier call of any
- * process. A call with other options restarts them for these; volumes on the former backend are then not
- * known any more. Both clusters must be up.
+ * Ensures that the driver and sidecars are running in both regions, with no faults set. It reuses those that any
+ * process started earlier, and restarts them if the options differ. Volumes on the previous backend are then no longer
+ * available. Both clusters must be running.
  * @throws LabError, or Error with a driver's log
  */
 export async function ensureCsi(lab: Lab, options: CsiOptions): Promise<LabCsi> {
@@ -53,7 +51,7 @@ export async function ensureCsi(lab: Lab, options: CsiOptions): Promise<LabCsi> 
       groups: options.groups ?? true,
       listsSnapshots: options.listsSnapshots ?? true,
     });
-    // Those of an earlier test that failed.
+    // Clear any faults left by a failed test.
     ensured.setFaults({});
     return ensured;
   };

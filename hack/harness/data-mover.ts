@@ -1,11 +1,9 @@
 /**
- * A data mover for Velero in the lab. Velero's own works in pods, and nothing
- * runs pods here; but Velero takes any mover that a backup names, and all that
- * it knows of one are two kinds: a DataUpload asks for a snapshot's data to be
- * kept, a DataDownload for a claim to be filled with it. This one answers both,
- * by the folders of the lab's CSI driver. What it keeps is in one more folder,
- * which stands for a bucket: both regions reach it, and their storages share
- * nothing. It runs in the process of the test, which tells it what to do wrong.
+ * A Velero data mover for the lab, which cannot run the Pods of Velero's built-in mover. Velero accepts any mover that
+ * a Backup names, and communicates with it through two kinds: a DataUpload requests that a snapshot's data is stored,
+ * and a DataDownload that a PVC is filled with it. This mover handles both by copying the directories of the lab's CSI
+ * driver. It stores data in the "vault", a directory that stands in for a bucket: both regions can reach it, although
+ * they share no storage. It runs in the test's process, so the test can inject faults.
  */
 import { cp, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,25 +15,25 @@ import { idOf, openBackend } from '../lab/csi-driver/state.ts';
 import { CSI_DRIVER } from './csi-objects.ts';
 import { VELERO_NAMESPACE } from './velero-objects.ts';
 
-/** As in spec.replication.velero.dataMover. */
+/** The value for spec.replication.velero.dataMover. */
 export const DATA_MOVER = 'lab-mover';
-/** By it a claim that Velero restores asks for the one volume that is made for it. */
+/** A PVC that Velero restores selects the volume created for it by this label. */
 const VOLUME_LABEL = 'velero.io/dynamic-pv-restore';
 const SNAPSHOT_GROUP = 'snapshot.storage.k8s.io';
 const SIZE_BYTES = 2 ** 30;
 const PAUSE_MS = 250;
 
-/** Where one region's mover works. */
+/** The cluster and storage of one region. */
 export interface MoverRegion {
   readonly cluster: Cluster;
-  /** Folder of its storage: that of its CSI driver. */
+  /** The backend directory of the region's CSI driver. */
   readonly backend: string;
 }
 
 export type MoverFault =
-  /** It takes the work up, and ends it with this message. */
+  /** The mover accepts the request, then fails it with this message. */
   | { readonly kind: 'fails'; readonly message: string }
-  /** It never takes it up, as when it is not installed. */
+  /** The mover ignores the request, as if it were not installed. */
   | { readonly kind: 'silent' };
 
 export interface MoverFaults {
@@ -44,18 +42,18 @@ export interface MoverFaults {
 }
 
 export interface DataMover {
-  /** Replaces all faults, for what is taken up from now on; `{}` ends them. */
+  /** Replaces the faults for all later requests. `{}` clears them. */
   setFaults(faults: MoverFaults): void;
-  /** The mover of the source ends with its region; what it keeps stays. */
+  /** Stops the source region's mover. The uploaded data remains. */
   loseSource(): Promise<void>;
-  /** Resolves when nothing is in its hands. @throws what ended it before */
+  /** Resolves when no request is in progress. @throws the error that stopped the mover earlier, if any */
   stop(): Promise<void>;
 }
 
 export interface MoverPlan {
   readonly source: MoverRegion;
   readonly recovery: MoverRegion;
-  /** Folder that both regions reach. */
+  /** The directory for uploaded data, which both regions can reach. */
   readonly vault: string;
 }
 
@@ -63,7 +61,7 @@ interface Work {
   readonly kind: 'DataUpload' | 'DataDownload';
   readonly region: MoverRegion;
   readonly fault: () => MoverFault | undefined;
-  /** @returns what its status says then; undefined when it is to be done later */
+  /** @returns the status fields to set, or undefined to retry later */
   readonly move: (object: KubeObject, signal: AbortSignal) => Promise<object | undefined>;
 }
 
@@ -74,13 +72,13 @@ export function startDataMover({ source, recovery, vault }: MoverPlan): DataMove
     kind: 'DataUpload',
     region: source,
     fault: () => faults.uploads,
-    move: (upload, signal) => keep(upload, source, vault, signal),
+    move: (upload, signal) => uploadSnapshot(upload, source, vault, signal),
   });
   const downloads = serve({
     kind: 'DataDownload',
     region: recovery,
     fault: () => faults.downloads,
-    move: (download, signal) => fill(download, recovery, vault, signal),
+    move: (download, signal) => downloadVolume(download, recovery, vault, signal),
   });
   return {
     setFaults: (next) => {
@@ -93,20 +91,20 @@ export function startDataMover({ source, recovery, vault }: MoverPlan): DataMove
   };
 }
 
-/** Looks for work of its name again and again; one thing after the other. */
+/** Polls for requests addressed to this mover, and processes them one at a time. */
 function serve(work: Work): { stop(): Promise<void> } {
   const ending = new AbortController();
   const { signal } = ending;
   const loop = async () => {
     while (!signal.aborted) {
-      await lookOnce(work, signal);
+      await pollOnce(work, signal);
       await pause(PAUSE_MS, undefined, { signal });
     }
   };
   const done = loop().catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
-  // Told to whoever stops it, not to the process.
+  // `stop` reports the error. Avoid an unhandled rejection until then.
   done.catch(() => undefined);
   return {
     stop: async () => {
@@ -116,10 +114,10 @@ function serve(work: Work): { stop(): Promise<void> } {
   };
 }
 
-async function lookOnce(work: Work, signal: AbortSignal): Promise<void> {
+async function pollOnce(work: Work, signal: AbortSignal): Promise<void> {
   const { cluster } = work.region;
   const type = await cluster.typeFor({ group: 'velero.io', kind: work.kind }, signal);
-  // Velero is installed after it.
+  // Velero may not be installed yet.
   if (type === undefined) return;
   const { items } = await cluster.list(type, { namespace: VELERO_NAMESPACE }, signal);
   for (const object of items) {
@@ -144,8 +142,8 @@ async function lookOnce(work: Work, signal: AbortSignal): Promise<void> {
 
 const now = (): string => new Date().toISOString();
 
-/** Copies the data of the upload's snapshot into the vault. Velero leaves the snapshot to the mover, which removes it. */
-async function keep(
+/** Copies the upload's snapshot into the vault, then deletes the snapshot, as Velero expects of a mover. */
+async function uploadSnapshot(
   upload: KubeObject,
   { cluster, backend }: MoverRegion,
   vault: string,
@@ -161,7 +159,7 @@ async function keep(
   if (handle === undefined) throw new Error(`there is no snapshot ${namespace}/${name} in ${cluster.name}`);
   const snapshotID = upload.metadata.uid ?? '';
   const storage = openBackend(backend).snapshots;
-  // By namespace, as Velero's own: what is asked for by another is not found.
+  // Stored per namespace, as in Velero's own mover, so a request for another namespace does not find the data.
   const draft = join(vault, namespace, `.draft-${snapshotID}`);
   await mkdir(join(vault, namespace), { recursive: true });
   await cp(storage.data(handle), draft, { recursive: true });
@@ -172,8 +170,8 @@ async function keep(
   return { snapshotID, path: `/${snapshotID}`, progress: { totalBytes: SIZE_BYTES, bytesDone: SIZE_BYTES } };
 }
 
-/** Makes a volume of what is in the vault, and gives it to the claim that waits for it. */
-async function fill(
+/** Creates a volume from the data in the vault, and binds it to the pending PVC. */
+async function downloadVolume(
   download: KubeObject,
   { cluster, backend }: MoverRegion,
   vault: string,
@@ -183,7 +181,7 @@ async function fill(
   const name = textAt(download, 'spec', 'targetVolume', 'pvc') ?? '';
   const claims = await typeOf(cluster, '', 'PersistentVolumeClaim', signal);
   const claim = await cluster.get(claims, { namespace, name }, signal);
-  // Velero makes it a moment later.
+  // Velero creates the PVC shortly after the DataDownload.
   if (claim === undefined) return undefined;
   const id = idOf('vol', download.metadata.uid ?? '');
   const { volumes } = openBackend(backend);
@@ -204,7 +202,7 @@ function volumeFor(claim: KubeObject, volumeHandle: string, path: string): KubeO
     metadata: {
       name: volumeHandle,
       labels: { [VOLUME_LABEL]: textAt(claim, 'spec', 'selector', 'matchLabels', VOLUME_LABEL) ?? '' },
-      // Without it nobody deletes the volume with its claim.
+      // Without this annotation, the volume is not deleted with its PVC.
       annotations: { 'pv.kubernetes.io/provisioned-by': CSI_DRIVER },
     },
     spec: {

@@ -1,10 +1,10 @@
-/** Waiting until the API server serves new kinds. */
+/** Waits until the API server serves new CRDs. */
 import type { Cluster } from '../lab/types.ts';
 import { waitFor } from './wait.ts';
 
 /**
- * kubectl gives up on a definition that has no status yet, so it is asked again.
- * @param names of definitions, `widgets.shop.example.com`
+ * Retries `kubectl wait`, which fails on a CRD that has no status yet.
+ * @param names CRD names, such as `widgets.shop.example.com`
  * @throws DeadlineError
  */
 export function untilEstablished(cluster: Cluster, names: readonly string[]): Promise<string> {

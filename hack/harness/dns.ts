@@ -1,11 +1,11 @@
-/** Asking one DNS server directly, past every cache. */
+/** Queries one DNS server directly, bypassing all caches. */
 import { Resolver } from 'node:dns/promises';
 
 /**
- * The IPv4 addresses that `server` answers for `hostname`, sorted.
+ * Returns the sorted IPv4 addresses of `hostname` according to `server`.
  * @param server `ip:port`
- * @returns undefined while the name does not exist there
- * @throws the resolver's error when the server does not answer
+ * @returns undefined if the record does not exist
+ * @throws the resolver's error if the server does not respond
  */
 export async function askAuthority(server: string, hostname: string): Promise<readonly string[] | undefined> {
   const resolver = new Resolver({ timeout: 2000, tries: 4 });

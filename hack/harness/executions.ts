@@ -1,4 +1,4 @@
-/** Following DRExecutions from outside, through kubectl, as a user would. */
+/** Follows DRExecutions through kubectl, as a user would. */
 
 import type { KubeObject } from '../../src/api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../src/api/v1alpha1/dr-execution.ts';
@@ -10,7 +10,7 @@ import { waitFor } from './wait.ts';
 export interface ScenarioKey {
   readonly namespace: string;
   readonly scenario: string;
-  /** Of executions that are meant. Default: any but tests. */
+  /** The kind of execution to select. By default, every kind except Test. */
   readonly kind?: string;
 }
 
@@ -21,17 +21,17 @@ export interface ExecutionSight {
 
 const ENDED: readonly (string | undefined)[] = ['Succeeded', 'Failed', 'Refused'];
 
-/** Every execution of a scenario. */
+/** Lists a scenario's executions of the selected kind. */
 export async function executionsOf(objective: Cluster, key: ScenarioKey): Promise<readonly ExecutionSight[]> {
   const text = await objective.kubectl(['-n', key.namespace, 'get', drExecutionKind.plural, '-o', 'json']);
   const list: { readonly items: readonly KubeObject[] } = JSON.parse(text);
   return list.items.flatMap((object) => {
     const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
-    const isMeant =
+    const isSelected =
       parsed.kind === 'valid' &&
       parsed.spec.scenario === key.scenario &&
       (key.kind === undefined ? parsed.spec.kind !== 'Test' : parsed.spec.kind === key.kind);
-    return isMeant ? [{ name: object.metadata.name, status: parsed.status }] : [];
+    return isSelected ? [{ name: object.metadata.name, status: parsed.status }] : [];
   });
 }
 
@@ -46,15 +46,18 @@ export function untilExecuted(
   seconds: number,
   onStep: (step: StepStatus) => void = () => undefined,
 ): Promise<ExecutionSight> {
-  const told = new Set<string>();
-  return waitFor({ what: `the execution of ${key.scenario} to end`, seconds, every: 300 }, async () => {
-    const [execution] = await executionsOf(objective, key);
-    if (execution === undefined) return undefined;
-    const ended = (execution.status.steps ?? []).filter(({ finishedAt }) => finishedAt !== undefined);
-    for (const step of ended.toSorted((a, b) => (a.finishedAt ?? '').localeCompare(b.finishedAt ?? ''))) {
-      if (!told.has(step.id)) onStep(step);
-      told.add(step.id);
-    }
-    return ENDED.includes(execution.status.phase) ? execution : undefined;
-  });
+  const reported = new Set<string>();
+  return waitFor(
+    { what: `the execution for scenario ${key.scenario} to end`, seconds, every: 300 },
+    async () => {
+      const [execution] = await executionsOf(objective, key);
+      if (execution === undefined) return undefined;
+      const ended = (execution.status.steps ?? []).filter(({ finishedAt }) => finishedAt !== undefined);
+      for (const step of ended.toSorted((a, b) => (a.finishedAt ?? '').localeCompare(b.finishedAt ?? ''))) {
+        if (!reported.has(step.id)) onStep(step);
+        reported.add(step.id);
+      }
+      return ENDED.includes(execution.status.phase) ? execution : undefined;
+    },
+  );
 }

@@ -1,7 +1,7 @@
 /**
- * Installs Antipode on a lab as a user would: the chart in all three clusters,
- * and for each region a kubeconfig with its ServiceAccount's token, through the
- * region's link. The operator then runs with the chart's roles, not as admin.
+ * Installs Antipode on a lab as a user would. It applies the chart in all three clusters, and stores a kubeconfig for
+ * each region that uses the ServiceAccount's token and the region's link. The operator therefore runs with the chart's
+ * RBAC permissions, not as an administrator.
  */
 
 import { execFile } from 'node:child_process';
@@ -31,12 +31,12 @@ export interface Installation {
 }
 
 export interface InstallOptions {
-  /** Values of the chart in both regions, `name=value`, e.g. `velero.enabled=true`. */
+  /** Chart values for both regions, as `name=value`, e.g. `velero.enabled=true`. */
   readonly regionValues?: readonly string[];
 }
 
 /**
- * @param directory for the operator's kubeconfig
+ * @param directory where to write the operator's kubeconfig
  * @throws when helm or kubectl fails, with their output
  */
 export async function installAntipode(
@@ -62,9 +62,9 @@ export async function installAntipode(
 }
 
 /**
- * Installs one part of the chart alone, in the cluster of any region.
- * @param values of the chart, `name=value`
- * @returns a kubeconfig of the account that the operator has there, through the region's link
+ * Installs a single part of the chart in any cluster.
+ * @param values chart values, as `name=value`
+ * @returns a kubeconfig for the operator's ServiceAccount in that cluster, which connects through its link
  * @throws when helm or kubectl fails, with their output
  */
 export async function installRegion(
@@ -81,14 +81,14 @@ async function helmProgram(): Promise<string> {
   return provideBinaries(deps, ['helm']).path('helm');
 }
 
-/** Applies one part of the chart; answers a kubeconfig for its account. */
+/** Applies one part of the chart, and returns a kubeconfig for its ServiceAccount. */
 async function installPart(
   helm: string,
   cluster: LabCluster,
   part: Part,
   more: readonly string[],
 ): Promise<string> {
-  // The lab runs the operator as a process: its Deployment is there, without Pods.
+  // The lab runs the operator as a local process, so its Deployment has no replicas.
   const values = [`part=${part}`, 'replicas=0', ...more].flatMap((value) => ['--set', value]);
   const rendered = await run(
     helm,
@@ -110,7 +110,7 @@ async function installPart(
   return kubeconfigOf(cluster, OPERATOR_NAMESPACE, ACCOUNTS[part]);
 }
 
-/** A kubeconfig with a token of a ServiceAccount, through the cluster's link. */
+/** Returns a kubeconfig that uses a ServiceAccount's token and connects through the cluster's link. */
 export async function kubeconfigOf(cluster: LabCluster, namespace: string, account: string): Promise<string> {
   const create = ['-n', namespace, 'create', 'token', account, '--duration=8760h'];
   const token = await cluster.kubectl(create);
@@ -120,7 +120,7 @@ export async function kubeconfigOf(cluster: LabCluster, namespace: string, accou
 const namespaceManifest = (name: string): string =>
   JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
 
-/** Puts (or replaces) the kubeconfig Secret of a region, named `<region>-kubeconfig`, in the operator's namespace. */
+/** Creates or replaces the Secret `<region>-kubeconfig` in the operator's namespace. */
 export async function putKubeconfig(
   lab: Lab,
   region: string,

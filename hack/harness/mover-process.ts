@@ -1,4 +1,4 @@
-/** The program of a mover Pod as a process of this machine, with real restic and a repository in a folder. */
+/** Runs the mover as a local process, with real restic and a repository in a directory. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ export const PASSWORD = 'right';
 export interface MoverPlace {
   /** A PATH with restic; see `pathWithRestic`. */
   readonly path: string;
-  /** Gets a folder for each run. */
+  /** Each run gets its own subdirectory here. */
   readonly home: string;
   readonly repository: string;
 }
@@ -20,9 +20,9 @@ export interface MoverPlace {
 export interface MoverOptions {
   readonly volume?: string;
   readonly seed?: string;
-  /** Replaces fields of the task. */
+  /** Overrides fields of the task. */
   readonly task?: object;
-  /** Shell commands that run first, in mount and host name namespaces of the mover's own. */
+  /** Shell commands to run first, in new mount and UTS namespaces that the mover then runs in. */
   readonly confined?: string;
 }
 

@@ -1,4 +1,4 @@
-/** What the mover needs besides the chart value: a bucket, its credentials and a recovery key. */
+/** Sets up the mover's prerequisites other than the chart value: a bucket, its credentials and a recovery key. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ export async function runCli(lab: Lab, ...args: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, words)).stdout;
 }
 
-/** Repeating it is harmless: a lab has one key. */
+/** Idempotent: a lab has one recovery key. */
 export async function ensureBucket(lab: Lab, bucket: string): Promise<LabBucket> {
   const s3 = await ensureS3(lab);
   await s3.makeBucket(bucket);

@@ -1,4 +1,4 @@
-/** The operator as a child process of a test, the demo or a benchmark: the built program, as in the image. */
+/** Runs the built operator, the same program as in the image, as a child process of a test, demo or benchmark. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { waitFor } from './wait.ts';
 
 export interface OperatorOptions {
-  /** Of the objective cluster, through its link. */
+  /** The objective cluster's kubeconfig, which connects through its link. */
   readonly kubeconfig: string;
   readonly namespace: string;
   readonly storeDir: string;
@@ -14,28 +14,28 @@ export interface OperatorOptions {
   readonly identity: string;
   /** Loopback port of /healthz, /readyz and /metrics. */
   readonly port: number;
-  /** More of its command line. */
+  /** Additional command-line flags. */
   readonly flags?: readonly string[];
   readonly isObserver?: boolean;
-  /** By how much its wall clock is wrong. */
+  /** Skews the operator's wall clock by this amount. */
   readonly clockAheadMillis?: number;
 }
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const PROGRAM = join(ROOT, 'dist', 'main.js');
 /**
- * An operator that could not renew its lease in time ends, and nobody starts it again here: that is not to come
- * of a busy machine. No takeover waits longer for it, since the next one has the same identity.
+ * An operator that cannot renew its lease exits, and nothing restarts it here. A long lease prevents that on a busy
+ * machine. It does not delay a restart, because the next process has the same identity.
  */
 export const PATIENT_LEASE = ['--lease-duration=90s', '--lease-renew-deadline=60s'];
 
 /**
- * As in the chart's container: of a memory limit, 512 MiB there, V8 takes half as the limit of its heap
- * (`Heap::OldGenerationSizeFromPhysicalMemory`); without one it would hardly collect on a large machine.
+ * The heap limit in the chart's container, where V8 uses half of the 512 MiB memory limit
+ * (`Heap::OldGenerationSizeFromPhysicalMemory`). Without a limit, V8 rarely collects garbage on a large machine.
  */
 export const HEAP = '--max-old-space-size=256';
 
-/** The command line of the built operator, for whoever starts it. */
+/** Returns the command line that starts the built operator. */
 export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): readonly string[] {
   const flags = {
     '--kubeconfig': options.kubeconfig,
@@ -59,23 +59,23 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
 export interface Operator {
   readonly pid: number;
   readonly url: string;
-  /** As with `kill -9`; resolves when it is gone. */
+  /** Sends SIGKILL, and resolves when the process has exited. */
   kill(): Promise<void>;
-  /** Asks it to end, as Kubernetes does; resolves when it has. */
+  /** Sends SIGTERM, as Kubernetes does, and resolves when the process has exited. */
   stop(): Promise<void>;
   metrics(): Promise<string>;
   /** Resident memory in MiB. */
   memory(): Promise<number>;
 }
 
-/** Starts the operator; resolves when it is ready. @throws with the tail of its log when it is not within `seconds` */
+/** Starts the operator and waits until it is ready. @throws with the tail of its log after `seconds` */
 export async function startOperator(options: OperatorOptions, seconds = 120): Promise<Operator> {
   const [program = '', ...args] = [...operatorCommand(options), ...PATIENT_LEASE];
   const log = openSync(options.logFile, 'a');
   const child = spawn(program, args, { stdio: ['ignore', log, log] });
   const url = `http://127.0.0.1:${options.port}`;
   await waitFor({ what: 'the operator to be ready', seconds, every: 50 }, async () => {
-    if (child.exitCode !== null) throw new Error(`it ended with ${child.exitCode}`);
+    if (child.exitCode !== null) throw new Error(`the operator exited with code ${child.exitCode}`);
     const response = await fetch(`${url}/readyz`);
     return response.ok ? true : undefined;
   }).catch(async (error: unknown) => {

@@ -1,7 +1,7 @@
-/** A loopback port that was free a moment ago, for a program that may come back on it after a kill. */
+/** Finds a free loopback port for a program that may be killed and restarted on the same port. */
 import { holdPort } from '../lab/processes/ports.ts';
 
-/** From below the range of outgoing connections: one of those could else sit on it while nothing listens. */
+/** The port is below the ephemeral range, so an outgoing connection cannot take it while the program is down. */
 export async function freePort(): Promise<number> {
   const held = await holdPort();
   await held.release();

@@ -1,7 +1,6 @@
 /**
- * A real S3 server beside the clusters, as the place of recovery points and of
- * Velero's backups: versitygw on a folder, so that a test can look at objects
- * and damage them without any client.
+ * Runs a real S3 server (versitygw) for recovery points and Velero backups. It stores objects as files, so a test can
+ * inspect and corrupt them without an S3 client.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -14,17 +13,17 @@ import { holdPort, LOOPBACK } from '../lab/processes/ports.ts';
 import type { Lab } from '../lab/types.ts';
 import { addOnPrograms, recall, remember, untilServing } from './add-on.ts';
 
-/** A build that runs at the same time slows everything. */
+/** Generous, because a concurrent build slows everything down. */
 const READY_SECONDS = 120;
 const REGION = 'us-east-1';
-/** Not the name of a bucket, which needs three letters. */
+/** Cannot collide with a bucket, whose name needs at least three characters. */
 const HEALTH = '/up';
 const DAY_MS = 86_400_000;
 
 export interface S3Options {
-  /** Serves HTTPS with a certificate of an authority of its own. A server apart from the one without. @default false */
+  /** Uses a separate server that serves HTTPS, with a certificate from its own CA. @default false */
   readonly tls?: boolean | undefined;
-  /** A line for people per program that is built. Default: nothing is said. */
+  /** Receives a line for each program that is built. By default it is discarded. */
   readonly progress?: ((line: string) => void) | undefined;
 }
 
@@ -34,17 +33,17 @@ export interface LabS3 {
   readonly region: string;
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
-  /** Certificate (PEM) of the authority that a client must trust; undefined without TLS. */
+  /** The CA certificate (PEM) that clients must trust. Undefined without TLS. */
   readonly authority?: string | undefined;
-  /** Each bucket is a folder in here and each object a file in it; what is beside them is the server's own. */
+  /** Each bucket is a subdirectory, and each object a file in it. Any other entries belong to the server. */
   readonly directory: string;
-  /** Repeating it is harmless. */
+  /** Idempotent. */
   makeBucket(name: string): Promise<void>;
   /** Lets requests finish; afterwards connections are refused. */
   stop(): Promise<void>;
-  /** Ends it in the middle of whatever it does. */
+  /** Kills the server without letting requests finish. */
   kill(): Promise<void>;
-  /** Brings it back on the same port with the same objects; resolves when it answers. */
+  /** Restarts the server on the same port with the same objects, and resolves when it responds. */
   start(): Promise<void>;
 }
 
@@ -57,8 +56,8 @@ const factsSchema = z.object({
 type S3Facts = z.infer<typeof factsSchema>;
 
 /**
- * The lab's S3 server, running: started now, or by an earlier call of any process. Two first calls at the
- * same time are not supported.
+ * Ensures that the lab's S3 server is running, reusing one that any process started earlier. The first call must not
+ * run concurrently with another.
  * @throws LabError, or Error with the server's log
  */
 export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3> {
@@ -69,7 +68,7 @@ export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3
   const facts = known ?? (await firstStart(lab, name, home, options));
   const start = async () => {
     const { logFile } = await lab.program(name).start();
-    await untilServing({ name, logFile, seconds: READY_SECONDS }, () => answers(facts));
+    await untilServing({ name, logFile, seconds: READY_SECONDS }, () => checkHealth(facts));
   };
   await start();
   if (known === undefined) remember(factsFile, facts);
@@ -120,7 +119,7 @@ async function firstStart(lab: Lab, name: string, home: string, options: S3Optio
   return facts;
 }
 
-/** @returns the certificate of the authority */
+/** @returns the CA certificate */
 function writeCertificate(home: string): string {
   const now = Date.now();
   const validity = { notBefore: now - DAY_MS, notAfter: now + 365 * DAY_MS };
@@ -132,7 +131,7 @@ function writeCertificate(home: string): string {
   return authority.certificate;
 }
 
-async function answers({ endpoint, authority }: S3Facts): Promise<true> {
+async function checkHealth({ endpoint, authority }: S3Facts): Promise<true> {
   const agent = authority === undefined ? {} : { agent: new Agent({ ca: authority }) };
   await sendOk({ url: `${endpoint}${HEALTH}`, deadline: 2_000, ...agent });
   return true;

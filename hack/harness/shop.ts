@@ -1,4 +1,4 @@
-/** The sample application as objects, under the namespaces of the caller's choice. */
+/** Loads and deploys the sample application, in namespaces that the caller chooses. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
@@ -13,7 +13,7 @@ export interface Shop {
   readonly manifest: string;
   readonly objects: readonly Fields[];
   readonly namespaces: readonly [front: string, data: string];
-  /** Values no log, Event or status may ever show. */
+  /** Values that must never appear in a log, an Event or a status. */
   readonly secretValues: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export async function loadShop(front = 'shop'): Promise<Shop> {
   const objects = texts
     .flatMap((text) => loadAll(text))
     .filter(isFields)
-    .map((object) => moved(object, front));
+    .map((object) => relocate(object, front));
   return {
     manifest: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
     objects,
@@ -42,7 +42,7 @@ const rename = (namespace: string, front: string): string =>
  */
 export async function deployShop(cluster: LabCluster, { manifest, namespaces }: Shop): Promise<void> {
   const args = ['apply', '--server-side', '-f', '-'];
-  // A CRD is not served the moment it is created: kubectl is asked again until its kind is.
+  // A new CRD is not served immediately, so retry until its custom resources can be applied.
   await waitFor({ what: 'the shop to be applied', seconds: 60 }, () =>
     cluster.kubectl(args, { input: manifest }),
   );
@@ -62,7 +62,7 @@ const rolledOut = (cluster: LabCluster, namespace: string, workload: string): Pr
   cluster.kubectl(['-n', namespace, 'rollout', 'status', workload, '--timeout=180s']);
 
 /** Rewrites every `namespace` field and the names of Namespaces, and the host names that hold one. */
-function moved(object: Fields, front: string): Fields {
+function relocate(object: Fields, front: string): Fields {
   const walk = (value: unknown, key: string): unknown => {
     if (Array.isArray(value)) return value.map((element) => walk(element, key));
     if (isFields(value))
@@ -82,7 +82,7 @@ function secretValuesOf(object: Fields): readonly string[] {
   if (textAt(object, 'kind') !== 'Secret') return [];
   const clear = Object.values(fieldsAt(object, 'stringData') ?? {}).map(String);
   const encoded = Object.values(fieldsAt(object, 'data') ?? {}).map(String);
-  // The user name is the word "shop", which is everywhere.
+  // Skip short values: the user name is "shop", which appears everywhere.
   return [...clear, ...clear.map((value) => Buffer.from(value).toString('base64')), ...encoded].filter(
     (value) => value.length > 12,
   );

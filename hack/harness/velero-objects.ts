@@ -1,16 +1,16 @@
 /**
- * What must be in a cluster before `velero server` starts, as manifests: what
- * `velero install` would create, but for the Pods, which nothing would run.
+ * The objects that must exist before `velero server` starts. They match those of `velero install`, except for the
+ * Pods, which the lab cannot run.
  */
 import type { LabS3 } from './s3.ts';
 
 export const VELERO_NAMESPACE = 'velero';
 export const STORAGE_LOCATION = 'default';
 
-/** Where backups are. */
+/** The location of the backups. */
 export interface VeleroStorage {
   readonly bucket: string;
-  /** Folder in the bucket that holds nothing but what Velero knows. Default: the bucket itself. */
+  /** A prefix in the bucket that is reserved for Velero. By default, the bucket's root. */
   readonly prefix?: string | undefined;
 }
 
@@ -25,8 +25,8 @@ function namespace(): object {
 }
 
 /**
- * The file of credentials that the server's storage plugin reads. A Secret that the location names would be
- * written to a file anew at each use, which another use may find empty.
+ * Returns the credentials file for the server's storage plugin. A Secret in the storage location is not used, because
+ * Velero rewrites it to a file on every use, and a concurrent use can find that file empty.
  */
 export function credentialsFile(s3: LabS3): string {
   const profile = [
@@ -54,7 +54,7 @@ function storageLocation(s3: LabS3, { bucket, prefix }: VeleroStorage): object {
   };
 }
 
-/** Restores look it up for the images of their helpers, and are PartiallyFailed when it is not there. */
+/** A Restore reads helper images from this Deployment, and is PartiallyFailed if it does not exist. */
 function emptyDeployment(): object {
   const labels = { component: 'velero' };
   return {

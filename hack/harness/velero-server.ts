@@ -1,7 +1,6 @@
 /**
- * One `velero server` as a process beside its cluster, and the `velero`
- * command for it. Two servers on one machine share nothing: each has files in
- * TMPDIR, and reads its settings and its credentials from HOME.
+ * Runs one cluster's `velero server` as a local process, and the `velero` CLI against it. Each server has its own
+ * TMPDIR for files and its own HOME for settings and credentials, so two servers on one machine share nothing.
  */
 
 import { execFile } from 'node:child_process';
@@ -24,13 +23,13 @@ import {
   veleroObjects,
 } from './velero-objects.ts';
 
-/** The first look at the storage happens at the start; the program takes seconds to come up on a busy machine. */
+/** The server takes seconds to start on a busy machine, and then validates its storage location. */
 const READY_SECONDS = 180;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
 export type VeleroRole = 'source' | 'recovery';
 
-/** Each side does its half only: no two servers collect or delete in the same bucket. */
+/** The source only backs up and the recovery region only restores, so only one server deletes from the bucket. */
 const DISABLED_CONTROLLERS: Readonly<Record<VeleroRole, readonly string[]>> = {
   source: ['backup-sync', 'restore', 'restore-operations', 'restore-finalizer'],
   recovery: [
@@ -52,7 +51,7 @@ export interface VeleroPrograms {
 export interface VeleroServerOptions extends VeleroStorage {
   /** As in Velero's `--features`, e.g. `EnableCSI`, which needs the CRDs of snapshots. Default: none. */
   readonly features?: readonly string[] | undefined;
-  /** Each side makes backups and restores them. Default: it does its half. */
+  /** Enables both backups and restores on each server. By default each has only its role's controllers. */
   readonly bothWays?: boolean | undefined;
 }
 
@@ -63,15 +62,15 @@ export interface LabVeleroServer {
   /** Receives the server's log. */
   readonly logFile: string;
   /**
-   * Runs `velero` on this cluster and namespace and answers its standard output. A Backup or Restore that
-   * fails is no error of `--wait`: look at its phase.
+   * Runs `velero` against this cluster and namespace, and returns its standard output. With `--wait` it succeeds even
+   * if the Backup or Restore fails, so check the phase.
    * @throws LabCommandError
    */
   cli(args: readonly string[]): Promise<string>;
-  /** As when its Pod is deleted: what is in progress is not finished. */
+  /** Stops the server as if its Pod were deleted. Operations in progress do not finish. */
   stop(): Promise<void>;
   kill(): Promise<void>;
-  /** Brings it back; resolves when it is ready and its storage is Available. */
+  /** Restarts the server, and resolves when it is ready and its storage location is Available. */
   start(): Promise<void>;
 }
 
@@ -83,13 +82,13 @@ export interface VeleroServerPlan {
 
 const factsSchema = z.object({
   metricsPort: z.number().int(),
-  /** What it was started for; anything else needs another start. */
+  /** The serialised options that the server was started with. Different options require a restart. */
   wish: z.string(),
 });
 
 /**
- * The server of one side, running for these options: started now, or by an earlier call of any process;
- * started anew when that one had other options.
+ * Ensures that one region's server is running. It reuses one that any process started earlier, and restarts it if the
+ * options differ.
  * @throws LabError, or Error with the server's log
  */
 export async function ensureVeleroServer(
@@ -130,7 +129,7 @@ export async function ensureVeleroServer(
   };
 }
 
-/** Everything that the server expects to find: its folders, its kinds and its objects. */
+/** Creates the directories, CRDs and objects that the server needs. */
 async function prepareCluster(
   cluster: LabCluster,
   home: string,
@@ -153,7 +152,7 @@ async function prepareCluster(
       .split('\n')
       .map((name) => basename(name)),
   );
-  // Its status would tell of the storage that it was for before.
+  // Delete the old location, whose status describes the previous storage.
   const location = `backupstoragelocation/${STORAGE_LOCATION}`;
   await cluster.kubectl(['-n', VELERO_NAMESPACE, 'delete', location, '--ignore-not-found']);
   await cluster.kubectl(apply, { input: veleroObjects(s3, options) });
@@ -178,7 +177,7 @@ function serverCommand(
     `--metrics-address=${LOOPBACK}:${place.metricsPort}`,
     '--profiler-address=',
     `--disable-controllers=${disabled.join(',')}`,
-    // The defaults make whoever looks on wait for tens of seconds.
+    // The defaults add tens of seconds to each wait.
     '--resource-timeout=30s',
     '--item-operation-sync-frequency=1s',
     '--store-validation-frequency=10s',

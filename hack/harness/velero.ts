@@ -1,6 +1,6 @@
 /**
- * Velero as its users run it, in both regions and on the lab's S3 server:
- * the source makes backups, the recovery side restores them.
+ * Runs real Velero servers in both regions, using the lab's S3 server. The source region creates backups, and the
+ * recovery region restores them.
  */
 import type { Lab } from '../lab/types.ts';
 import { addOnPrograms } from './add-on.ts';
@@ -12,20 +12,20 @@ import {
   type VeleroServerOptions,
 } from './velero-server.ts';
 
-/** With `tls` the servers use the S3 server that has it, and trust its authority. */
+/** With `tls`, Velero uses the HTTPS S3 server and trusts its CA. */
 export interface VeleroOptions extends VeleroServerOptions, S3Options {}
 
 export interface LabVelero {
   readonly s3: LabS3;
-  /** Makes backups; restores nothing. */
+  /** Creates backups, and does not restore. */
   readonly source: LabVeleroServer;
-  /** Restores; makes, deletes and collects nothing. */
+  /** Restores backups, and does not create, delete or garbage-collect them. */
   readonly recovery: LabVeleroServer;
 }
 
 /**
- * Both servers, ready, with the storage location `default` Available: started now, or by an earlier call of
- * any process. A call with other options restarts them for these. Both clusters must be up.
+ * Ensures that both servers are ready and their storage location `default` is Available. It reuses servers that any
+ * process started earlier, and restarts them if the options differ. Both clusters must be running.
  * @throws LabError, or Error with a server's log
  */
 export async function ensureVelero(lab: Lab, options: VeleroOptions): Promise<LabVelero> {

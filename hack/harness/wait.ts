@@ -1,4 +1,4 @@
-/** Waiting for the world to be as expected, with a deadline and a reason when it is not. */
+/** Polls for a condition, and explains the failure if the deadline passes. */
 
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
@@ -6,23 +6,23 @@ export class DeadlineError extends Error {
 }
 
 export interface WaitOptions {
-  /** What is waited for, as in "timed out waiting for …". */
+  /** Completes the message "timed out waiting for …". */
   readonly what: string;
   readonly seconds: number;
-  /** Milliseconds between looks. @default 200 */
+  /** The polling interval in milliseconds. @default 200 */
   readonly every?: number;
 }
 
 /**
- * Calls `look` until it answers something other than undefined, and returns that.
- * An error thrown by `look` counts as "not yet" and is told with the deadline.
+ * Calls `check` until it returns a value other than undefined, and returns that value.
+ * An error from `check` counts as "not yet", and is included in the timeout message.
  * @throws DeadlineError with the last error as cause
  */
-export async function waitFor<T>(options: WaitOptions, look: () => Promise<T | undefined>): Promise<T> {
+export async function waitFor<T>(options: WaitOptions, check: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + options.seconds * 1000;
   for (let problem: unknown; ; ) {
     try {
-      const found = await look();
+      const found = await check();
       if (found !== undefined) return found;
       problem = undefined;
     } catch (error) {

@@ -12,7 +12,7 @@ function series(count: number, stepMillis = 100): readonly Row[] {
 const fileOf = (rows: readonly Row[]): string => rows.map(formatRow).join('');
 
 describe('reading rows', () => {
-  it('finds all of what was written', () => {
+  it('finds every row that was written', () => {
     const rows = series(5);
     expect(parseRows(fileOf(rows))).toEqual({
       rows: 5,
@@ -24,11 +24,11 @@ describe('reading rows', () => {
     });
   });
 
-  it('finds nothing in nothing', () => {
+  it('finds no rows in an empty file', () => {
     expect(parseRows('')).toMatchObject({ rows: 0, last: undefined, lastRowAt: undefined, corrupt: [] });
   });
 
-  it('takes a file that was cut off anywhere for a shorter one', () => {
+  it('reads a file that is truncated at any point as a shorter file', () => {
     const rows = series(4);
     const text = fileOf(rows);
     fc.assert(
@@ -42,7 +42,7 @@ describe('reading rows', () => {
     );
   });
 
-  it('sees any character that was changed', () => {
+  it('detects any changed character', () => {
     const text = fileOf(series(4));
     fc.assert(
       fc.property(
@@ -57,18 +57,18 @@ describe('reading rows', () => {
     );
   });
 
-  it('tells the first of the rows that are missing, and counts those after it', () => {
+  it('reports the first missing row, and counts the rows after it', () => {
     const rows = series(9).filter(({ number }) => number !== 3 && number !== 4 && number !== 7);
     expect(parseRows(fileOf(rows))).toMatchObject({ rows: 6, firstMissing: 3, corrupt: [] });
   });
 
-  it('tells the lines that are repeated or out of place', () => {
+  it('reports lines that are repeated or out of order', () => {
     const [one, two, three] = series(3) as [Row, Row, Row];
     expect(parseRows(fileOf([one, two, two, three, one]))).toMatchObject({ rows: 3, corrupt: [3, 5] });
   });
 });
 
-it('the last row is the last sound one', () => {
+it('`last` is the last intact row', () => {
   const [one, two] = series(2) as [Row, Row];
   const altered = { ...two, writtenAt: two.writtenAt + 1 };
   expect(parseRows(fileOf([one, altered]))).toMatchObject({ rows: 1, last: one, corrupt: [2] });
@@ -77,7 +77,7 @@ it('the last row is the last sound one', () => {
 describe('loss', () => {
   const rows = series(10).map((row) => ({ ...row, acknowledgedAt: row.writtenAt + 5 }));
 
-  it('is nothing when everything acknowledged is there, and more', () => {
+  it('is zero when all acknowledged rows are present, even with later ones', () => {
     expect(lossOf(rows.slice(0, 8), parseRows(fileOf(rows)))).toEqual({
       rows: 0,
       milliseconds: 0,
@@ -85,7 +85,7 @@ describe('loss', () => {
     });
   });
 
-  it('reaches from the last row there is to the last one acknowledged', () => {
+  it('spans from the last recovered row to the last acknowledged row', () => {
     expect(lossOf(rows, parseRows(fileOf(rows.slice(0, 7))))).toEqual({
       rows: 3,
       milliseconds: 300,
@@ -93,11 +93,11 @@ describe('loss', () => {
     });
   });
 
-  it('is everything when nothing is there', () => {
+  it('covers all rows when none were recovered', () => {
     expect(lossOf(rows, parseRows(''))).toEqual({ rows: 10, milliseconds: 900, differs: false });
   });
 
-  it('is not hidden by rows of another database', () => {
+  it('is not hidden by rows from another database', () => {
     const others = series(10, 101);
     expect(lossOf(rows, parseRows(fileOf(others)))).toMatchObject({ differs: true });
   });

@@ -1,49 +1,47 @@
 /**
- * The rows that the lab's database writes, and what is made of a file of them
- * found somewhere else. Pure: `writer.ts` does the writing and reading. Each row
- * carries the checksum of itself and its predecessor, so a row that is missing,
- * altered or in the wrong place shows, and two databases whose last rows have
- * equal checksums are equal throughout.
+ * Formats, parses and compares the rows of the lab's database. `writer.ts` does the I/O. Each row's checksum covers
+ * the row and its predecessor's checksum. That reveals any missing, altered or misplaced row, and two databases are
+ * identical if their last checksums are equal.
  */
 import { createHash } from 'node:crypto';
 
 export interface Row {
-  /** From 1, without gaps. */
+  /** Starts at 1, without gaps. */
   readonly number: number;
-  /** Milliseconds since 1970, taken just before it was written. */
+  /** Unix milliseconds, taken just before the write. */
   readonly writtenAt: number;
   /** SHA-256, in hex, of the predecessor's checksum, the number and the time. */
   readonly checksum: string;
 }
 
-/** A row that is durable, and that the database's clients were told is there. */
+/** A row that is durable and was acknowledged to the client. */
 export interface Acknowledged extends Row {
-  /** Milliseconds since 1970. Only what was acknowledged before a cut must be in it. */
+  /** Unix milliseconds. A snapshot must contain the rows that were acknowledged before it was taken. */
   readonly acknowledgedAt: number;
 }
 
 export interface Rows {
-  /** How many whole and unaltered ones there are. */
+  /** The number of complete, unaltered rows. */
   readonly rows: number;
-  /** The last of these. */
+  /** The last of those rows. */
   readonly last: Row | undefined;
-  /** Milliseconds since 1970 at which the last one was written; undefined without rows. */
+  /** When the last row was written, in Unix milliseconds. Undefined if there are no rows. */
   readonly lastRowAt: number | undefined;
-  /** The lowest number that is absent although a higher one is there. */
+  /** The lowest row number that is missing although a higher one is present. */
   readonly firstMissing: number | undefined;
-  /** Lines, from 1, that are no row, out of place, or do not match their checksum. */
+  /** The numbers, from 1, of lines that are malformed, out of order or fail their checksum. */
   readonly corrupt: readonly number[];
-  /** Length, in bytes, of what is whole; a torn last line begins there. */
+  /** The length of the complete lines in bytes, which is the offset of a partial last line. */
   readonly wholeBytes: number;
 }
 
-/** What was lost, as the database that lost it knows. */
+/** The data loss, measured against the rows that the original database acknowledged. */
 export interface Loss {
-  /** Acknowledged rows that are not there. */
+  /** The number of acknowledged rows that are missing. */
   readonly rows: number;
-  /** From the last row there is to the last one acknowledged; 0 when nothing is lost. */
+  /** The time from the last recovered row to the last acknowledged row, or 0 if nothing was lost. */
   readonly milliseconds: number;
-  /** The row that both should have has another checksum: what is there is not a prefix of what was written. */
+  /** The last recovered row has a different checksum, so the recovered rows are not a prefix of the written ones. */
   readonly differs: boolean;
 }
 
@@ -58,14 +56,14 @@ export function formatRow({ number, writtenAt, checksum }: Row): string {
   return `${number},${writtenAt},${checksum}\n`;
 }
 
-/** A last line without its end is one that was being written: nobody was told that it is there. */
+/** Ignores an unterminated last line, which was still being written and was never acknowledged. */
 export function parseRows(text: string): Rows {
   const lines = text.split('\n');
   const torn = lines.pop() ?? '';
   const corrupt: number[] = [];
   let rows = 0;
   let last: Row | undefined;
-  /** The row before, sound or not: the next one's checksum holds its. */
+  /** The previous row, even if it is corrupt, because the next checksum depends on it. */
   let previous: Row | undefined;
   let firstMissing: number | undefined;
   for (const [index, line] of lines.entries()) {
@@ -75,7 +73,7 @@ export function parseRows(text: string): Rows {
       corrupt.push(index + 1);
       continue;
     }
-    // Without its predecessor a checksum cannot be told right from wrong.
+    // A checksum cannot be verified if the preceding row is missing.
     const matches = row.checksum === checksumOf(previous?.checksum ?? '', row.number, row.writtenAt);
     previous = row;
     if (row.number > due) firstMissing ??= due;
@@ -90,7 +88,7 @@ export function parseRows(text: string): Rows {
   return { rows, last, lastRowAt: last?.writtenAt, firstMissing, corrupt, wholeBytes };
 }
 
-/** @param acknowledged all rows of which the database said that they are there, in order */
+/** @param acknowledged all rows that the database acknowledged, in order */
 export function lossOf(acknowledged: readonly Acknowledged[], found: Rows): Loss {
   const lastThere = found.last?.number ?? 0;
   const lost = acknowledged.filter((row) => row.number > lastThere);

@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-it('what it acknowledged can be read back', async () => {
+it('acknowledged rows can be read back', async () => {
   const writer = await startWriter(directory, { rowsPerSecond: 1000 });
   await writer.reached(20);
   await writer.stop();
@@ -19,7 +19,7 @@ it('what it acknowledged can be read back', async () => {
   expect(found.rows).toBeGreaterThanOrEqual(20);
 });
 
-it('goes on where another one ended, over a torn last line', async () => {
+it('continues after another writer, discarding a partial last line', async () => {
   const first = await startWriter(directory, { rowsPerSecond: 1000 });
   await first.reached(3);
   await first.stop();
@@ -32,7 +32,7 @@ it('goes on where another one ended, over a torn last line', async () => {
   expect(await readRows(directory)).toMatchObject({ rows: total, corrupt: [], firstMissing: undefined });
 });
 
-it('refuses to go on after damaged rows', async () => {
+it('refuses to append to damaged rows', async () => {
   const writer = await startWriter(directory, { rowsPerSecond: 1000 });
   await writer.reached(3);
   await writer.stop();
@@ -41,7 +41,7 @@ it('refuses to go on after damaged rows', async () => {
   await expect(startWriter(directory, { rowsPerSecond: 1 })).rejects.toThrow(/damaged/);
 });
 
-it('does not make one wait for rows that never come', async () => {
+it('rejects a pending wait when the writer stops', async () => {
   const writer = await startWriter(directory, { rowsPerSecond: 1000 });
   const reached = writer.reached(1_000_000);
   await writer.stop();

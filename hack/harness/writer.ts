@@ -1,8 +1,7 @@
 /**
- * A database for the lab: appends rows to a file in a volume's directory and
- * makes each durable before it counts as acknowledged, so that what a recovery
- * lost is counted and not assumed. It runs in the process of the test, which
- * thereby knows what was acknowledged when the region is long gone.
+ * The lab's database. It appends rows to a file in a volume's directory, and syncs each row before acknowledging it,
+ * so that data loss can be measured. It runs in the test's process, which therefore still knows the acknowledged rows
+ * after the region is lost.
  */
 import { type FileHandle, mkdir, open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,23 +11,22 @@ import { type Acknowledged, formatRow, nextRow, parseRows, type Row, type Rows }
 const FILE = 'rows.csv';
 
 export interface WriterOptions {
-  /** Aimed at; less when the disk is slower. */
+  /** The target rate. A slow disk lowers it. */
   readonly rowsPerSecond: number;
 }
 
 export interface Writer {
-  /** Rows that are durable, oldest first; grows while it writes. */
+  /** The durable rows, oldest first. The array grows as rows are written. */
   readonly acknowledged: readonly Acknowledged[];
-  /** Resolves when this many rows are acknowledged. @throws what ended the writer before that */
+  /** Resolves when this many rows are acknowledged. @throws if the writer stops or fails first */
   reached(rows: number): Promise<void>;
-  /** Resolves when the row that is being written is done. @throws what ended the writer before */
+  /** Resolves when the current write has finished. @throws the error that stopped the writer earlier, if any */
   stop(): Promise<void>;
 }
 
 /**
- * Goes on after the rows that are there already, as a database does that comes
- * up on a restored volume: a torn last line is removed.
- * @throws Error when the rows that are there are not in order
+ * Appends to any existing rows, like a database that starts on a restored volume. A partial last line is removed.
+ * @throws Error if existing rows are corrupt or missing
  */
 export async function startWriter(directory: string, options: WriterOptions): Promise<Writer> {
   await mkdir(directory, { recursive: true });
@@ -45,21 +43,21 @@ export async function startWriter(directory: string, options: WriterOptions): Pr
   const ending = new AbortController();
   const done = writeRows(file, found.last, options, ending.signal, (row) => {
     acknowledged.push(row);
-    for (const look of waiting) look();
+    for (const check of waiting) check();
   });
-  // Told to whoever stops it or waits for it, not to the process.
+  // `stop` and `reached` report the error. Avoid an unhandled rejection until then.
   done.catch(() => undefined);
   return {
     acknowledged,
     reached: (rows) => {
       const enough = new Promise<void>((resolve) => {
-        const look = () => {
+        const check = () => {
           if (acknowledged.length < rows) return;
-          waiting.delete(look);
+          waiting.delete(check);
           resolve();
         };
-        waiting.add(look);
-        look();
+        waiting.add(check);
+        check();
       });
       const ended = done.then(() => {
         if (acknowledged.length < rows) throw new Error(`the writer ended after ${acknowledged.length} rows`);
@@ -73,7 +71,7 @@ export async function startWriter(directory: string, options: WriterOptions): Pr
   };
 }
 
-/** The rows in a directory; none when there is no file of them. */
+/** Reads the rows in a directory. A missing file counts as empty. */
 export async function readRows(directory: string): Promise<Rows> {
   try {
     return parseRows(await readFile(join(directory, FILE), 'utf8'));
@@ -94,7 +92,7 @@ async function writeRows(
   let previous = last;
   try {
     for (let written = 0; ; written++) {
-      // By the clock since the start, so that one slow row does not lower the rate.
+      // Schedule from the start time, so that one slow write does not lower the rate.
       const due = started + (written * 1000) / rowsPerSecond - performance.now();
       await pause(Math.max(0, due), undefined, { signal: ending }).catch(() => undefined);
       if (ending.aborted) return;

@@ -1,4 +1,4 @@
-# What the platform team provides: namespaces, a CRD, a priority class.
+# Platform resources: namespaces, a CRD and a PriorityClass.
 apiVersion: v1
 kind: Namespace
 metadata:

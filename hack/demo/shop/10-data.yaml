@@ -1,4 +1,4 @@
-# State: a Postgres-like StatefulSet with a volume claim, Redis, and a message queue.
+# State: a Postgres-like StatefulSet with a PVC, Redis, and a message queue.
 apiVersion: v1
 kind: Secret
 metadata: { name: db-credentials, namespace: shop-data }
@@ -12,7 +12,7 @@ kind: Secret
 metadata: { name: db-tls, namespace: shop-data }
 type: Opaque
 data:
-  # Bytes that are no text: they must arrive as they are.
+  # Binary data, which must be restored unchanged.
   keystore.p12: AAECAwQFBgcICQoLDA0OD/Dx8vP09fb3+Pn6+/z9/v8=
 ---
 apiVersion: v1

@@ -1,4 +1,4 @@
-# The shop: five services, what each needs, and the way in.
+# The shop: five services, their dependencies, and an Ingress.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: shop-common, namespace: shop }
