@@ -1,8 +1,7 @@
 /**
- * A small application in an older and a newer state, so that restoring the one
- * over the other needs every kind of write: what is new is created, what has
- * changed is applied, what cannot be changed is deleted and made anew, and what
- * goes before its owner is given it afterwards.
+ * A small application in an older and a newer state. Restoring the newer over the older needs every kind of write: new
+ * objects are created, changed ones are applied, immutable ones are deleted and recreated, and objects that are
+ * restored before their owner get their owner reference patched in afterwards.
  */
 import { groupOf, type KubeObject, objectKey } from '../../../src/api/object.ts';
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
@@ -13,23 +12,23 @@ import { specFor, untilServed } from './support.ts';
 
 const HOLD = 'example.com/hold';
 const WRITER = { fieldManager: 'somebody', force: true };
-/** What is listed to see that nothing is there twice; what controllers make of it has names of its own. */
+/** The kinds checked for duplicates. Kinds that controllers create are omitted because their names are generated. */
 const LISTED = ['ConfigMap', 'Secret', 'Service', 'ServiceAccount', 'Deployment.apps'] as const;
 
 export interface Awkward {
   readonly namespace: string;
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
-  /** Keys of what both states have and the newer can be changed into in place. */
+  /** Keys of the objects that exist in both states and must be updated in place. */
   readonly mustStay: readonly string[];
-  /** Keys of what somebody else has in the target. */
+  /** Keys of the objects in the target that Antipode does not own. */
   readonly foreigners: readonly string[];
-  /** Keys of what a namespace has beside what is restored. */
+  /** Keys of the objects expected in the namespace besides the restored ones. */
   readonly others: readonly string[];
   older(source: Cluster, signal: AbortSignal): Promise<void>;
   newer(source: Cluster, signal: AbortSignal): Promise<void>;
   foreign(target: Cluster, signal: AbortSignal): Promise<void>;
-  /** By key. */
+  /** Lists the namespace's objects by key. */
   listed(cluster: Cluster, signal: AbortSignal): Promise<ReadonlyMap<string, KubeObject>>;
   /** @param kind e.g. `ReplicaSet.apps` */
   ofKind(cluster: Cluster, kind: string, signal: AbortSignal): Promise<readonly KubeObject[]>;
@@ -39,18 +38,18 @@ export interface Awkward {
 export function awkward(name: string): Awkward {
   const namespace = name;
   const group = `${name}.example.com`;
-  const object = (apiVersion: string, kind: string, its: string, rest: object = {}): KubeObject => ({
+  const object = (apiVersion: string, kind: string, objectName: string, rest: object = {}): KubeObject => ({
     apiVersion,
     kind,
-    metadata: { name: its, namespace },
+    metadata: { name: objectName, namespace },
     ...rest,
   });
   const owned = (base: KubeObject, { apiVersion, kind, metadata }: KubeObject): KubeObject => {
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' };
     return { ...base, metadata: { ...base.metadata, ownerReferences: [owner] } };
   };
-  const configMap = (its: string, value: string): KubeObject =>
-    object('v1', 'ConfigMap', its, { data: { value } });
+  const configMap = (objectName: string, value: string): KubeObject =>
+    object('v1', 'ConfigMap', objectName, { data: { value } });
   const held = (value: string): KubeObject => {
     const base = configMap('held', value);
     return { ...base, metadata: { ...base.metadata, finalizers: [HOLD] } };
@@ -60,7 +59,7 @@ export function awkward(name: string): Awkward {
   const widget = (size: number): KubeObject => object(`${group}/v1`, 'Widget', 'gadget', { spec: { size } });
   const web = (app: string): KubeObject => deployment(object('apps/v1', 'Deployment', 'web'), app);
   const webhook = webhookFor(name, namespace, group);
-  const key = (kind: string, its: string): string => `${kind}/${namespace}/${its}`;
+  const key = (kind: string, objectName: string): string => `${kind}/${namespace}/${objectName}`;
 
   return {
     namespace,
@@ -74,25 +73,26 @@ export function awkward(name: string): Awkward {
       key('ServiceAccount', 'default'),
     ],
     older: async (source, signal) => {
-      const put = (made: KubeObject) => source.apply(made, WRITER, signal);
+      const put = (desired: KubeObject) => source.apply(desired, WRITER, signal);
       await put({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
       await put(JSON.parse(JSON.stringify(definition(group))));
       await put(
         object('v1', 'Service', 'web', { spec: { selector: { app: 'old' }, ports: [{ port: 80 }] } }),
       );
-      for (const made of [configMap('settings', '1'), held('1'), secret('first')]) await put(made);
+      for (const desired of [configMap('settings', '1'), held('1'), secret('first')]) await put(desired);
       await put(owned(configMap('state', '1'), await put(web('old'))));
       await untilServed(source, widget(1), signal);
       await put(widget(1));
     },
     newer: async (source, signal) => {
-      const put = (made: KubeObject) => source.apply(made, WRITER, signal);
+      const put = (desired: KubeObject) => source.apply(desired, WRITER, signal);
       await put(object('v1', 'ServiceAccount', 'web'));
       await put(webhook);
       await put(
         object('v1', 'Service', 'web', { spec: { selector: { app: 'new' }, ports: [{ port: 80 }] } }),
       );
-      for (const made of [configMap('settings', '2'), held('2'), configMap('added', '2')]) await put(made);
+      for (const desired of [configMap('settings', '2'), held('2'), configMap('added', '2')])
+        await put(desired);
       await put(owned(configMap('child', '2'), await put(widget(2))));
       for (const gone of [secret('first'), configMap('state', '1'), web('old')])
         await removeOne(source, gone, signal);
@@ -115,18 +115,18 @@ export function awkward(name: string): Awkward {
         const at = { namespace, name: 'held' };
         if (type !== undefined && (await cluster.get(type, at, signal)) !== undefined)
           await cluster.mergePatch(type, at, { metadata: { finalizers: null } }, signal);
-        for (const [kind, its] of [
+        for (const [kind, objectName] of [
           ['ValidatingWebhookConfiguration.admissionregistration.k8s.io', name],
           ['CustomResourceDefinition.apiextensions.k8s.io', `widgets.${group}`],
           ['Namespace', namespace],
         ] as const)
-          await removeNamed(cluster, kind, its, signal);
+          await removeNamed(cluster, kind, objectName, signal);
       }
     },
   };
 }
 
-/** `Deployment.apps` */
+/** @param kind e.g. `Deployment.apps` */
 async function typeNamed(cluster: Cluster, kind: string, signal: AbortSignal) {
   const [first = '', ...group] = kind.split('.');
   return cluster.typeFor({ group: group.join('.'), kind: first }, signal);
@@ -148,7 +148,7 @@ async function removeOne(cluster: Cluster, object: KubeObject, signal: AbortSign
   if (type !== undefined && namespace !== undefined) await cluster.remove(type, { namespace, name }, signal);
 }
 
-/** Its Pods need the ConfigMap `state`, which it owns: that one has to go first. */
+/** The Pods need the ConfigMap `state`, which the Deployment owns, so the ConfigMap is restored before its owner. */
 const deployment = (base: KubeObject, app: string): KubeObject => ({
   ...base,
   spec: {

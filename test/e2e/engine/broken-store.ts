@@ -1,7 +1,6 @@
 /**
- * Run by store-faults.test.ts in a mount namespace of its own: publishes a
- * small point into the directory, then, when told to go on, one that is too
- * large or comes too late. Prints what happened as JSON.
+ * Run by store-faults.test.ts in a private mount namespace. Publishes a small point, waits for a line on stdin, then
+ * tries to publish a large one into the full or read-only directory. Prints the outcome as JSON.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -19,7 +18,7 @@ const signal = new AbortController().signal;
 const store = directoryStore(directory);
 const engine = nativeEngine({ store, clock, log: silent });
 
-async function publishOf(name: string, bytes: number): Promise<void> {
+async function publishPoint(name: string, bytes: number): Promise<void> {
   const object = {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -48,10 +47,10 @@ async function publishOf(name: string, bytes: number): Promise<void> {
   await publish({ draft, objects, namespaces: ['shop'] }, store, silent, signal);
 }
 
-await publishOf('dr-shop-1', 100);
+await publishPoint('dr-shop-1', 100);
 console.log('published');
 await once(process.stdin, 'data');
-const error: unknown = await publishOf('dr-shop-2', 200_000).catch((thrown: unknown) => thrown);
+const error: unknown = await publishPoint('dr-shop-2', 200_000).catch((thrown: unknown) => thrown);
 const points = await engine.points(scenario, signal);
 await engine.open('dr-shop-1', signal);
 console.log(

@@ -1,7 +1,6 @@
 /**
- * Captures through the mirror of a real API server: what costs nothing when
- * nothing changes, and what must be seen all the same. A point that is said to
- * be current although the source has moved on would be a lie about the RPO.
+ * Captures through the watch cache (mirror) of a real API server. An idle source must cost almost nothing, yet no change
+ * may be missed: reporting a stale point as current would misstate the RPO.
  */
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -32,11 +31,11 @@ const scenario = { namespace: 'dr', name: `mirror-${run}`, uid: `uid-${run}` };
 const signal = new AbortController().signal;
 const spec = specFor([namespace]);
 const OBJECTS = 2000;
-const PATIENCE = { timeout: 120_000, interval: 250 };
+const WAIT = { timeout: 120_000, interval: 250 };
 
-/** The machine's, and what a test has let pass at once. */
-let passed = 0;
-const clock: Clock = { ...systemClock, tick: () => tick(systemClock.tick() + passed) };
+/** Milliseconds that tests have added to the system's monotonic clock. */
+let skipped = 0;
+const clock: Clock = { ...systemClock, tick: () => tick(systemClock.tick() + skipped) };
 
 let lab: Lab;
 let directory: string;
@@ -56,34 +55,34 @@ const capture = (): Promise<CaptureResult> =>
 async function verified(result: CaptureResult): Promise<PublishedPoint> {
   if (result.kind !== 'captured') throw new Error(`not captured: ${JSON.stringify(result).slice(0, 500)}`);
   const regions = { source: client.cluster, recovery: undefined };
-  const proof = await engine.verify(result.point, spec, regions, signal);
-  expect(proof).toMatchObject({ kind: 'verified' });
+  const verification = await engine.verify(result.point, spec, regions, signal);
+  expect(verification).toMatchObject({ kind: 'verified' });
   return result.point;
 }
 
-/** Captures until there is nothing more to capture: controllers have come to rest. */
-function atRest(): Promise<PublishedPoint> {
+/** Captures until the result is unchanged, which means that the controllers have settled. */
+function settledPoint(): Promise<PublishedPoint> {
   return vi.waitFor(async () => {
     const result = await capture();
     if (result.kind === 'unchanged') return result.point;
     await verified(result);
-    throw new Error('something had changed');
-  }, PATIENCE);
+    throw new Error('the source is still changing');
+  }, WAIT);
 }
 
-/** Captures until watches alone tell that nothing has changed: those that were broken off are open again. */
+/** Captures until the watches alone confirm that nothing has changed, so interrupted watches have reopened. */
 async function watching(): Promise<void> {
   await vi.waitFor(async () => {
     const { result, verbs } = await measured(capture);
     if (result.kind === 'captured') await verified(result);
     expect(result.kind).toBe('unchanged');
     expect(verbs.length).toBeLessThan(5);
-  }, PATIENCE);
+  }, WAIT);
 }
 
-/** The next point, as soon as the watches have told of what has changed. */
+/** Returns the next point, once the watches have delivered a change. */
 function nextPoint(): Promise<PublishedPoint> {
-  return vi.waitFor(async () => verified(await capture()), PATIENCE);
+  return vi.waitFor(async () => verified(await capture()), WAIT);
 }
 
 async function measured<T>(work: () => Promise<T>) {
@@ -111,7 +110,7 @@ beforeAll(async () => {
       await client.cluster.create(configMap(name, name), signal);
   };
   await Promise.all(Array.from({ length: 16 }, seed));
-  await atRest();
+  await settledPoint();
 });
 
 afterAll(async () => {
@@ -127,22 +126,22 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-describe('a source in which nothing changes', () => {
+describe('an idle source', () => {
   test('costs fewer than five requests', async () => {
     await watching();
-    const before = await atRest();
+    const before = await settledPoint();
     const cycles = [];
     for (let cycle = 0; cycle < 5; cycle += 1) cycles.push(await measured(capture));
     for (const { result, verbs } of cycles) {
       expect(result).toMatchObject({ kind: 'unchanged', point: { digest: before.digest } });
-      // Those of the mirror itself fall in here too.
+      // The count includes the mirror's own requests.
       expect(verbs.length).toBeLessThan(5);
     }
     recordTiming('idle capture of 2,000 objects', Math.min(...cycles.map(({ took }) => took)));
     expect(before.manifest.objects.length).toBeGreaterThanOrEqual(OBJECTS);
   });
 
-  test('is confirmed as of a moment that moves on, and never of the future', async () => {
+  test('is confirmed with a timestamp that advances and is never in the future', async () => {
     const first = await capture();
     if (first.kind !== 'unchanged') throw new Error(first.kind);
     expect(first.asOf).toBeLessThanOrEqual(Date.now());
@@ -151,23 +150,23 @@ describe('a source in which nothing changes', () => {
         const later = await capture();
         if (later.kind !== 'unchanged') throw new Error(later.kind);
         expect(later.asOf).toBeGreaterThan(first.asOf);
-        // Half of the RPO: no older view of the source may be called current.
+        // A view of the source that is older than half the RPO must not count as current.
         expect(Date.now() - later.asOf).toBeLessThan(151_000);
       },
       { timeout: 90_000, interval: 1000 },
     );
   });
 
-  test('is captured anew once the scenario was forgotten', async () => {
-    const before = await atRest();
+  test('is captured again after the scenario is evicted from the cache', async () => {
+    const before = await settledPoint();
     engine.forget(scenario);
     const after = await verified(await capture());
     expect(after.manifest.name).not.toBe(before.manifest.name);
     expect(keysOf(after)).toEqual(keysOf(before));
   });
 
-  test('is still unchanged when only the state of an object is written', async () => {
-    await atRest();
+  test('is still unchanged when only the status of an object is written', async () => {
+    await settledPoint();
     await apply(lab.source, {
       apiVersion: 'v1',
       kind: 'Service',
@@ -183,14 +182,14 @@ describe('a source in which nothing changes', () => {
     const version = await lab.source.kubectl(['-n', namespace, ...get]);
     const captured = point.manifest.objects.find(({ key }) => key === `Service/${namespace}/lonely`);
     expect(version).not.toBe(captured?.resourceVersion);
-    expect(await atRest()).toMatchObject({ digest: point.digest });
+    expect(await settledPoint()).toMatchObject({ digest: point.digest });
   });
 });
 
 describe('a change', () => {
-  test('is captured with everything else, and nothing is read again for it', async () => {
+  test('to one object produces a complete point without listing anything again', async () => {
     await watching();
-    const before = await atRest();
+    const before = await settledPoint();
     const change = () =>
       client.cluster.apply(configMap('setting-7', 'changed'), { fieldManager: 'test', force: true }, signal);
     await change();
@@ -205,14 +204,14 @@ describe('a change', () => {
     expect(opened.object(`ConfigMap/${namespace}/setting-8`)?.['data']).toEqual({ value: 'setting-8' });
   });
 
-  test('may be that an object is gone', async () => {
-    await atRest();
+  test('that deletes an object is captured', async () => {
+    await settledPoint();
     await lab.source.kubectl(['-n', namespace, 'delete', 'configmap/setting-3']);
     expect(keysOf(await nextPoint())).not.toContain(`ConfigMap/${namespace}/setting-3`);
   });
 
-  test('may be of a kind that was not there before', async () => {
-    await atRest();
+  test('to a newly defined kind is captured', async () => {
+    await settledPoint();
     await apply(lab.source, definition(group));
     await untilEstablished(lab.source, [`widgets.${group}`]);
     await apply(lab.source, widget(namespace, group));
@@ -223,8 +222,8 @@ describe('a change', () => {
           `CustomResourceDefinition.apiextensions.k8s.io/widgets.${group}`,
         ]),
       );
-    }, PATIENCE);
-    await atRest();
+    }, WAIT);
+    await settledPoint();
     await lab.source.kubectl([
       '-n',
       namespace,
@@ -239,9 +238,9 @@ describe('a change', () => {
   });
 });
 
-describe('a source that cannot be heard', () => {
-  test('is never called unchanged, and what happened meanwhile is in the next point', async () => {
-    await atRest();
+describe('an unreachable source', () => {
+  test('is never reported as unchanged, and changes during the outage are in the next point', async () => {
+    await settledPoint();
     await lab.source.link.cut();
     try {
       await lab.source.kubectl(['-n', namespace, 'delete', 'configmap/setting-4']);
@@ -252,8 +251,8 @@ describe('a source that cannot be heard', () => {
     expect(keysOf(await nextPoint())).not.toContain(`ConfigMap/${namespace}/setting-4`);
   });
 
-  test('because it was killed is read on where it was', async () => {
-    await atRest();
+  test('is watched again after its control plane restarts', async () => {
+    await settledPoint();
     await lab.source.stopControlPlane();
     await expect(capture()).rejects.toMatchObject({ name: 'KubeError' });
     await lab.source.start();
@@ -261,13 +260,13 @@ describe('a source that cannot be heard', () => {
     expect(keysOf(await nextPoint())).not.toContain(`ConfigMap/${namespace}/setting-5`);
   });
 
-  test('because its history has expired is read anew, and nothing of what happened is missed', async () => {
+  test('is listed again if its watch history has expired, so no change is missed', async () => {
     await watching();
     const before = client.restarts.length;
     await lab.source.link.cut();
     try {
       await lab.source.kubectl(['-n', namespace, 'delete', 'configmap/setting-6']);
-      // A started server knows no history from before its start, and its storage has none either.
+      // A restarted API server has no cached history, and forgetHistory removes it from storage too.
       await lab.source.stopControlPlane();
       await lab.source.start();
       await lab.source.forgetHistory();
@@ -275,13 +274,13 @@ describe('a source that cannot be heard', () => {
       await lab.source.link.heal();
     }
     expect(keysOf(await nextPoint())).not.toContain(`ConfigMap/${namespace}/setting-6`);
-    // The point may have been read past the watches, which are opened again after a pause.
-    await vi.waitFor(() => expect(new Set(client.restarts.slice(before))).toContain('Gone'), PATIENCE);
+    // The capture may have byskipped the watches, which reopen after a backoff.
+    await vi.waitFor(() => expect(new Set(client.restarts.slice(before))).toContain('Gone'), WAIT);
     await watching();
   });
 });
 
-test('an API whose server is down is known to discovery', async () => {
+test('an API whose server is down is reported by discovery and in the warnings of the point', async () => {
   const name = `v1.down-${run}.example.com`;
   await apply(lab.source, {
     apiVersion: 'apiregistration.k8s.io/v1',
@@ -303,7 +302,7 @@ test('an API whose server is down is known to discovery', async () => {
       expect(failed).toContainEqual(
         expect.objectContaining({ group: `down-${run}.example.com`, version: 'v1' }),
       );
-    }, PATIENCE);
+    }, WAIT);
     const warnings = (await nextPoint()).manifest.warnings ?? [];
     expect(warnings.join()).toContain(`down-${run}.example.com/v1`);
   } finally {
@@ -312,19 +311,19 @@ test('an API whose server is down is known to discovery', async () => {
 });
 
 test('a point that was damaged in the store is replaced within the hour, although nothing changes', async () => {
-  const before = await atRest();
+  const before = await settledPoint();
   const archive = join(directory, archiveKey(before.manifest.name));
   const body = await readFile(archive);
   const middle = body.length >> 1;
   body[middle] = (body[middle] ?? 0) ^ 1;
   await writeFile(archive, body);
 
-  passed += REVERIFY_INTERVAL;
+  skipped += REVERIFY_INTERVAL;
   const after = await verified(await capture());
 
   expect(after.manifest.name).not.toBe(before.manifest.name);
   expect(after.manifest.warnings?.join()).toContain(`recovery point ${before.manifest.name}`);
   expect(keysOf(after)).toEqual(keysOf(before));
   expect((await engine.open(after.manifest.name, signal)).digest).toBe(after.digest);
-  expect(await atRest()).toMatchObject({ digest: after.digest });
+  expect(await settledPoint()).toMatchObject({ digest: after.digest });
 });

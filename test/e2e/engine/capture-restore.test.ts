@@ -1,4 +1,4 @@
-/** From one real cluster into another: what arrives, what does not, and to whom it belongs there. */
+/** Captures in one real cluster and restores in another: which objects arrive, in what state, and who owns them. */
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ const namespace = `engine-${run}`;
 const group = `e${run}.example.com`;
 const scenario = { namespace: 'dr', name: `shop-${run}`, uid: `uid-${run}` };
 const signal = new AbortController().signal;
-/** Of those that an API server gives to nobody by itself while there are others. */
+/** In the static band, which the API server allocates automatically only as a last resort. */
 const NODE_PORT = 30_031;
 
 let lab: Lab;
@@ -87,7 +87,7 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'antipode-e2e-'));
   engine = nativeEngine({ store: directoryStore(directory), clock, log: silent });
   await seedSource();
-  // Somebody in the target holds the node port of the source: it could not be replayed unnoticed.
+  // Occupy the source's node port in the target, so that the restore cannot reuse it.
   await apply(lab.recovery, {
     apiVersion: 'v1',
     kind: 'Service',
@@ -115,7 +115,7 @@ afterAll(async () => {
 });
 
 describe('a captured point', () => {
-  test('has the application and what it refers to, and not what its controllers make anew', () => {
+  test('contains the application and its dependencies, but not objects that controllers recreate', () => {
     const keys = captured.manifest.objects.map(({ key }) => key);
     expect(keys).toEqual(
       expect.arrayContaining([
@@ -131,14 +131,21 @@ describe('a captured point', () => {
         `Ingress.networking.k8s.io/${namespace}/web`,
       ]),
     );
-    const made = ['Pod/', 'ReplicaSet.apps/', 'EndpointSlice', 'Endpoints/', 'Event', 'ControllerRevision'];
-    expect(keys.filter((key) => made.some((kind) => key.startsWith(kind)))).toEqual([]);
+    const generated = [
+      'Pod/',
+      'ReplicaSet.apps/',
+      'EndpointSlice',
+      'Endpoints/',
+      'Event',
+      'ControllerRevision',
+    ];
+    expect(keys.filter((key) => generated.some((kind) => key.startsWith(kind)))).toEqual([]);
     const leftOut = captured.manifest.leftOut.map(({ key }) => key);
     expect(leftOut.filter((key) => key.startsWith('Pod/'))).toHaveLength(3);
     expect(captured.manifest.volumesWithoutData).toEqual([`PersistentVolumeClaim/${namespace}/data-db-0`]);
   });
 
-  test('is verified against the living source', async () => {
+  test('is verified against the live source', async () => {
     const result = await engine.verify(captured, spec, { source, recovery: undefined }, signal);
     expect(result).toMatchObject({ kind: 'verified', compared: captured.manifest.objects.length });
   });
@@ -173,15 +180,15 @@ describe('a captured point', () => {
     );
     expect(result).toEqual({
       kind: 'mismatch',
-      differences: [`Secret/${namespace}/db was in the source and is missing from the copy`],
+      differences: [`Secret/${namespace}/db existed in the source but is missing from the recovery point`],
     });
   });
 });
 
 describe('restored into another cluster', () => {
   beforeAll(async () => {
-    const obstacles = await engine.preflight(point, scenario, target, signal);
-    if (obstacles.length > 0) throw new Error(JSON.stringify(obstacles));
+    const blockers = await engine.preflight(point, scenario, target, signal);
+    if (blockers.length > 0) throw new Error(JSON.stringify(blockers));
     await restoreAll(engine, point, scenario, target, signal);
     for (const workload of ['deployment/web', 'statefulset/db'])
       await lab.recovery.kubectl(['-n', namespace, 'rollout', 'status', workload, '--timeout=120s']);
@@ -193,7 +200,7 @@ describe('restored into another cluster', () => {
     expect(secret['type']).toBe('Opaque');
   });
 
-  test('everything is what was captured, but for what its cluster decides', async () => {
+  test('every object matches the capture, except for fields that the cluster assigns', async () => {
     for (const { key } of point.manifest.objects) {
       const object = point.object(key);
       if (object === undefined) throw new Error(`${key} is not in the point`);
@@ -206,20 +213,20 @@ describe('restored into another cluster', () => {
           signal,
         ));
       if (live === undefined) throw new Error(`${key} is not in the target`);
-      // In the first format, which leaves out node ports: one of them is taken here.
+      // Digest format 1 ignores node ports, one of which is taken in the target.
       expect.soft(objectDigest(live, 1), key).toBe(objectDigest(object, 1));
       expect.soft(live.metadata.uid, key).not.toBe(object.metadata.uid);
     }
   });
 
-  test('addresses, node ports and volumes are the own ones of the target', async () => {
+  test('addresses, node ports and volumes are assigned by the target', async () => {
     const [here, there] = await Promise.all([read(source, 'Service', 'web'), read(target, 'Service', 'web')]);
     expect(nodePortOf(here)).toBe(NODE_PORT);
     expect(nodePortOf(there)).not.toBe(NODE_PORT);
     expect(await address(target)).not.toBe(await address(source));
-    const claim = await read(target, 'PersistentVolumeClaim', 'data-db-0');
-    expect(textAt(claim, 'status', 'phase')).toBe('Bound');
-    expect(textAt(claim, 'spec', 'volumeName')).not.toBe(
+    const pvc = await read(target, 'PersistentVolumeClaim', 'data-db-0');
+    expect(textAt(pvc, 'status', 'phase')).toBe('Bound');
+    expect(textAt(pvc, 'spec', 'volumeName')).not.toBe(
       textAt(await read(source, 'PersistentVolumeClaim', 'data-db-0'), 'spec', 'volumeName'),
     );
   });
@@ -242,7 +249,7 @@ describe('restored into another cluster', () => {
     expect(owners).toContain(db.metadata.uid);
   });
 
-  test('an owned object is owned by the namesake of its owner, under the uid it has there', async () => {
+  test('owner references use the uid of the restored owner', async () => {
     const [child, parent] = [
       await read(target, 'ConfigMap', 'child'),
       await read(target, 'ConfigMap', 'settings'),
@@ -260,7 +267,7 @@ describe('restored into another cluster', () => {
     expect(await engine.preflight(point, scenario, target, signal)).toEqual([]);
   });
 
-  test('a newer point takes away what is gone from the source, and leaves what others added', async () => {
+  test('a newer point removes fields deleted in the source, and keeps fields added by others', async () => {
     await lab.recovery.kubectl(['-n', namespace, 'annotate', 'configmap/settings', 'seen-by=monitoring']);
     await lab.source.kubectl([
       '-n',
@@ -281,22 +288,22 @@ describe('restored into another cluster', () => {
     });
   });
 
-  test('a change after the capture is counted and does not spoil the proof', async () => {
+  test('a change after the capture is counted and does not fail verification', async () => {
     const result = await engine.verify(captured, spec, { source, recovery: undefined }, signal);
     expect(result).toMatchObject({ kind: 'verified' });
     expect(result.kind === 'verified' && result.changedSince).toBeGreaterThan(0);
   });
 
-  test('to another scenario all of it is foreign, the namespace excepted', async () => {
+  test('another scenario sees the objects as foreign, except for the namespace', async () => {
     const other = { ...scenario, name: 'other' };
-    const obstacles = await engine.preflight(point, other, target, signal);
-    expect(obstacles.map((outcome) => outcome.kind)).toContain('foreign');
-    expect(JSON.stringify(obstacles)).toContain(`belongs to the scenario dr.${scenario.name}`);
-    expect(JSON.stringify(obstacles)).not.toContain(`"key":"Namespace/${namespace}"`);
+    const blockers = await engine.preflight(point, other, target, signal);
+    expect(blockers.map((outcome) => outcome.kind)).toContain('foreign');
+    expect(JSON.stringify(blockers)).toContain(`belongs to the scenario dr.${scenario.name}`);
+    expect(JSON.stringify(blockers)).not.toContain(`"key":"Namespace/${namespace}"`);
   });
 });
 
-/** resourceVersion of every object of the point that controllers do not write to by themselves. */
+/** Returns the resourceVersions of the objects whose kinds controllers do not update in the background. */
 async function versions(): Promise<Record<string, string | undefined>> {
   const quiet = ['Secret', 'ConfigMap', 'ServiceAccount', 'Service'];
   const lists = await Promise.all(quiet.map((kind) => listed(target, kind)));

@@ -1,4 +1,4 @@
-/** What has stopped or spoiled recoveries elsewhere, each as a case: what is done, and what is said. */
+/** Well-known causes of failed recoveries. Each case checks what Antipode does and what it reports. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ import { apply, clock, connect, pointOf, silent, specFor, untilServed } from './
 
 const run = Date.now().toString(36);
 const signal = new AbortController().signal;
-const made = new Set<string>();
+const toDelete = new Set<string>();
 
 let lab: Lab;
 let source: Cluster;
@@ -38,15 +38,15 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const cluster of [lab.source, lab.recovery])
-    await cluster.kubectl(['delete', '--ignore-not-found', '--wait=false', ...made]);
+    await cluster.kubectl(['delete', '--ignore-not-found', '--wait=false', ...toDelete]);
   await Promise.all([source.close(), target.close()]);
   await rm(directory, { recursive: true, force: true });
 });
 
-/** A namespace of its own for a case, in these clusters; the scenario is named after it. */
+/** Creates a namespace for one case in these clusters. The scenario is named after it. */
 async function aCase(name: string, ...clusters: readonly LabCluster[]) {
   const namespace = `case-${name}-${run}`;
-  made.add(`namespace/${namespace}`);
+  toDelete.add(`namespace/${namespace}`);
   const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
   for (const cluster of clusters) await apply(cluster, home);
   return { namespace, scenario: { namespace: 'dr', name: namespace, uid: 'u' } };
@@ -56,7 +56,7 @@ type Case = Awaited<ReturnType<typeof aCase>>;
 const capture = ({ namespace, scenario }: Case): Promise<OpenPoint> =>
   pointOf(engine, scenario, specFor([namespace]), source, signal);
 
-/** Everything of the point, once. */
+/** Restores all objects of the point, without retries. */
 function restoreOnce(
   { scenario }: Case,
   point: OpenPoint,
@@ -66,23 +66,23 @@ function restoreOnce(
   return engine.restore(point, keys, scenario, target, { conflicts }, signal);
 }
 
-/** Everything of the point, trying again what is blocked. */
+/** Restores all objects of the point and retries blocked ones. */
 async function restoreWhole(
-  its: Case,
+  testCase: Case,
   point: OpenPoint,
   conflicts: RestoreOptions['conflicts'] = 'Report',
 ): Promise<readonly ApplyOutcome[]> {
   for (let attempt = 0; attempt < 480; attempt += 1) {
-    const outcomes = await restoreOnce(its, point, conflicts);
+    const outcomes = await restoreOnce(testCase, point, conflicts);
     if (outcomes.every(({ kind }) => kind === 'applied')) return outcomes;
-    const hopeless = outcomes.find(({ kind }) => kind === 'refused' || kind === 'foreign');
-    if (hopeless !== undefined) throw new Error(JSON.stringify(hopeless));
+    const permanent = outcomes.find(({ kind }) => kind === 'refused' || kind === 'foreign');
+    if (permanent !== undefined) throw new Error(JSON.stringify(permanent));
     await clock.sleep(millis(250), signal);
   }
-  throw new Error(JSON.stringify(obstaclesOf(await restoreOnce(its, point, conflicts))));
+  throw new Error(JSON.stringify(blockersOf(await restoreOnce(testCase, point, conflicts))));
 }
 
-const obstaclesOf = (outcomes: readonly ApplyOutcome[]) =>
+const blockersOf = (outcomes: readonly ApplyOutcome[]) =>
   outcomes.flatMap((outcome) => (outcome.kind === 'applied' ? [] : [outcome]));
 const notesOf = (outcomes: readonly ApplyOutcome[]): string =>
   outcomes.flatMap((outcome) => (outcome.kind === 'applied' ? (outcome.note ?? []) : [])).join('; ');
@@ -98,7 +98,7 @@ async function eventually(what: string, holds: () => Promise<boolean>): Promise<
     if (await holds()) return;
     await clock.sleep(millis(250), signal);
   }
-  throw new Error(`never: ${what}`);
+  throw new Error(`timed out waiting until ${what}`);
 }
 
 const configMap = (namespace: string, name: string, parts: object = {}): object => ({
@@ -122,13 +122,13 @@ const deployment = (namespace: string, name: string, app: string, replicas = 1):
   },
 });
 
-test('case 14, the recovery region is full: the run ends with object, quota and remedy named, the earlier point stays, and a later run completes it', async () => {
+test('case 14, the recovery region is full: the execution fails naming the object, quota and remedy, the point is kept, and a later execution completes', async () => {
   const bench = await setUp(lab, 'full', application, { stepTimeout: '30s' });
   try {
     const { namespace } = bench;
     await lab.recovery.kubectl(['create', 'namespace', namespace]);
     await lab.recovery.kubectl(['-n', namespace, 'create', 'quota', 'small', '--hard=count/secrets=0']);
-    // One that has not been counted yet refuses in other words.
+    // Until the quota's usage has been calculated, the API server rejects writes with a different message.
     const counted = '--for=jsonpath={.status.used.count/secrets}=0';
     await lab.recovery.kubectl(['-n', namespace, 'wait', 'quota/small', counted, '--timeout=120s']);
     const status = await drive(bench, await bench.execute('failover-1'));
@@ -150,27 +150,29 @@ test('case 14, the recovery region is full: the run ends with object, quota and 
   }
 });
 
-describe('case 15, fields that cannot be changed', () => {
-  test('a workload with another selector is reported with the field, or deleted and made anew when asked to', async () => {
-    const its = await aCase('selector', lab.source);
-    const { namespace } = its;
+describe('case 15, immutable fields', () => {
+  test('a workload with a different selector is reported with the field, or recreated with conflicts: Recreate', async () => {
+    const testCase = await aCase('selector', lab.source);
+    const { namespace } = testCase;
     const id = { namespace, name: 'web' };
     await apply(lab.source, deployment(namespace, 'web', 'old'), configMap(namespace, 'settings'));
-    await restoreWhole(its, await capture(its));
+    await restoreWhole(testCase, await capture(testCase));
     const before = await read(target, 'Deployment', 'apps', id);
     await lab.source.kubectl(['-n', namespace, 'delete', 'deployment/web']);
     await apply(lab.source, deployment(namespace, 'web', 'new'));
-    const newer = await capture(its);
+    const newer = await capture(testCase);
 
-    const [reported] = obstaclesOf(await restoreOnce(its, newer));
+    const [reported] = blockersOf(await restoreOnce(testCase, newer));
     expect(reported).toMatchObject({ kind: 'refused', key: `Deployment.apps/${namespace}/web` });
-    expect(reported?.message).toMatch(/spec\.selector.*cannot be changed.*spec\.replication\.conflicts/);
+    expect(reported?.message).toMatch(/immutable fields \(spec\.selector.*spec\.replication\.conflicts/);
     expect(uidOf(await read(target, 'Deployment', 'apps', id))).toBe(uidOf(before));
 
-    const outcomes = await restoreWhole(its, newer, 'Recreate');
-    expect(notesOf(outcomes)).toContain('made anew, because spec.selector cannot be changed');
+    const outcomes = await restoreWhole(testCase, newer, 'Recreate');
+    expect(notesOf(outcomes)).toContain(
+      `deleted and recreated in ${target.name}, because spec.selector cannot be changed`,
+    );
     expect(uidOf(await read(target, 'Deployment', 'apps', id))).not.toBe(uidOf(before));
-    await eventually('what the old one ran is gone', async () => {
+    await eventually('the old ReplicaSets and Pods are gone', async () => {
       const left = await lab.recovery.kubectl([
         '-n',
         namespace,
@@ -185,9 +187,9 @@ describe('case 15, fields that cannot be changed', () => {
     });
   });
 
-  test('an immutable Secret is reported without its values, and made anew when asked to', async () => {
-    const its = await aCase('secret', lab.source);
-    const { namespace } = its;
+  test('an immutable Secret is reported without its values, and recreated with conflicts: Recreate', async () => {
+    const testCase = await aCase('secret', lab.source);
+    const { namespace } = testCase;
     const secret = (password: string): object => ({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -196,39 +198,39 @@ describe('case 15, fields that cannot be changed', () => {
       stringData: { password },
     });
     await apply(lab.source, secret('first-value'));
-    await restoreWhole(its, await capture(its));
+    await restoreWhole(testCase, await capture(testCase));
     await lab.source.kubectl(['-n', namespace, 'delete', 'secret/db']);
     await apply(lab.source, secret('second-value'));
-    const newer = await capture(its);
+    const newer = await capture(testCase);
 
-    const [reported] = obstaclesOf(await restoreOnce(its, newer));
-    expect(reported?.message).toMatch(/differs in data/);
+    const [reported] = blockersOf(await restoreOnce(testCase, newer));
+    expect(reported?.message).toMatch(/differs in immutable fields \(data/);
     for (const value of ['first-value', 'second-value'])
       for (const shown of [value, Buffer.from(value).toString('base64')])
         expect(JSON.stringify(reported)).not.toContain(shown);
 
-    await restoreWhole(its, newer, 'Recreate');
+    await restoreWhole(testCase, newer, 'Recreate');
     const restored = await read(target, 'Secret', '', { namespace, name: 'db' });
     expect(textAt(restored, 'data', 'password')).toBe(Buffer.from('second-value').toString('base64'));
   });
 
-  test('a claim is never deleted, whatever was asked', async () => {
-    const its = await aCase('claim', lab.source);
-    const { namespace } = its;
-    const claim = (accessMode: string): object => ({
+  test('a PVC is never deleted, even with conflicts: Recreate', async () => {
+    const testCase = await aCase('claim', lab.source);
+    const { namespace } = testCase;
+    const pvc = (accessMode: string): object => ({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: { name: 'data', namespace },
       spec: { accessModes: [accessMode], resources: { requests: { storage: '1Mi' } } },
     });
-    await apply(lab.source, claim('ReadWriteOnce'));
-    await restoreWhole(its, await capture(its));
+    await apply(lab.source, pvc('ReadWriteOnce'));
+    await restoreWhole(testCase, await capture(testCase));
     const before = await read(target, 'PersistentVolumeClaim', '', { namespace, name: 'data' });
     await lab.source.kubectl(['-n', namespace, 'delete', 'pvc/data']);
-    await apply(lab.source, claim('ReadWriteMany'));
-    const newer = await capture(its);
+    await apply(lab.source, pvc('ReadWriteMany'));
+    const newer = await capture(testCase);
 
-    const [refused] = obstaclesOf(await restoreOnce(its, newer, 'Recreate'));
+    const [refused] = blockersOf(await restoreOnce(testCase, newer, 'Recreate'));
     expect(refused).toMatchObject({ kind: 'refused', key: `PersistentVolumeClaim/${namespace}/data` });
     expect(refused?.message).toContain('never deleted');
     const after = await read(target, 'PersistentVolumeClaim', '', { namespace, name: 'data' });
@@ -249,46 +251,46 @@ describe('case 16, finalizers', () => {
       '{"metadata":{"finalizers":null}}',
     ]);
 
-  test('captured ones are kept, one that holds a deletion in the target is named, and nothing takes it off', async () => {
-    const its = await aCase('finalizers', lab.source);
-    const { namespace } = its;
+  test('captured finalizers are kept, and one that blocks a deletion in the target is named but never removed', async () => {
+    const testCase = await aCase('finalizers', lab.source);
+    const { namespace } = testCase;
     const id = { namespace, name: 'held' };
     const metadata = { name: 'held', namespace, finalizers: [HOLD] };
     await apply(lab.source, configMap(namespace, 'held', { metadata }));
-    const point = await capture(its);
-    await restoreWhole(its, point);
+    const point = await capture(testCase);
+    await restoreWhole(testCase, point);
     expect((await read(target, 'ConfigMap', '', id))?.metadata.finalizers).toEqual([HOLD]);
     await lab.recovery.kubectl(['-n', namespace, 'delete', 'configmap/held', '--wait=false']);
 
-    const [blocked] = obstaclesOf(await restoreOnce(its, point));
-    const [ahead] = obstaclesOf(await engine.preflight(point, its.scenario, target, signal));
-    for (const obstacle of [blocked, ahead]) {
-      expect(obstacle).toMatchObject({ kind: 'blocked', key: `ConfigMap/${namespace}/held` });
-      expect(obstacle?.message).toContain(HOLD);
+    const [blocked] = blockersOf(await restoreOnce(testCase, point));
+    const [ahead] = blockersOf(await engine.preflight(point, testCase.scenario, target, signal));
+    for (const blocker of [blocked, ahead]) {
+      expect(blocker).toMatchObject({ kind: 'blocked', key: `ConfigMap/${namespace}/held` });
+      expect(blocker?.message).toContain(HOLD);
     }
     expect((await read(target, 'ConfigMap', '', id))?.metadata.finalizers).toEqual([HOLD]);
 
     await release(lab.recovery, namespace, 'configmap/held');
-    await restoreWhole(its, point);
+    await restoreWhole(testCase, point);
     expect((await read(target, 'ConfigMap', '', id))?.metadata.deletionTimestamp).toBeUndefined();
     for (const cluster of [lab.source, lab.recovery]) await release(cluster, namespace, 'configmap/held');
   });
 
-  test('a namespace that cannot go names what holds it', async () => {
-    const its = await aCase('namespace', lab.source, lab.recovery);
-    const { namespace } = its;
+  test('a stuck terminating namespace is reported with its finalizer', async () => {
+    const testCase = await aCase('namespace', lab.source, lab.recovery);
+    const { namespace } = testCase;
     await apply(lab.source, configMap(namespace, 'settings'));
     const metadata = { name: 'held', namespace, finalizers: [HOLD] };
     await apply(lab.recovery, configMap(namespace, 'held', { metadata }));
     await lab.recovery.kubectl(['delete', 'namespace', namespace, '--wait=false']);
-    const point = await capture(its);
+    const point = await capture(testCase);
     const key = `ConfigMap/${namespace}/settings`;
 
     await eventually('the finalizer that holds the namespace is named', async () => {
       const [blocked] = await engine.restore(
         point,
         [key],
-        its.scenario,
+        testCase.scenario,
         target,
         { conflicts: 'Report' },
         signal,
@@ -299,11 +301,11 @@ describe('case 16, finalizers', () => {
     await release(lab.recovery, namespace, 'configmap/held');
   });
 
-  test('an object to be made anew that a finalizer holds is waited for by name', async () => {
-    const its = await aCase('anew', lab.source);
-    const { namespace } = its;
+  test('recreating an object waits for its finalizer and names it', async () => {
+    const testCase = await aCase('anew', lab.source);
+    const { namespace } = testCase;
     await apply(lab.source, deployment(namespace, 'web', 'old', 0));
-    await restoreWhole(its, await capture(its));
+    await restoreWhole(testCase, await capture(testCase));
     await lab.recovery.kubectl([
       '-n',
       namespace,
@@ -315,25 +317,25 @@ describe('case 16, finalizers', () => {
     ]);
     await lab.source.kubectl(['-n', namespace, 'delete', 'deployment/web']);
     await apply(lab.source, deployment(namespace, 'web', 'new', 0));
-    const newer = await capture(its);
+    const newer = await capture(testCase);
 
-    const [blocked] = obstaclesOf(await restoreOnce(its, newer, 'Recreate'));
+    const [blocked] = blockersOf(await restoreOnce(testCase, newer, 'Recreate'));
     expect(blocked).toMatchObject({ kind: 'blocked' });
     expect(blocked?.message).toContain(HOLD);
     await release(lab.recovery, namespace, 'deployment/web');
-    expect(notesOf(await restoreWhole(its, newer, 'Recreate'))).toContain('made anew');
+    expect(notesOf(await restoreWhole(testCase, newer, 'Recreate'))).toContain('deleted and recreated');
   });
 });
 
-test('case 17, zone affinity: a volume of the source is not copied, its claim gets one of the target, and a class that allows only zones of the source is found ahead', async () => {
-  const its = await aCase('zones', lab.source);
-  const { namespace } = its;
+test('case 17, zone affinity: PVCs get new volumes in the target, and the dry run reports a StorageClass that allows only source zones', async () => {
+  const testCase = await aCase('zones', lab.source);
+  const { namespace } = testCase;
   const zoneOf = (cluster: LabCluster): string => cluster.zones[0]?.name ?? '';
   const topologies = (zone: string) => [
     { matchLabelExpressions: [{ key: 'topology.kubernetes.io/zone', values: [zone] }] },
   ];
   const className = `zonal-${run}`;
-  made.add(`storageclass/${className}`);
+  toDelete.add(`storageclass/${className}`);
   const standard = await read(source, 'StorageClass', 'storage.k8s.io', { name: 'standard' });
   await apply(
     lab.source,
@@ -351,19 +353,19 @@ test('case 17, zone affinity: a volume of the source is not copied, its claim ge
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } }, storageClassName },
     })),
   );
-  const point = await capture(its);
+  const point = await capture(testCase);
 
   const volumes = point.manifest.objects.filter(({ key }) => key.startsWith('PersistentVolume/'));
   expect(volumes).toEqual([]);
   const budget = { clock, time: seconds(300) };
-  const { findings } = await engine.dryRun(point, its.scenario, target, undefined, budget, signal);
+  const { findings } = await engine.dryRun(point, testCase.scenario, target, undefined, budget, signal);
   expect(findings).toContainEqual({
     object: `StorageClass.storage.k8s.io/${className}`,
     reason: 'RecoveryRefuses',
     message: expect.stringContaining(`topology.kubernetes.io/zone is ${zoneOf(lab.source)}`),
     remedy: expect.stringContaining('nodeLabels in spec.replication.transforms'),
   });
-  await restoreWhole(its, point);
+  await restoreWhole(testCase, point);
   const restored = await read(target, 'PersistentVolumeClaim', '', { namespace, name: 'standard' });
   const captured = await read(source, 'PersistentVolumeClaim', '', { namespace, name: 'standard' });
   expect(textAt(restored, 'spec', 'volumeName') ?? '').not.toBe(
@@ -372,13 +374,13 @@ test('case 17, zone affinity: a volume of the source is not copied, its claim ge
   expect(restored?.metadata.annotations?.['volume.kubernetes.io/selected-node']).toBeUndefined();
 });
 
-test('case 18, the backend of a webhook is not up yet: recovery is blocked with the webhook named, and goes on once it is', async () => {
-  const its = await aCase('webhook', lab.source, lab.recovery);
-  const { namespace } = its;
+test('case 18, the backend of a webhook is not up yet: recovery is blocked with the webhook named, and continues once the webhook is removed', async () => {
+  const testCase = await aCase('webhook', lab.source, lab.recovery);
+  const { namespace } = testCase;
   const name = `not-up-${run}`;
-  made.add(`validatingwebhookconfiguration/${name}`);
+  toDelete.add(`validatingwebhookconfiguration/${name}`);
   await apply(lab.source, configMap(namespace, 'settings'));
-  const point = await capture(its);
+  const point = await capture(testCase);
   await apply(lab.recovery, {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
@@ -397,19 +399,20 @@ test('case 18, the backend of a webhook is not up yet: recovery is blocked with 
     ],
   });
   const key = `ConfigMap/${namespace}/settings`;
-  const restore = () => engine.restore(point, [key], its.scenario, target, { conflicts: 'Report' }, signal);
+  const restore = () =>
+    engine.restore(point, [key], testCase.scenario, target, { conflicts: 'Report' }, signal);
 
-  // The API server takes a moment to learn of a webhook.
-  await eventually('the webhook is asked', () =>
+  // The API server takes a moment to pick up a new webhook.
+  await eventually('the webhook is called', () =>
     lab.recovery.kubectl(['-n', namespace, 'create', 'configmap', 'probe', '--dry-run=server']).then(
       () => false,
       (error: unknown) => String(error).includes('policy.example.com'),
     ),
   );
-  const [blocked] = obstaclesOf(await restore());
+  const [blocked] = blockersOf(await restore());
   expect(blocked).toMatchObject({ kind: 'blocked', key });
   expect(blocked?.message).toContain('policy.example.com');
-  expect(blocked?.message).toContain('tried again');
+  expect(blocked?.message).toContain('Antipode will retry');
 
   await lab.recovery.kubectl(['delete', `validatingwebhookconfiguration/${name}`]);
   await eventually('the object is restored', async () =>
@@ -417,7 +420,7 @@ test('case 18, the backend of a webhook is not up yet: recovery is blocked with 
   );
 });
 
-describe('case 19, a definition is absent or does not serve the version', () => {
+describe('case 19, a CRD is missing or does not serve the version', () => {
   const definition = (group: string, versions: readonly { name: string; served: boolean }[]): object => ({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -435,21 +438,21 @@ describe('case 19, a definition is absent or does not serve the version', () => 
     },
   });
 
-  /** Captured as v1beta1, without its definition; what the target has is the test's. */
-  async function captureWidget(its: Case, group: string): Promise<OpenPoint> {
-    made.add(`customresourcedefinition/widgets.${group}`);
+  /** Captures a Widget as v1beta1 without its CRD, so that each test controls the CRD in the target. */
+  async function captureWidget(testCase: Case, group: string): Promise<OpenPoint> {
+    toDelete.add(`customresourcedefinition/widgets.${group}`);
     await apply(lab.source, definition(group, [{ name: 'v1beta1', served: true }]));
     await untilEstablished(lab.source, [`widgets.${group}`]);
     const widget = {
       apiVersion: `${group}/v1beta1`,
       kind: 'Widget',
-      metadata: { name: 'gadget', namespace: its.namespace },
+      metadata: { name: 'gadget', namespace: testCase.namespace },
       spec: { size: 3 },
     };
     await apply(lab.source, widget);
     await untilServed(source, widget, signal);
-    const spec = specFor([its.namespace], { excludeKinds: ['CustomResourceDefinition'] });
-    return pointOf(engine, its.scenario, spec, source, signal);
+    const spec = specFor([testCase.namespace], { excludeKinds: ['CustomResourceDefinition'] });
+    return pointOf(engine, testCase.scenario, spec, source, signal);
   }
   async function serve(group: string, versions: readonly { name: string; served: boolean }[]): Promise<void> {
     await apply(lab.recovery, definition(group, versions));
@@ -460,46 +463,48 @@ describe('case 19, a definition is absent or does not serve the version', () => 
     });
   }
 
-  test('absent: refused before anything is touched, with what to install', async () => {
-    const its = await aCase('absent', lab.source);
+  test('a missing CRD is refused by the preflight check, which says to install it', async () => {
+    const testCase = await aCase('absent', lab.source);
     const group = `a${run}.example.com`;
-    const point = await captureWidget(its, group);
-    const [refused] = obstaclesOf(await engine.preflight(point, its.scenario, target, signal));
-    expect(refused?.message).toMatch(/does not serve .*v1beta1 Widget: install what provides it/);
+    const point = await captureWidget(testCase, group);
+    const [refused] = blockersOf(await engine.preflight(point, testCase.scenario, target, signal));
+    expect(refused?.message).toMatch(/does not serve .*v1beta1 Widget: install its CustomResourceDefinition/);
   });
 
-  test('another version only: refused with both versions and the remedy', async () => {
-    const its = await aCase('version', lab.source);
+  test('a CRD with only another version is refused with both versions and a remedy', async () => {
+    const testCase = await aCase('version', lab.source);
     const group = `b${run}.example.com`;
-    const point = await captureWidget(its, group);
+    const point = await captureWidget(testCase, group);
     await serve(group, [{ name: 'v1', served: true }]);
-    const [refused] = obstaclesOf(await engine.preflight(point, its.scenario, target, signal));
+    const [refused] = blockersOf(await engine.preflight(point, testCase.scenario, target, signal));
     expect(refused).toMatchObject({ kind: 'refused' });
-    expect(refused?.message).toContain(`serves Widget as ${group}/v1 and not as ${group}/v1beta1`);
-    expect(refused?.message).toContain('serve');
+    expect(refused?.message).toContain(
+      `serves Widget as ${group}/v1, but it was captured as ${group}/v1beta1`,
+    );
+    expect(refused?.message).toContain(`serve ${group}/v1beta1 there as well`);
   });
 
-  test('known but not served any more: written in a version that is, and said', async () => {
-    const its = await aCase('renamed', lab.source);
+  test('a version that is no longer served is written as a served one, with a note', async () => {
+    const testCase = await aCase('renamed', lab.source);
     const group = `c${run}.example.com`;
-    const point = await captureWidget(its, group);
+    const point = await captureWidget(testCase, group);
     await serve(group, [
       { name: 'v1beta1', served: false },
       { name: 'v1', served: true },
     ]);
-    expect(await engine.preflight(point, its.scenario, target, signal)).toEqual([]);
-    const outcomes = await restoreWhole(its, point);
+    expect(await engine.preflight(point, testCase.scenario, target, signal)).toEqual([]);
+    const outcomes = await restoreWhole(testCase, point);
     expect(notesOf(outcomes)).toContain(`was captured as ${group}/v1beta1 and written as ${group}/v1`);
-    const widget = await read(target, 'Widget', group, { namespace: its.namespace, name: 'gadget' });
+    const widget = await read(target, 'Widget', group, { namespace: testCase.namespace, name: 'gadget' });
     expect(widget).toMatchObject({ apiVersion: `${group}/v1`, spec: { size: 3 } });
-    expect(notesOf(await restoreOnce(its, point))).toContain('written as');
+    expect(notesOf(await restoreOnce(testCase, point))).toContain('written as');
   });
 });
 
-test('case 20, node ports are taken: the target chooses its own, the holder keeps its, and the change is said', async () => {
-  const its = await aCase('ports', lab.source);
-  const { namespace } = its;
-  // Of those that an API server gives to nobody by itself while there are others.
+test('case 20, node ports are taken: the target allocates new ones, the existing Service keeps its port, and the change is reported', async () => {
+  const testCase = await aCase('ports', lab.source);
+  const { namespace } = testCase;
+  // These ports are in the static band, which the API server allocates automatically only as a last resort.
   const taken = 30_040 + 2 * Math.floor(Math.random() * 20);
   const service = (place: string, name: string, parts: object): object => ({
     apiVersion: 'v1',
@@ -521,7 +526,7 @@ test('case 20, node ports are taken: the target chooses its own, the holder keep
     service(namespace, 'balanced', balanced),
   );
   const holder = `holder-${run}`;
-  made.add(`namespace/${holder}`);
+  toDelete.add(`namespace/${holder}`);
   await apply(
     lab.recovery,
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: holder } },
@@ -529,13 +534,15 @@ test('case 20, node ports are taken: the target chooses its own, the holder keep
     service(holder, 'health', balanced),
   );
 
-  const outcomes = await restoreWhole(its, await capture(its));
+  const outcomes = await restoreWhole(testCase, await capture(testCase));
 
   const direct = await read(target, 'Service', '', { namespace, name: 'direct' });
   const [port] = arrayAt(direct, 'spec', 'ports');
   expect(port).toMatchObject({ port: 80, nodePort: expect.any(Number) });
   expect(port).not.toMatchObject({ nodePort: taken });
-  expect(notesOf(outcomes)).toMatch(new RegExp(`its node port is \\d+ and no longer ${taken}`));
+  expect(notesOf(outcomes)).toMatch(
+    new RegExp(`its node port changes from ${taken}, which is unavailable there, to \\d+`),
+  );
   const health = await read(target, 'Service', '', { namespace, name: 'balanced' });
   expect(health).toMatchObject({ spec: { externalTrafficPolicy: 'Local' } });
   expect(health).not.toMatchObject({ spec: { healthCheckNodePort } });
@@ -545,28 +552,28 @@ test('case 20, node ports are taken: the target chooses its own, the holder keep
 });
 
 describe('case 21, owners', () => {
-  test('an owned object survives the garbage collector under the new uid of its owner, and nothing is doubled', async () => {
-    const its = await aCase('owners', lab.source);
-    const { namespace } = its;
+  test('an owned object survives the garbage collector under the new uid of its owner, and nothing is duplicated', async () => {
+    const testCase = await aCase('owners', lab.source);
+    const { namespace } = testCase;
     await apply(lab.source, deployment(namespace, 'web', 'web', 2));
     await lab.source.kubectl(['-n', namespace, 'rollout', 'status', 'deployment/web', '--timeout=120s']);
     const parent = await read(source, 'Deployment', 'apps', { namespace, name: 'web' });
     const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: uidOf(parent) };
     const metadata = { name: 'owned', namespace, ownerReferences: [owner] };
     await apply(lab.source, configMap(namespace, 'owned', { metadata }));
-    const point = await capture(its);
+    const point = await capture(testCase);
     expect(point.manifest.objects.filter(({ key }) => /^(ReplicaSet|Pod)/.test(key))).toEqual([]);
 
-    await restoreWhole(its, point);
+    await restoreWhole(testCase, point);
     await lab.recovery.kubectl(['-n', namespace, 'rollout', 'status', 'deployment/web', '--timeout=120s']);
-    // What the collector takes away shows that it has been here.
+    // The deletion of this canary proves that the garbage collector has run.
     const lost = { ...owner, name: 'nobody', uid: '00000000-0000-0000-0000-000000000000' };
     await apply(
       lab.recovery,
       configMap(namespace, 'canary', { metadata: { name: 'canary', namespace, ownerReferences: [lost] } }),
     );
     await eventually(
-      'the garbage collector has passed',
+      'the garbage collector has run',
       async () => (await read(target, 'ConfigMap', '', { namespace, name: 'canary' })) === undefined,
     );
 
@@ -580,8 +587,8 @@ describe('case 21, owners', () => {
   });
 
   test('an object that its owner needs is written first and gets its owner afterwards', async () => {
-    const its = await aCase('circle', lab.source);
-    const { namespace } = its;
+    const testCase = await aCase('circle', lab.source);
+    const { namespace } = testCase;
     const pod = (): object => ({
       apiVersion: 'v1',
       kind: 'Pod',
@@ -606,7 +613,7 @@ describe('case 21, owners', () => {
       }),
     );
 
-    const outcomes = await restoreWhole(its, await capture(its));
+    const outcomes = await restoreWhole(testCase, await capture(testCase));
 
     const restored = await read(target, 'Pod', '', { namespace, name: 'worker' });
     const state = await read(target, 'ConfigMap', '', { namespace, name: 'state' });

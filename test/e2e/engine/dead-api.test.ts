@@ -1,4 +1,4 @@
-/** One API of the source cannot be asked any more: a point without what is kept in it must not replace those that have it. */
+/** When an aggregated API of the source is down, a point without its objects must not replace earlier points. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ const group = `d${run}.example.com`;
 const scenario = { namespace: 'dr', name: namespace, uid: 'u' };
 const spec = specFor([namespace]);
 const signal = new AbortController().signal;
-const PATIENCE = { timeout: 120_000, interval: 250 };
+const WAIT = { timeout: 120_000, interval: 250 };
 
 let lab: Lab;
 let source: Cluster;
@@ -31,16 +31,16 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'antipode-e2e-'));
 });
 afterAll(async () => {
-  const away = [`namespace/${namespace}`, `crd/widgets.${group}`, `apiservice/v1.${group}`];
-  await lab.source.kubectl(['delete', '--ignore-not-found', '--wait=false', ...away]);
+  const leftovers = [`namespace/${namespace}`, `crd/widgets.${group}`, `apiservice/v1.${group}`];
+  await lab.source.kubectl(['delete', '--ignore-not-found', '--wait=false', ...leftovers]);
   await source.close();
   await rm(directory, { recursive: true, force: true });
 });
 
 const anEngine = () => nativeEngine({ store: directoryStore(directory), clock, log: silent });
 
-/** The group is registered and nobody answers for it, as when the server behind an APIService is down. */
-async function loseTheServer(): Promise<void> {
+/** Leaves the group registered without a backend, as when the server behind an APIService is down. */
+async function breakApiService(): Promise<void> {
   await lab.source.kubectl(['delete', `crd/widgets.${group}`]);
   await lab.source.kubectl(['wait', '--for=delete', `apiservice/v1.${group}`, '--timeout=120s']);
   await apply(lab.source, {
@@ -60,10 +60,10 @@ async function loseTheServer(): Promise<void> {
     const failed: FailedApi[] = [];
     await source.discover(signal, { refresh: true, onFailed: (api) => failed.push(api) });
     expect(failed.map((api) => api.group)).toContain(group);
-  }, PATIENCE);
+  }, WAIT);
 }
 
-test('one aggregated API of the source is dead: the whole capture is refused with the kind and the remedy named, and the earlier point stays in force', async () => {
+test('an unavailable aggregated API fails the whole capture with the kind and a remedy, and the earlier point stays usable', async () => {
   await apply(lab.source, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
   await apply(lab.source, definition(group));
   await untilEstablished(lab.source, [`widgets.${group}`]);
@@ -78,9 +78,9 @@ test('one aggregated API of the source is dead: the whole capture is refused wit
   const earlier = await pointOf(engine, scenario, spec, source, signal);
   const key = `Widget.${group}/${namespace}/gadget`;
   expect(earlier.object(key)).toBeDefined();
-  await loseTheServer();
+  await breakApiService();
 
-  // Also one that was restarted and knows of the earlier point by the store alone.
+  // The second engine simulates a restart: it knows the earlier point only from the store.
   for (const capturing of [engine, anEngine()]) {
     const refused = capturing.capture(scenario, spec, { source, recovery: undefined }, signal);
     await expect(refused).rejects.toMatchObject({ name: 'KubeError', code: 'Unavailable' });

@@ -1,4 +1,4 @@
-/** What real API servers say of objects that exist in a region already: who made them, and what a definition forgets. */
+/** Restores into a region that already has objects: who owns them, and which fields an installed CRD would drop. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -82,8 +82,8 @@ const deployment = {
   },
 };
 
-/** As a controller of this name would. */
-async function makeAs(manager: string, cluster: LabCluster, ...items: readonly object[]): Promise<void> {
+/** Creates the objects as a controller with this field manager would. */
+async function createAs(manager: string, cluster: LabCluster, ...items: readonly object[]): Promise<void> {
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   await cluster.kubectl(['create', `--field-manager=${manager}`, '-f', '-'], { input });
 }
@@ -99,9 +99,9 @@ beforeAll(async () => {
     await untilServed(cluster, { apiVersion: `${group}/v1`, kind: 'Barrel' }, signal);
   await apply(lab.source, defaultPriority('west'), deployment, configMap(shop, 'settings', 'source'));
   await apply(lab.source, barrel('plain', { litres: 1 }), barrel('sealed', { litres: 1, seal: 2 }));
-  await makeAs('mesh', lab.source, configMap(shop, 'mesh-ca', 'source'));
+  await createAs('mesh', lab.source, configMap(shop, 'mesh-ca', 'source'));
   await apply(lab.recovery, defaultPriority('north'), configMap(shop, 'settings', 'staging'));
-  await makeAs(
+  await createAs(
     'mesh',
     lab.recovery,
     configMap(shop, 'mesh-ca', 'north'),
@@ -122,7 +122,7 @@ afterAll(async () => {
 const settings = `ConfigMap/${shop}/settings`;
 const sealed = `Barrel.${group}/${shop}/sealed`;
 
-test('what is in the way is known beforehand, with every remedy but to delete a definition', async () => {
+test('the dry run and the preflight check report conflicts before anything is restored', async () => {
   const budget = { clock, time: seconds(60) };
   const { done, total, findings, notes } = await engine.dryRun(
     point,
@@ -136,12 +136,12 @@ test('what is in the way is known beforehand, with every remedy but to delete a 
 
   expect(done).toBe(total);
   expect(findings.map(({ object }) => object).toSorted()).toEqual([sealed, settings].toSorted());
-  expect(findings.find(({ object }) => object === sealed)?.message).toContain('forget spec.seal');
+  expect(findings.find(({ object }) => object === sealed)?.message).toContain('would drop spec.seal');
   expect(notes?.join()).toContain(priority('north'));
   expect(ahead).toMatchObject([{ kind: 'foreign', key: settings }]);
 });
 
-test('all else is restored, and what the region has is as it was', async () => {
+test('all other objects are restored, and existing objects in the region are unchanged', async () => {
   const units = point.manifest.units
     .map((unit) => ({ ...unit, objects: unit.objects.filter((key) => key !== sealed && key !== settings) }))
     .filter(({ objects }) => objects.length > 0);

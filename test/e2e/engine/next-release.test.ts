@@ -1,4 +1,4 @@
-/** After a failover an application is released by the tools that released it before, as if nothing had been. */
+/** After a failover, the tools that deployed an application must be able to deploy its next release as usual. */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ let target: Cluster;
 let directory: string;
 let engine: Engine;
 
-/** The second has another image and label, one environment variable more and one less, and says nothing of replicas either. */
+/** Version 2 changes the image and a label, and replaces one environment variable. Neither version sets replicas. */
 const release = (name: string, version: 1 | 2) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -67,12 +67,12 @@ const byHelm =
     await helm(['upgrade', '--install', name, chart, ...where, ...options]);
   };
 
-const ways: readonly (readonly [string, string, Release, Release])[] = [
+const tools: readonly (readonly [string, string, Release, Release])[] = [
   ['kubectl apply', 'client', applied(), applied()],
   ['kubectl apply --server-side', 'server', applied('--server-side'), applied('--server-side')],
-  ['kubectl apply, by now --server-side', 'moved', applied(), applied('--server-side')],
+  ['kubectl apply, then --server-side', 'moved', applied(), applied('--server-side')],
   ['Helm', 'helm', byHelm('--server-side=true'), byHelm()],
-  ['Helm of old', 'helm-old', byHelm('--server-side=false'), byHelm()],
+  ['Helm with client-side apply', 'helm-old', byHelm('--server-side=false'), byHelm()],
 ];
 
 async function failOver(): Promise<void> {
@@ -106,9 +106,9 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'antipode-e2e-'));
   engine = nativeEngine({ store: directoryStore(join(directory, 'points')), clock, log: silent });
   await apply(lab.source, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-  for (const [, name, first] of ways) {
+  for (const [, name, first] of tools) {
     await first(lab.source, name, 1);
-    // As an autoscaler would.
+    // Simulates an autoscaler.
     await lab.source.kubectl(['-n', namespace, 'scale', 'deployment', name, '--replicas=3']);
   }
   await failOver();
@@ -121,8 +121,8 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-describe.each(ways)('%s', (_what, name, _first, next) => {
-  test('changes, adds and removes fields, and leaves the number of replicas to who has scaled it', async () => {
+describe.each(tools)('%s', (_what, name, _first, next) => {
+  test('changes, adds and removes fields, and keeps the replica count that was set by scaling', async () => {
     expect(await deployment(name)).toEqual(asReleased(name, 1));
 
     await next(lab.recovery, name, 2);
@@ -132,14 +132,14 @@ describe.each(ways)('%s', (_what, name, _first, next) => {
 });
 
 describe('a second failover', () => {
-  test('leaves alone what is wished as before, whatever a release has made of it', async () => {
+  test('keeps a later release of objects that have not changed in the source', async () => {
     await failOver();
 
-    for (const [, name] of ways) expect(await deployment(name)).toEqual(asReleased(name, 2));
+    for (const [, name] of tools) expect(await deployment(name)).toEqual(asReleased(name, 2));
   });
 
-  test('brings what the source has changed since, and takes away what it has no longer', async () => {
-    for (const [, name, first] of ways.slice(0, 2)) await first(lab.source, name, 2);
+  test('applies changes from the source, including removed fields', async () => {
+    for (const [, name, first] of tools.slice(0, 2)) await first(lab.source, name, 2);
     const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace } };
     await apply(lab.source, { ...settings, data: { a: '1', b: '2' } });
     await failOver();
@@ -149,6 +149,6 @@ describe('a second failover', () => {
 
     const [data] = [await lab.recovery.kubectl(['-n', namespace, 'get', 'cm', 'settings', '-o', 'json'])];
     expect(at(JSON.parse(data), 'data')).toEqual({ a: '1' });
-    for (const [, name] of ways) expect(await deployment(name)).toEqual(asReleased(name, 2));
+    for (const [, name] of tools) expect(await deployment(name)).toEqual(asReleased(name, 2));
   });
 });

@@ -1,4 +1,4 @@
-/** What stands in the way of a capture or a recovery: named, with a remedy, and nothing harmed. */
+/** Conditions that block a capture or a restore are reported with a remedy, and nothing is modified. */
 
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ const named = (what: string): string => `${what}-${run}`;
 const scenario = { namespace: 'dr', name: named('obstacles'), uid: 'u' };
 const group = `o${run}.example.com`;
 const signal = new AbortController().signal;
-const made = new Set<string>();
+const toDelete = new Set<string>();
 
 let lab: Lab;
 let source: Cluster;
@@ -39,13 +39,19 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const cluster of [lab.source, lab.recovery])
-    await cluster.kubectl(['delete', '--ignore-not-found', '--wait=false', `crd/widgets.${group}`, ...made]);
+    await cluster.kubectl([
+      'delete',
+      '--ignore-not-found',
+      '--wait=false',
+      `crd/widgets.${group}`,
+      ...toDelete,
+    ]);
   await Promise.all([source.close(), target.close()]);
   await rm(directory, { recursive: true, force: true });
 });
 
 async function addNamespace(cluster: LabCluster, name: string, ...objects: readonly object[]): Promise<void> {
-  made.add(`namespace/${name}`);
+  toDelete.add(`namespace/${name}`);
   await apply(cluster, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }, ...objects);
 }
 
@@ -59,7 +65,7 @@ const configMap = (namespace: string, name: string, data: object, metadata: obje
 const read = (cluster: LabCluster, namespace: string, name: string): Promise<string> =>
   cluster.kubectl(['-n', namespace, 'get', name, '-o', 'json']);
 
-test('nothing is looked for in a namespace that is still to be made, and what others put there meanwhile stays theirs', async () => {
+test('the preflight check lists nothing in a namespace that does not exist yet, and objects created there later are not taken over', async () => {
   const namespace = named('late');
   await addNamespace(lab.source, namespace, configMap(namespace, 'settings', { whose: 'source' }));
   const point = await pointOf(engine, scenario, specFor([namespace]), source, signal);
@@ -75,7 +81,7 @@ test('nothing is looked for in a namespace that is still to be made, and what ot
   ).toMatchObject([{ kind: 'foreign', key }]);
 });
 
-test('an object of somebody else is found before anything is touched, and stays as it is', async () => {
+test('a foreign object is reported by the preflight check and left unchanged', async () => {
   const namespace = named('foreign');
   await addNamespace(lab.source, namespace, configMap(namespace, 'settings', { whose: 'source' }));
   await addNamespace(lab.recovery, namespace, configMap(namespace, 'settings', { whose: 'theirs' }));
@@ -83,7 +89,7 @@ test('an object of somebody else is found before anything is touched, and stays 
   const point = await pointOf(engine, scenario, specFor([namespace]), source, signal);
   const key = `ConfigMap/${namespace}/settings`;
 
-  const obstacles = await engine.preflight(point, scenario, target, signal);
+  const blockers = await engine.preflight(point, scenario, target, signal);
   const outcomes = await engine.restore(
     point,
     [`Namespace/${namespace}`, key],
@@ -93,14 +99,14 @@ test('an object of somebody else is found before anything is touched, and stays 
     signal,
   );
 
-  expect(obstacles).toMatchObject([{ kind: 'foreign', key, message: expect.stringContaining(key) }]);
+  expect(blockers).toMatchObject([{ kind: 'foreign', key, message: expect.stringContaining(key) }]);
   expect(outcomes.map(({ kind }) => kind)).toEqual(['applied', 'foreign']);
   expect(await read(lab.recovery, namespace, 'configmap/settings')).toBe(before);
   const labels: unknown = JSON.parse(await read(lab.recovery, namespace, `namespace/${namespace}`));
   expect(JSON.stringify(labels)).not.toContain('antipode.dev');
 });
 
-test('a full ResourceQuota blocks with its name, and recovery goes on once there is room', async () => {
+test('an exhausted ResourceQuota is named, and the restore continues once it is raised', async () => {
   const namespace = named('quota');
   await addNamespace(lab.source, namespace, configMap(namespace, 'settings', { a: '1' }));
   const quota = { namespace, name: 'small', resource: 'count/configmaps' } as const;
@@ -117,7 +123,7 @@ test('a full ResourceQuota blocks with its name, and recovery goes on once there
   expect(await read(lab.recovery, namespace, 'configmap/settings')).toContain('"a": "1"');
 });
 
-test('a namespace that is being deleted blocks, before anything is touched and at the restore', async () => {
+test('a terminating namespace blocks both the preflight check and the restore', async () => {
   const namespace = named('terminating');
   await addNamespace(lab.source, namespace, configMap(namespace, 'settings', { a: '1' }));
   const held = configMap(namespace, 'held', {}, { finalizers: ['example.com/hold'] });
@@ -126,7 +132,7 @@ test('a namespace that is being deleted blocks, before anything is touched and a
   const point = await pointOf(engine, scenario, specFor([namespace]), source, signal);
   const key = `ConfigMap/${namespace}/settings`;
 
-  const obstacles = await engine.preflight(point, scenario, target, signal);
+  const blockers = await engine.preflight(point, scenario, target, signal);
   const [atRestore] = await engine.restore(point, [key], scenario, target, { conflicts: 'Report' }, signal);
   await lab.recovery.kubectl([
     '-n',
@@ -138,14 +144,14 @@ test('a namespace that is being deleted blocks, before anything is touched and a
     '{"metadata":{"finalizers":null}}',
   ]);
 
-  expect(obstacles.length).toBeGreaterThan(0);
-  for (const outcome of [...obstacles, atRestore]) {
+  expect(blockers.length).toBeGreaterThan(0);
+  for (const outcome of [...blockers, atRestore]) {
     expect(outcome?.kind).toBe('blocked');
     expect(JSON.stringify(outcome)).toContain('is being deleted in eu-north');
   }
 });
 
-test('a kind that the target does not serve is refused before anything is touched', async () => {
+test('a kind that the target does not serve is refused by the preflight check', async () => {
   const namespace = named('unserved');
   await apply(lab.source, definition(group));
   await untilEstablished(lab.source, [`widgets.${group}`]);
@@ -154,18 +160,18 @@ test('a kind that the target does not serve is refused before anything is touche
   const spec = specFor([namespace], { excludeKinds: ['CustomResourceDefinition'] });
   const point = await pointOf(engine, scenario, spec, source, signal);
 
-  const obstacles = await engine.preflight(point, scenario, target, signal);
+  const blockers = await engine.preflight(point, scenario, target, signal);
 
   const key = `Widget.${group}/${namespace}/gadget`;
-  expect(obstacles).toMatchObject([
+  expect(blockers).toMatchObject([
     { kind: 'refused', key, message: expect.stringContaining('does not serve') },
   ]);
   expect(await engine.restore(point, [key], scenario, target, { conflicts: 'Report' }, signal)).toEqual(
-    obstacles,
+    blockers,
   );
 });
 
-test('pull secrets of the default account are added to the one of the target, which stays its own', async () => {
+test('pull secrets are added to the default ServiceAccount in the target without taking ownership of it', async () => {
   const namespace = named('account');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await addNamespace(lab.source, namespace, { ...account, imagePullSecrets: [{ name: 'registry' }] });
@@ -188,7 +194,7 @@ test('pull secrets of the default account are added to the one of the target, wh
   expect(JSON.stringify(found)).not.toContain('antipode.dev/scenario');
 });
 
-test('an owner that the target does not have is dropped, and said', async () => {
+test('a reference to an owner that is missing in the target is dropped and reported', async () => {
   const namespace = named('orphan');
   await addNamespace(lab.source, namespace, configMap(namespace, 'parent', {}));
   const parent = JSON.parse(await read(lab.source, namespace, 'configmap/parent')) as {
@@ -222,7 +228,7 @@ test('a namespace that the source does not have is reported', async () => {
   expect(none).toEqual({ kind: 'nothing-selected', missingNamespaces: [missing] });
 });
 
-test('a cycle is not captured, and nothing is published', async () => {
+test('a dependency cycle fails the capture, and nothing is published', async () => {
   const namespace = named('cycle');
   await addNamespace(lab.source, namespace, configMap(namespace, 'a', {}), configMap(namespace, 'b', {}));
   const own = { ...scenario, name: named('cycle') };
@@ -245,19 +251,19 @@ test('a cycle is not captured, and nothing is published', async () => {
   expect(await engine.points(own, signal)).toEqual([]);
 });
 
-test('a kind that may not be read fails the capture by name, and nothing is published', async () => {
+test('a forbidden kind fails the capture and is named, and nothing is published', async () => {
   const namespace = named('forbidden');
   await addNamespace(lab.source, namespace, configMap(namespace, 'settings', {}));
   const user = named('reader');
-  made.add(`clusterrolebinding/${user}`).add(`clusterrole/${user}`);
-  const rights = { apiGroups: [''], resources: ['namespaces', 'configmaps'], verbs: ['get', 'list'] };
+  toDelete.add(`clusterrolebinding/${user}`).add(`clusterrole/${user}`);
+  const rule = { apiGroups: [''], resources: ['namespaces', 'configmaps'], verbs: ['get', 'list'] };
   await apply(
     lab.source,
     {
       apiVersion: 'rbac.authorization.k8s.io/v1',
       kind: 'ClusterRole',
       metadata: { name: user },
-      rules: [rights],
+      rules: [rule],
     },
     {
       apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -272,25 +278,25 @@ test('a kind that may not be read fails the capture by name, and nothing is publ
   await untilReading(reader, namespace);
   const own = { ...scenario, name: named('forbidden') };
   const spec = specFor([namespace], { includeKinds: ['ConfigMap', 'Secret'] });
-  // What may serve the chosen kinds would be looked for too.
-  const alone = { ...spec, dependencies: { ...spec.dependencies, infer: false } };
+  // Dependency inference would read other kinds as well.
+  const withoutInference = { ...spec, dependencies: { ...spec.dependencies, infer: false } };
 
   const error: unknown = await engine
-    .capture(own, alone, { source: reader, recovery: undefined }, signal)
+    .capture(own, withoutInference, { source: reader, recovery: undefined }, signal)
     .catch((thrown: unknown) => thrown);
   await reader.close();
 
   expect(error).toBeInstanceOf(KubeError);
   expect(error).toMatchObject({ code: 'Forbidden' });
-  expect(String(error)).toMatch(/Secret.*right to list secrets.*excludeKinds: \[Secret\]/);
+  expect(String(error)).toMatch(/Secret.*permission to list secrets.*excludeKinds: \[Secret\]/);
   expect(await engine.points(own, signal)).toEqual([]);
   const folders = await readdir(join(directory, 'velero/backups'));
   expect(folders.filter((folder) => folder.includes(own.name))).toEqual([]);
 });
 
-/** Rights take a moment to reach the API server's own cache. */
+/** New RBAC permissions take a moment to reach the API server's cache. */
 function untilReading(reader: Cluster, namespace: string): Promise<unknown> {
-  return waitFor({ what: 'the reader to be let in', seconds: 60 }, async () => {
+  return waitFor({ what: 'the RBAC permissions to take effect', seconds: 60 }, async () => {
     const type = await reader.typeFor({ group: '', kind: 'ConfigMap' }, signal);
     return type && reader.list(type, { namespace }, signal);
   });

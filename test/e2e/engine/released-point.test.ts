@@ -1,4 +1,4 @@
-/** A point that an earlier version has stored is restored as it is: nobody can make another one of a lost region. */
+/** Points stored by earlier releases must stay restorable, because a lost region cannot be captured again. */
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -9,12 +9,12 @@ import { getLab } from '../lab.ts';
 import { clock, connect, restoreUnits, silent } from './support.ts';
 
 const signal = new AbortController().signal;
-const MADE = ['namespace/shop', 'namespace/shop-data', 'crd/promotions.shop.example.com'];
+const CREATED = ['namespace/shop', 'namespace/shop-data', 'crd/promotions.shop.example.com'];
 const SHARED = ['priorityclass/shop-critical'];
 let lab: Lab;
 
-/** Other tests have a shop of their own. */
-const remove = () => lab.recovery.kubectl(['delete', '--ignore-not-found', ...MADE, ...SHARED]);
+/** Other tests use the same names, so these objects are deleted before and after. */
+const remove = () => lab.recovery.kubectl(['delete', '--ignore-not-found', ...CREATED, ...SHARED]);
 
 beforeEach(async () => {
   lab = await getLab();
@@ -25,7 +25,7 @@ afterAll(remove);
 test.each([
   ['6e551e5', 'dr-shop-20261218223906'],
   ['d3d676b', 'dr-shop-20261225085150'],
-])('a point of %s is restored', async (version, name) => {
+])('a point stored by release %s is restored', async (version, name) => {
   const target = await connect(lab.recovery);
   const store = directoryStore(join(RELEASED, version, 'store'));
   const engine = nativeEngine({ store, clock, log: silent });

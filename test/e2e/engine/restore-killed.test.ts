@@ -1,7 +1,6 @@
 /**
- * An operator that is killed at any write of a restore, one after the other:
- * the write was never sent, or it was and the answer is lost. Another operator,
- * which knows nothing of it, restores the same point then.
+ * Kills the operator at each write of a restore in turn, so that the response is lost. A new operator with no
+ * in-memory state then restores the same point.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,8 +21,8 @@ import { killAtEachWrite, killedAtWrite, untilKilled } from '../support/killed-p
 import { type Awkward, awkward } from './awkward.ts';
 import { clock, connect, pointOf, restoreAll, restoreUnits, silent } from './support.ts';
 
-/** Each kill is an application, two points and three restores of its own, and there are dozens. */
-const PATIENCE = 30 * 60_000;
+/** There are dozens of kills, and each needs its own application, two points and three restores. */
+const TEST_TIMEOUT = 30 * 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 const MOMENT = 'answer lost';
 const run = Date.now().toString(36);
@@ -34,7 +33,7 @@ let source: Cluster;
 let target: Cluster;
 let directory: string;
 let store: Store;
-const made: Awkward[] = [];
+const applications: Awkward[] = [];
 
 beforeAll(async () => {
   lab = await getLab();
@@ -44,24 +43,24 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  for (const application of made) await application.remove(source, target, signal);
+  for (const application of applications) await application.remove(source, target, signal);
   await Promise.all([source.close(), target.close()]);
   await rm(directory, { recursive: true, force: true });
 });
 
-const engineOn = (its: Store) => nativeEngine({ store: its, clock, log: silent });
+const engineOn = (engineStore: Store) => nativeEngine({ store: engineStore, clock, log: silent });
 
 interface Setting {
   readonly application: Awkward;
-  /** What is to be restored over an older one, which the target has already. */
+  /** The point to restore. The target already has the objects of an older one. */
   readonly point: OpenPoint;
-  /** Of the target before: those that the point says nothing of, and those it can change in place. */
+  /** The target's objects before the restore, to check that foreign and updatable ones are not replaced. */
   readonly before: ReadonlyMap<string, KubeObject>;
 }
 
 async function setUp(name: string): Promise<Setting> {
   const application = awkward(name);
-  made.push(application);
+  applications.push(application);
   const { scenario, spec } = application;
   const engine = engineOn(store);
   await application.older(source, signal);
@@ -73,14 +72,14 @@ async function setUp(name: string): Promise<Setting> {
   return { application, point, before: await application.listed(target, signal) };
 }
 
-/** As an execution does it: unit after unit, trying again what is blocked; those that it got through are told to `progress`. */
+/** Restores unit by unit and retries blocked objects, as an execution does. Counts completed units in `progress`. */
 async function restoreWith(
   { application, point }: Setting,
   cluster: Cluster,
-  itsStore: Store,
+  engineStore: Store,
   progress: { units: number },
 ): Promise<void> {
-  const engine = engineOn(itsStore);
+  const engine = engineOn(engineStore);
   const opened = await engine.open(point.manifest.name, signal);
   for (const unit of opened.manifest.units.slice(progress.units)) {
     const { scenario } = application;
@@ -99,7 +98,7 @@ async function live(cluster: Cluster, object: KubeObject): Promise<KubeObject> {
   return found;
 }
 
-async function expectWhole({ application, point, before }: Setting, what: string): Promise<void> {
+async function expectRestored({ application, point, before }: Setting, what: string): Promise<void> {
   const { scenario, namespace } = application;
   for (const { key } of point.manifest.objects) {
     const captured = point.object(key);
@@ -126,13 +125,13 @@ async function expectWhole({ application, point, before }: Setting, what: string
     expect
       .soft(after.get(name)?.metadata.resourceVersion, `${what}: ${name}`)
       .toBe(before.get(name)?.metadata.resourceVersion);
-  // Nothing is there twice: neither of the point's, nor of what controllers make of it.
+  // There must be no duplicates: apart from the point's objects, only the expected ones exist.
   const captured = new Set(point.manifest.objects.map(({ key }) => key));
   const others = [...after.keys()].filter((key) => !captured.has(key));
   expect.soft(others.toSorted(), what).toEqual(application.others.toSorted());
 }
 
-/** What the old ones ran goes a moment after them, and what every namespace has comes a moment after it. */
+/** Waits until the old workload's Pods are gone and the namespace's default objects exist. */
 const settled = ({ application }: Setting) =>
   vi.waitFor(
     async () => {
@@ -159,27 +158,27 @@ async function killAt(n: number): Promise<string | undefined> {
   await untilKilled(process, dying);
   const what = `killed at ${process.writes[n - 1] ?? 'nothing'}`;
 
-  // The next operator goes on with the unit that the journal says is not done.
+  // The next operator resumes at the first unit that the journal does not record as done.
   await restoreWith(setting, target, store, progress);
   await settled(setting);
-  await expectWhole(setting, what);
+  await expectRestored(setting, what);
 
   const idle = killedAtWrite(NEVER, MOMENT);
   await restoreWith(setting, idle.cluster(target), store, { units: 0 });
-  expect(idle.writes, `${what}: written though all was there`).toEqual([]);
+  expect(idle.writes, `${what}: wrote although everything was already restored`).toEqual([]);
   await setting.application.remove(source, target, signal);
   return process.isKilled() ? (process.writes[n - 1] ?? '') : undefined;
 }
 
 describe('an operator that is killed at any write of a restore', () => {
   test(
-    'leaves what another one completes: nothing twice, nothing foreign touched, every owner right',
+    'is resumed by the next one, with no duplicates, no changes to foreign objects and correct owner references',
     async () => {
       const killed = await killAtEachWrite(killAt);
       const kinds = new Set(killed.map((write) => write.split(' ')[0] ?? ''));
       expect([...kinds].toSorted()).toEqual(['apply', 'create', 'delete', 'patch']);
       expect(killed.length).toBeGreaterThan(20);
     },
-    PATIENCE,
+    TEST_TIMEOUT,
   );
 });

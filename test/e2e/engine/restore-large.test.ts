@@ -1,4 +1,4 @@
-/** Objects as large as Kubernetes takes them: captured, restored, changed and restored again, whole. */
+/** Captures, restores and updates objects at the size limits of Kubernetes. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,9 +22,9 @@ const group = `l${run}.example.com`;
 const scenario = { namespace: 'dr', name: namespace, uid: 'u' };
 const signal = new AbortController().signal;
 const KIB = 1024;
-/** Of all annotations of an object, and of the data of a ConfigMap: limits of the API server. */
-const MOST_ANNOTATIONS = 256 * KIB;
-const MOST_DATA = 1024 * KIB;
+/** The API server's limits for an object's total annotations and for a ConfigMap's data. */
+const MAX_ANNOTATION_BYTES = 256 * KIB;
+const MAX_DATA_BYTES = 1024 * KIB;
 
 let lab: Lab;
 let source: Cluster;
@@ -39,13 +39,14 @@ const configMap = (name: string, parts: object): KubeObject => ({
   metadata: { name, namespace },
   ...parts,
 });
-const full = (letter: string): KubeObject => configMap('data', { data: { a: letter.repeat(MOST_DATA - 1) } });
+const full = (letter: string): KubeObject =>
+  configMap('data', { data: { a: letter.repeat(MAX_DATA_BYTES - 1) } });
 const annotated = (letter: string): KubeObject =>
   configMap('annotated', {
     metadata: {
       name: 'annotated',
       namespace,
-      annotations: { 'example.com/a': letter.repeat(MOST_ANNOTATIONS - 'example.com/a'.length) },
+      annotations: { 'example.com/a': letter.repeat(MAX_ANNOTATION_BYTES - 'example.com/a'.length) },
     },
   });
 /** Each key is a field that a manager owns: about 1 MiB of managedFields. */
@@ -55,7 +56,7 @@ const manyFields = (letter: string): KubeObject =>
       Array.from({ length: 8000 }, (_, index) => [`key-${index}-${'x'.repeat(32)}`, letter]),
     ),
   });
-/** Close to what etcd takes in one request, 1.5 MiB. */
+/** Close to etcd's request size limit of 1.5 MiB. */
 const custom = (letter: string): KubeObject => ({
   apiVersion: `${group}/v1`,
   kind: 'Widget',
@@ -106,7 +107,7 @@ test('objects at the limits of the API server are restored byte for byte', async
   for (const object of all('a')) expect(objectDigest(await live(object))).toBe(objectDigest(object));
 });
 
-test('restored again, they are not written', async () => {
+test('restoring the same point again writes nothing', async () => {
   const before = await Promise.all(all('a').map(live));
   await restoreAll(engine, point, scenario, target, signal);
   const after = await Promise.all(all('a').map(live));
@@ -115,7 +116,7 @@ test('restored again, they are not written', async () => {
   expect(versions(after)).toEqual(versions(before));
 });
 
-test('a newer point changes all of them', async () => {
+test('a newer point updates all of the objects', async () => {
   await restoreAll(engine, await seedAndCapture('b'), scenario, target, signal);
   for (const object of all('b')) expect(objectDigest(await live(object))).toBe(objectDigest(object));
 });

@@ -1,4 +1,4 @@
-/** An application with one of everything that is hard to move, in one namespace. */
+/** A single-namespace application with one object of every kind that is hard to restore in another cluster. */
 
 const SECRET_BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 export const SECRET_DATA = {
@@ -12,7 +12,7 @@ const pods = (app: string, spec: object): object => ({
   spec: { containers: [{ name: app, image: `example.com/${app}:1` }], ...spec },
 });
 
-/** @param widget name of a custom kind of this run, e.g. `widget-x1` in plural `widgets` of group `x1.example.com` */
+/** @param group the API group of this run's Widget CRD, e.g. `x1.example.com` */
 export function shop(namespace: string, group: string, nodePort: number): readonly object[] {
   const named = (name: string, extra: object = {}) => ({ name, namespace, ...extra });
   return [

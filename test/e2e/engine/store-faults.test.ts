@@ -1,8 +1,7 @@
 /**
- * A store directory that is really full, and one that really turns read-only:
- * a small tmpfs in a mount namespace of its own, so that nothing stays mounted
- * whatever becomes of the test. Needs root or unprivileged user namespaces, and
- * fails (is never skipped) without.
+ * Tests a store directory that is really full, and one that really becomes read-only. The directory is a small tmpfs in
+ * a private mount namespace, so nothing stays mounted however the test ends. Requires root or unprivileged user
+ * namespaces, and fails instead of skipping without them.
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -23,19 +22,21 @@ interface Outcome {
   readonly left: readonly string[];
 }
 
-/** @param meanwhile shell command run once the first point is published, before the second is tried */
+/** @param meanwhile a shell command to run after the first point is published and before the second is attempted */
 async function run(meanwhile: string): Promise<Outcome> {
   const script = join(import.meta.dirname, 'broken-store.ts');
   const child = `${process.execPath} --import tsx ${script} ${directory}`;
   const shell = [
     `mount -t tmpfs -o size=128k tmpfs ${directory}`,
-    // The child says "published", the shell does its part and answers.
+    // When the child prints "published", the shell runs the command and replies "go".
     `mkfifo ${directory}.in`,
     `exec 3<>${directory}.in`,
     `${child} <&3 | while read -r line; do case "$line" in published) ${meanwhile}; echo go >&3;; *) echo "$line";; esac; done`,
   ].join(' && ');
-  const wanted = process.getuid?.() === 0 ? ['-m'] : ['-Urm'];
-  const started = spawn('unshare', [...wanted, 'sh', '-c', shell], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const namespaceFlags = process.getuid?.() === 0 ? ['-m'] : ['-Urm'];
+  const started = spawn('unshare', [...namespaceFlags, 'sh', '-c', shell], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   let output = '';
   let problems = '';
   started.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -46,14 +47,14 @@ async function run(meanwhile: string): Promise<Outcome> {
   return JSON.parse(output) as Outcome;
 }
 
-test('a full directory: the capture fails with the remedy, the former point is whole, nothing half is left', async () => {
+test('a full directory fails the capture with a remedy, keeps the previous point and leaves no partial files', async () => {
   const outcome = await run('true');
   expect(outcome).toMatchObject({ code: 'StoreFull', points: ['dr-shop-1'], left: [] });
   expect(outcome.message).toContain(directory);
   expect(outcome.message).toContain('spec.replication.keep');
 });
 
-test('a directory that turns read-only: the capture fails with the remedy, the former point still opens', async () => {
+test('a directory that becomes read-only fails the capture with a remedy, and the previous point still opens', async () => {
   const outcome = await run(`mount -o remount,ro ${directory}`);
   expect(outcome).toMatchObject({ code: 'StoreReadOnly', points: ['dr-shop-1'], left: [] });
   expect(outcome.message).toContain('mount its volume writable');

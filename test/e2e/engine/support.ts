@@ -1,4 +1,4 @@
-/** What the engine's tests share: clients on the lab's clusters, a scenario, and waiting for what only time brings. */
+/** Shared helpers for the engine tests: lab cluster clients, a scenario spec, and captures and restores with retries. */
 
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
@@ -29,7 +29,7 @@ export const clock: Clock = {
 
 export const silent: Log = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
-/** A client as the operator would have it, through the lab's link. */
+/** Creates a client like the operator's, connected through the lab's link. */
 export async function connect(
   lab: LabCluster,
   credentials?: { readonly clientCertificate: string; readonly clientKey: string },
@@ -57,7 +57,7 @@ export function specFor(
   });
 }
 
-/** Asked again while a kind among them is not served yet, or the account that a Pod is to have is not there. */
+/** Applies the objects, retrying while a kind is not served yet or a Pod's ServiceAccount does not exist yet. */
 export async function apply(lab: LabCluster, ...objects: readonly object[]): Promise<void> {
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });
   await waitFor({ what: `objects to be applied to ${lab.name}`, seconds: 60 }, () =>
@@ -65,7 +65,7 @@ export async function apply(lab: LabCluster, ...objects: readonly object[]): Pro
   );
 }
 
-/** Waits until a cluster and this client of it know the kind, which has just been defined. */
+/** Waits until both the cluster and this client's discovery know a newly defined kind. */
 export async function untilServed(
   cluster: Cluster,
   kind: Pick<KubeObject, 'apiVersion' | 'kind'>,
@@ -90,13 +90,12 @@ export async function pointOf(
   return engine.open(result.point.manifest.name, signal);
 }
 
-/** With a quarter of a second after each. */
+/** Attempts are 250 ms apart. */
 const ATTEMPTS = 480;
 
 /**
- * Restores all units in their order, trying again what is blocked (a definition
- * takes a moment to be served).
- * @throws with the message of what was not applied in the end
+ * Restores all units in order and retries blocked objects, because a new CRD takes a moment to be served.
+ * @throws with the message of the first object that could not be applied
  */
 export const restoreAll = (
   engine: Engine,
@@ -114,7 +113,7 @@ export interface Restoring extends RestoreOptions {
   readonly target: Cluster;
 }
 
-/** Some units, as restoreAll does. @throws with the message of what was not applied in the end */
+/** Like restoreAll, for the given units. @throws with the message of the first object that could not be applied */
 export async function restoreUnits(
   units: OpenPoint['manifest']['units'],
   { engine, point, scenario, target, conflicts }: Restoring,
@@ -124,13 +123,13 @@ export async function restoreUnits(
   for (const { objects } of units) {
     for (let attempt = 1; ; attempt += 1) {
       const outcomes = await engine.restore(point, objects, scenario, target, { conflicts }, signal);
-      const obstacle = outcomes.find((outcome) => outcome.kind !== 'applied');
-      if (obstacle === undefined) {
+      const blocker = outcomes.find((outcome) => outcome.kind !== 'applied');
+      if (blocker === undefined) {
         all.push(...outcomes);
         break;
       }
-      const mayPass = obstacle.kind === 'blocked' || obstacle.kind === 'awaited';
-      if (!mayPass || attempt === ATTEMPTS) throw new Error(obstacle.message);
+      const isRetryable = blocker.kind === 'blocked' || blocker.kind === 'awaited';
+      if (!isRetryable || attempt === ATTEMPTS) throw new Error(blocker.message);
       await clock.sleep(250 as never, signal);
     }
   }

@@ -1,4 +1,4 @@
-/** A point captured in one real cluster and restored in another as its transforms say: another namespace, class and image. */
+/** Restores a point into another real cluster with transforms that change its namespace, class and image. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -133,7 +133,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-test('everything is in the other namespace, and nothing in the one of the source', async () => {
+test('objects are restored into the mapped namespace, and the original namespace is not created', async () => {
   expect(await live(`Namespace/${to}`)).toBeDefined();
   expect(await live(`Namespace/${from}`)).toBeUndefined();
   expect(await live(`ServiceAccount/${to}/web`)).toBeDefined();
@@ -155,14 +155,14 @@ test('classes, images and patched fields are those of the recovery region', asyn
   });
 });
 
-test('an object that a patch does not fit is not restored, and the point says why', async () => {
+test('an object whose patch fails is not restored, and the point reports why', async () => {
   expect(point.failures.get(`ConfigMap/${to}/odd`)).toBe(
     `ConfigMap/${from}/odd: transform odd: remove /data/none finds no value at its path`,
   );
   expect(await live(`ConfigMap/${to}/odd`)).toBeUndefined();
 });
 
-test('what is in the recovery cluster is what the transformed point says', async () => {
+test('the restored objects match the digests of the transformed point', async () => {
   const keys = [`Ingress.networking.k8s.io/${to}/web`, `Deployment.apps/${to}/web`, `Service/${to}/web`];
   for (const key of keys) {
     const found = await live(key);

@@ -1,4 +1,4 @@
-/** Recovery points as people see, keep and delete them, and as a mistake in the source leaves them. */
+/** Tests how users list, keep and delete RecoveryPoints, and how a mass deletion in the source affects them. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -51,7 +51,7 @@ const toy = (name: string, value: string): Fields => ({
   data: { value },
 });
 let changes = 0;
-/** Makes a new point, and waits for it. */
+/** Changes the source and waits for the resulting point to be verified. */
 async function change(): Promise<string> {
   const before = new Set((await points()).map(nameOf));
   changes += 1;
@@ -74,12 +74,12 @@ beforeAll(async () => {
 
 afterAll(() => antipode?.remove());
 
-it('each has an object, which goes with it by retention, stays when it is kept, and takes it along when it is deleted', async () => {
-  const [kept = ''] = (await untilPoints('the first', (all) => all.length > 0)).map(nameOf);
+it('a RecoveryPoint is pruned by retention unless spec.keep is set, and deleting it deletes its data', async () => {
+  const [kept = ''] = (await untilPoints('the first one exists', (all) => all.length > 0)).map(nameOf);
   await inNamespace('patch', 'recoverypoint', kept, '--type=merge', '-p', '{"spec":{"keep":"audit"}}');
   for (const _ of [1, 2, 3, 4]) await change();
 
-  const all = await untilPoints('two newest and one that is kept', ({ length }) => length === 3);
+  const all = await untilPoints('only the two newest and the kept one remain', ({ length }) => length === 3);
   expect(all.map(nameOf)).toContain(kept);
   expect(await inStore()).toContain(kept);
 
@@ -87,20 +87,22 @@ it('each has an object, which goes with it by retention, stays when it is kept, 
   expect(await inStore()).not.toContain(kept);
 });
 
-it('the last is not deleted before there is another, and says so', async () => {
+it('the last verified point is not deleted until there is another, and its status explains why', async () => {
   const last = await change();
   await inNamespace('delete', 'recoverypoints', '--all', '--wait=false');
-  const [left] = await untilPoints('one, which says why', ([first, ...others]) => {
+  const [left] = await untilPoints('only one remains, with a status message', ([first, ...others]) => {
     return others.length === 0 && first?.status?.message !== undefined;
   });
   expect(left && nameOf(left)).toBe(last);
   expect(left?.status?.message).toContain('the last verified recovery point');
 
   const next = await change();
-  expect((await untilPoints('the next alone', ({ length }) => length === 1)).map(nameOf)).toEqual([next]);
+  expect((await untilPoints('only the new one remains', ({ length }) => length === 1)).map(nameOf)).toEqual([
+    next,
+  ]);
 });
 
-it('that the objects are lost loses no data: they are made again, also by a scenario that was made anew', async () => {
+it('losing the RecoveryPoint objects loses no data: a recreated scenario recreates them from the store', async () => {
   const before = await change();
   const scenario = aScenario(lab, { ...key, namespaces: ['toys'], spec });
   await inNamespace('delete', 'drs', key.name);
@@ -109,10 +111,10 @@ it('that the objects are lost loses no data: they are made again, also by a scen
 
   await apply(lab.objective, [scenario]);
 
-  await untilPoints('those that the store has', (all) => all.map(nameOf).includes(before));
+  await untilPoints('they are recreated from the store', (all) => all.map(nameOf).includes(before));
 });
 
-it('the last that has what was deleted is kept, and nothing starts by itself, until a person has answered', async () => {
+it('after a mass deletion, the last complete point is kept and automatic failover is withheld until the deletion is confirmed', async () => {
   await change();
   await inNamespace(
     'patch',
@@ -129,7 +131,7 @@ it('the last that has what was deleted is kept, and nothing starts by itself, un
     lab,
     antipode,
     key,
-    'much has vanished',
+    'mass deletion detected',
     (seen) => conditionIn(seen, 'SourceIntact')?.status === 'False',
   );
   expect(status).toMatchObject({ phase: 'AtRisk', vanished: { point: expect.any(String) } });
@@ -140,15 +142,15 @@ it('the last that has what was deleted is kept, and nothing starts by itself, un
   expect(held[0]?.status?.objects).toBeGreaterThanOrEqual(6);
   expect(conditionIn(status, 'AutomaticFailover')).toMatchObject({ status: 'False', reason: 'Withheld' });
 
-  // The command that the condition gives.
-  const [, patch = ''] = /say so: kubectl .* -p '(.*)'$/.exec(message) ?? [];
+  // Use the patch from the command in the condition's message.
+  const [, patch = ''] = /confirm it: kubectl .* -p '(.*)'$/.exec(message) ?? [];
   await inNamespace('patch', 'recoverypoint', Object(status['vanished']).point, '--type=merge', '-p', patch);
 
   await untilScenario(
     lab,
     antipode,
     key,
-    'it was meant',
+    'mass deletion confirmed',
     (seen) =>
       conditionIn(seen, 'SourceIntact')?.status === 'True' &&
       conditionIn(seen, 'AutomaticFailover')?.reason === 'Armed',

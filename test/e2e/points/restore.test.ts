@@ -1,4 +1,4 @@
-/** Objects of a recovery point are put back where the application runs, after somebody's mistake there. */
+/** A Restore execution restores objects in the active region after they were changed or deleted by mistake. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -65,7 +65,7 @@ async function restore(name: string, objects: readonly string[], more: Fields = 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab);
-  // As a region needs that may be written to.
+  // Writing to the source region requires the recovery role's RBAC permissions.
   await installRegion(lab.source, 'recovery', []);
   await apply(lab.source, [
     ...NAMESPACES.map(aNamespace),
@@ -84,7 +84,7 @@ afterAll(async () => {
   await lab.source.kubectl(['delete', 'clusterrole,clusterrolebinding', 'antipode-recovery']);
 });
 
-it('what is named is as it was, what is missing is there again, and all else is left as it is', async () => {
+it('reverts or recreates the listed objects, and leaves all others unchanged', async () => {
   const { recoveryPoint } = await untilScenarioIs('protected', isProtected);
   await apply(lab.source, [game('chess', { rules: 'wrong', more: 'wrong' }), game('go', { rules: 'new' })]);
   await inSource('delete', 'configmap', 'poker');
@@ -93,19 +93,22 @@ it('what is named is as it was, what is missing is there again, and all else is 
     recoveryPoint: Object(recoveryPoint).name,
   });
 
-  expect(status).toMatchObject({ phase: 'Succeeded', message: expect.stringContaining('put back in') });
+  expect(status).toMatchObject({
+    phase: 'Succeeded',
+    message: expect.stringContaining(`restored objects in ${lab.source.name}`),
+  });
   expect(await Promise.all(['chess', 'go', 'poker'].map(dataOf))).toEqual([
     { rules: 'old' },
     { rules: 'new' },
     { rules: 'old' },
   ]);
-  expect(await untilScenarioIs('protected still', isProtected)).toMatchObject({
+  expect(await untilScenarioIs('still protected', isProtected)).toMatchObject({
     activeRegion: lab.source.name,
     lastExecution: { name: 'undo', kind: 'Restore' },
   });
 });
 
-it('leaves a report in the store that is signed with the key of the operator', async () => {
+it('writes a report to the store, signed with the operator key', async () => {
   const { json } = await waitFor({ what: 'the report to be written', seconds: 30 }, async () => {
     const status = await lab.objective.kubectl(['-n', NAMESPACE, 'get', 'drx', 'undo', '-o', 'json']);
     const { evidence }: { evidence: Fields } = JSON.parse(status).status;
@@ -119,21 +122,27 @@ it('leaves a report in the store that is signed with the key of the operator', a
   const { kind, text } = await verifyReport(String(json), 'public.pem', read);
 
   expect(kind).toBe('done');
-  expect(text).toMatch(/^Restore of games succeeded\n[^]*why +a mistake\n[^]*Genuine: /);
+  expect(text).toMatch(/^Restore of games succeeded\n[^]*reason +a mistake\n[^]*Genuine: /);
 });
 
-it('a namespace that was deleted comes back with everything in it, and nobody has to answer any more', async () => {
+it('restores a deleted namespace with its contents, which clears the mass deletion', async () => {
   await lab.source.kubectl(['delete', 'namespace', 'games', '--timeout=60s']);
-  await untilScenarioIs('much has vanished', (seen) => conditionIn(seen, 'SourceIntact')?.status === 'False');
+  await untilScenarioIs(
+    'mass deletion detected',
+    (seen) => conditionIn(seen, 'SourceIntact')?.status === 'False',
+  );
 
   const status = await restore('whole', ['Namespace/games']);
 
   expect(status).toMatchObject({ phase: 'Succeeded' });
   expect(await Promise.all(GAMES.map(dataOf))).toHaveLength(GAMES.length);
-  await untilScenarioIs('it is whole again', (seen) => conditionIn(seen, 'SourceIntact')?.status === 'True');
+  await untilScenarioIs(
+    'source intact again',
+    (seen) => conditionIn(seen, 'SourceIntact')?.status === 'True',
+  );
 });
 
-it('what the point does not have is refused', async () => {
+it('refuses an object that is not in the point', async () => {
   const status = await restore('typo', ['ConfigMap/games/ches']);
 
   expect(status).toMatchObject({

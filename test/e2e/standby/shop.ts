@@ -1,4 +1,4 @@
-/** A shop with one of everything that would start, announce or intercept something in the recovery region. */
+/** A sample shop with one object of every kind that would start Pods, publish DNS records or intercept requests. */
 
 const pods = (app: string): object => ({
   metadata: { labels: { app } },

@@ -1,4 +1,4 @@
-/** A warm standby on real clusters: there as a whole, nothing of it at work, and at work when it is needed. */
+/** Tests a warm standby on real clusters: its objects exist in the recovery region but run only after a failover. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilExecuted } from '../../../hack/harness/executions.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -29,7 +29,7 @@ beforeAll(async () => {
   antipode = await installOn(lab, { regionValues: ['recovery.removal=true'] });
   await apply(lab.source, standbyShop(SHOP));
   await lab.source.kubectl(['-n', SHOP, 'rollout', 'status', 'deployment/web', '--timeout=180s']);
-  // Somebody else's, in the same place.
+  // A foreign object in the same namespace.
   await apply(lab.recovery, [aNamespace(SHOP), configMap(SHOP, 'foreign', 'green')]);
   await apply(lab.objective, [
     aNamespace(DR),
@@ -44,7 +44,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await antipode?.remove();
-  // Its CronJob would go on making Jobs under the tests that come after.
+  // The CronJob would otherwise keep creating Jobs during later tests.
   const leftovers = [`namespace/${SHOP}`, `validatingwebhookconfiguration/${SHOP}`];
   for (const cluster of [lab.source, lab.recovery])
     await cluster.kubectl(['delete', ...leftovers, '--ignore-not-found', '--wait=false']);
@@ -63,15 +63,15 @@ async function read(kind: string, name: string): Promise<KubeObject | undefined>
   return text.trim() === '' ? undefined : JSON.parse(text);
 }
 
-const until = (what: string, look: () => Promise<boolean>): Promise<true> =>
-  waitFor({ what, seconds: 120 }, async () => ((await look()) ? (true as const) : undefined));
+const until = (what: string, check: () => Promise<boolean>): Promise<true> =>
+  waitFor({ what, seconds: 120 }, async () => ((await check()) ? (true as const) : undefined));
 
 describe('a standby', () => {
   it('has every workload, and runs no Pod', async () => {
     expect(at(await read('deployment', 'web'), 'spec', 'replicas')).toBe(0);
     expect(at(await read('statefulset', 'db'), 'spec', 'replicas')).toBe(0);
     expect(at(await read('cronjob', 'report'), 'spec', 'suspend')).toBe(true);
-    await until('the controllers to have looked at the workloads', async () => {
+    await until('the controllers to observe the workloads', async () => {
       const kinds = ['deployment/web', 'statefulset/db', 'daemonset/agent'];
       const seen: { items: KubeObject[] } = JSON.parse(await inRecovery('get', ...kinds, '-o', 'json'));
       return seen.items.every(
@@ -82,7 +82,7 @@ describe('a standby', () => {
     expect(await inRecovery('get', 'pods,jobs', '-o', 'name')).toBe('');
   });
 
-  it('announces nothing and intercepts nothing', async () => {
+  it('publishes no DNS records and intercepts no requests', async () => {
     const service = await read('service', 'web');
     expect(at(service, 'spec', 'type')).toBe('ClusterIP');
     expect(service?.metadata.annotations).not.toHaveProperty(HOSTNAME_ANNOTATION);
@@ -94,12 +94,12 @@ describe('a standby', () => {
       expect(await read(kind, name), kind).toBeUndefined();
   });
 
-  it('holds what only is, as it was', async () => {
+  it('has Secrets and ConfigMaps as they were captured', async () => {
     expect((await read('secret', 'db'))?.['data']).toEqual({ password: 'aHVudGVyMg==' });
     expect((await read('configmap', 'settings'))?.['data']).toEqual({ colour: 'blue' });
   });
 
-  it('says in the object what was changed, and in the scenario what is held back', async () => {
+  it('records its changes in an annotation, and reports held-back objects in the scenario status', async () => {
     const mark = (await read('deployment', 'web'))?.metadata.annotations?.[STANDBY_ANNOTATION] ?? '';
     expect(JSON.parse(mark)).toEqual({ changes: [{ field: '/spec/replicas', was: 3 }] });
     const { standby, recoveryPoint } = await untilReady('True');
@@ -109,19 +109,19 @@ describe('a standby', () => {
     expect(textAt(recoveryPoint, 'name')).toBeDefined();
   });
 
-  it('is not the scenario deciding over what others have put there', async () => {
+  it('leaves foreign objects unchanged', async () => {
     expect((await read('configmap', 'foreign'))?.['data']).toEqual({ colour: 'green' });
   });
 });
 
-describe('a standby that somebody changes', () => {
-  it('is put right, and that is said', async () => {
+describe('a standby that is modified manually', () => {
+  it('is reverted, with an Event', async () => {
     await inRecovery('scale', 'deployment/web', '--replicas=2');
     await inRecovery('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"pink"}}');
     await until('the Deployment to be scaled back', async () => {
       return at(await read('deployment', 'web'), 'spec', 'replicas') === 0;
     });
-    await until('the ConfigMap to be put right', async () => {
+    await until('the ConfigMap to be reverted', async () => {
       return at(await read('configmap', 'settings'), 'data', 'colour') === 'blue';
     });
     await until('an Event', async () => {
@@ -139,7 +139,7 @@ describe('a standby that somebody changes', () => {
 });
 
 describe('a source that changes', () => {
-  it('takes along what it changes, and what it loses, and nothing of others', async () => {
+  it('has its updates and deletions applied to the standby, without affecting foreign objects', async () => {
     await apply(lab.source, [configMap(SHOP, 'settings', 'violet')]);
     await lab.source.kubectl(['-n', SHOP, 'delete', 'configmap', 'extra']);
     await until('the change', async () => {
@@ -149,7 +149,7 @@ describe('a source that changes', () => {
     expect((await read('configmap', 'foreign'))?.['data']).toEqual({ colour: 'green' });
   });
 
-  it('has a collision named before anything is touched', async () => {
+  it('has a collision reported before anything is written', async () => {
     await apply(lab.source, [configMap(SHOP, 'foreign', 'black'), configMap(SHOP, 'new', 'white')]);
     const status = await untilReady('False', 'StandbyCollision');
     expect(conditionIn(status, 'StandbyReady')?.message).toContain(`ConfigMap/${SHOP}/foreign`);
@@ -160,13 +160,13 @@ describe('a source that changes', () => {
   });
 });
 
-describe('a standby that is not wanted any more', () => {
+describe('a standby that is disabled', () => {
   const key = { namespace: DR, name: 'short' };
   const namespace = 'standby-short';
-  const standby = (wish: string) =>
-    aScenario(lab, { ...key, namespaces: [namespace], spec: { replication: { standby: wish } } });
+  const standby = (mode: string) =>
+    aScenario(lab, { ...key, namespaces: [namespace], spec: { replication: { standby: mode } } });
 
-  it('is removed, but for its namespace and what others have put there', async () => {
+  it('is removed, except for its namespace and foreign objects', async () => {
     await apply(lab.source, [
       aNamespace(namespace),
       configMap(namespace, 'settings', 'blue'),
@@ -185,7 +185,7 @@ describe('a standby that is not wanted any more', () => {
 });
 
 describe('a failover onto a standby', () => {
-  it('puts everything to work exactly as it was captured', async () => {
+  it('activates everything exactly as it was captured', async () => {
     await untilReady('True');
     await apply(lab.objective, [
       {
@@ -224,7 +224,7 @@ describe('a failover onto a standby', () => {
       );
   });
 
-  it('is over with it: the standby is not looked after any more', async () => {
+  it('stops reconciling the standby', async () => {
     const status = await untilReady('False', 'FailedOver');
     expect(status['standby']).toBeUndefined();
     expect(at(await read('deployment', 'web'), 'spec', 'replicas')).toBe(3);

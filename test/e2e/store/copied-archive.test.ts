@@ -1,4 +1,4 @@
-/** An archive that has not changed is copied by the S3 server itself and not sent again: each point stays whole on its own. */
+/** An unchanged archive is copied on the S3 server instead of being uploaded again. Each point stays self-contained. */
 import { beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureS3, type LabS3 } from '../../../hack/harness/s3.ts';
@@ -23,7 +23,7 @@ beforeAll(async () => {
   await server.makeBucket(BUCKET);
 }, ADD_ON_TIMEOUT_MS);
 
-/** An empty folder of the bucket, and what was sent to it: keys of bodies that left this process. */
+/** Returns a store with an empty prefix, and the keys that were uploaded to it. */
 function aStore(): { readonly store: Store; readonly sent: readonly string[] } {
   const real = bucketStore(server, BUCKET, { prefix: `run-${(folders += 1)}` });
   const sent: string[] = [];
@@ -37,7 +37,7 @@ function aStore(): { readonly store: Store; readonly sent: readonly string[] } {
 const engineOn = (store: Store) =>
   nativeEngine({ store, clock: systemClock, log: silent, objective: 'cluster-1' });
 
-test('the archive of an unchanged source is not sent again, and outlives the point it was copied from', async () => {
+test('the archive of an unchanged source is not uploaded again, and outlives the point it was copied from', async () => {
   const { store, sent } = aStore();
   const first = await makePoint(store, START, 'same', signal);
   const second = await makePoint(store, START + MINUTE, 'same', signal, { like: first });
@@ -52,7 +52,7 @@ test('the archive of an unchanged source is not sent again, and outlives the poi
   ]);
 });
 
-test('a changed source is sent, whatever the last point was', async () => {
+test('the archive of a changed source is uploaded', async () => {
   const { store, sent } = aStore();
   const first = await makePoint(store, START, 'one', signal);
   const second = await makePoint(store, START + MINUTE, 'two', signal, { like: first });
@@ -61,7 +61,7 @@ test('a changed source is sent, whatever the last point was', async () => {
   await engineOn(store).open(second.manifest.name, signal);
 });
 
-test('the archive is sent when the point to copy from was pruned meanwhile', async () => {
+test('the archive is uploaded if the point to copy from has been pruned', async () => {
   const { store, sent } = aStore();
   const first = await makePoint(store, START, 'same', signal);
   await erasePoint(store, first.manifest.name, signal);
@@ -71,7 +71,7 @@ test('the archive is sent when the point to copy from was pruned meanwhile', asy
   await engineOn(store).open(second.manifest.name, signal);
 });
 
-test('a point that is pruned while it is copied from spoils neither', async () => {
+test('pruning a point while its archive is being copied breaks neither operation', async () => {
   const { store } = aStore();
   for (let race = 0; race < RACES; race += 1) {
     const at = START + race * 10 * MINUTE;

@@ -1,7 +1,6 @@
 /**
- * An operator that is killed at any call to the store, one after the other:
- * while it publishes a point, while it prunes. On a directory and on a real S3
- * server, with points made of values, so that nothing but the store matters.
+ * Kills the operator at each store call in turn, while it publishes a point and while it prunes. Runs on a directory and
+ * on a real S3 server. The points are synthetic, so no cluster is involved.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,8 +17,8 @@ import { getLab } from '../lab.ts';
 import { bucketStore, KilledError, killedAt, makePoint, shop, silent, wallClock } from './support.ts';
 
 const MINUTE = 60_000;
-/** Each kill is a capture or prune of its own, and there are dozens. */
-const PATIENCE = 20 * MINUTE;
+/** There are dozens of kills, and each needs its own capture or prune. */
+const TEST_TIMEOUT = 20 * MINUTE;
 const START = Date.parse('2026-11-23T12:00:00Z');
 const signal = new AbortController().signal;
 
@@ -33,7 +32,7 @@ beforeAll(async () => {
 afterAll(() => rm(root, { recursive: true, force: true }));
 
 let folders = 0;
-/** An empty store each time. */
+/** Each call returns an empty store. */
 const stores: Readonly<Record<string, () => Store>> = {
   'a directory': () => directoryStore(join(root, `${(folders += 1)}`)),
   'an S3 server': () => bucketStore(server, 'crash', { prefix: `run-${(folders += 1)}` }),
@@ -49,7 +48,7 @@ const keepTwo = (verified: readonly string[]): PruneRequest => ({
 const engineOn = (store: Store, now = START + 10 * MINUTE): Engine =>
   nativeEngine({ store, clock: wallClock(now), log: silent, objective: 'cluster-1' });
 
-/** Names of all points, each read whole. @throws when one of them is not what was captured */
+/** Opens every point and returns the names. @throws if a point is damaged */
 async function openable(store: Store): Promise<readonly string[]> {
   const engine = engineOn(store);
   const points = await engine.points(shop, signal);
@@ -57,8 +56,8 @@ async function openable(store: Store): Promise<readonly string[]> {
   return points.map(({ name }) => name);
 }
 
-/** Everything in the store that belongs to no listed point. */
-async function litter(store: Store): Promise<readonly string[]> {
+/** Returns the keys in the store that belong to no listed point. */
+async function orphanedKeys(store: Store): Promise<readonly string[]> {
   const names = await openable(store);
   const keys = await store.list('', signal);
   return keys.filter(
@@ -70,7 +69,7 @@ describe.each(Object.keys(stores))('an operator on %s', (kind) => {
   const open = stores[kind] ?? (() => Promise.reject(new Error(kind)) as never);
 
   test.each(['before', 'after'] as const)(
-    'killed %s any call of a capture, leaves the former point good and no other, and the next capture succeeds',
+    'killed %s any call of a capture, keeps the previous point, lists no partial point, and the next capture succeeds',
     async (moment) => {
       const store = open();
       let interrupted = 0;
@@ -87,19 +86,19 @@ describe.each(Object.keys(stores))('an operator on %s', (kind) => {
         else if (outcome instanceof Error) throw outcome;
         const next = await makePoint(store, at + 2 * MINUTE, `next ${n}`, signal);
         expect((await openable(store))[0]).toBe(next.manifest.name);
-        // Its last call was the manifest's, so the point is there or the kill came too late to matter.
+        // Stop once the capture makes fewer than n calls, which means that every call has been tested.
         if (dying.calls() < n) break;
         await engineOn(store, at + 180 * MINUTE).prune(shop, keepTwo([next.manifest.name]), signal);
-        expect(await litter(store)).toEqual([]);
+        expect(await orphanedKeys(store)).toEqual([]);
         expect(await openable(store)).toHaveLength(2);
       }
       expect(interrupted).toBeGreaterThan(8);
     },
-    PATIENCE,
+    TEST_TIMEOUT,
   );
 
   test.each(['before', 'after'] as const)(
-    'killed %s any call of a prune, loses no point that is kept and shows none in part; the next prune ends it',
+    'killed %s any call of a prune, loses no retained point and lists no partial point, and the next prune completes',
     async (moment) => {
       const store = open();
       let interrupted = 0;
@@ -119,11 +118,11 @@ describe.each(Object.keys(stores))('an operator on %s', (kind) => {
         else if (outcome instanceof Error) throw outcome;
         await engineOn(store, at + 180 * MINUTE).prune(shop, request, signal);
         expect(await openable(store)).toEqual([newest, older]);
-        expect(await litter(store)).toEqual([]);
+        expect(await orphanedKeys(store)).toEqual([]);
         if (dying.calls() < n) break;
       }
       expect(interrupted).toBeGreaterThan(12);
     },
-    PATIENCE,
+    TEST_TIMEOUT,
   );
 });

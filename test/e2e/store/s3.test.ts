@@ -1,4 +1,4 @@
-/** A bucket on a real S3 server: what the store promises, and what it says when something is wrong. */
+/** Tests the S3 store against a real S3 server: its guarantees and its error messages. */
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const BUCKET = 'store-tests';
 let server: LabS3;
 let secure: LabS3;
 let folders = 0;
-/** An empty folder of the bucket each time. */
+/** Each call returns a store with an empty prefix. */
 const aStore = (): Store => bucketStore(server, BUCKET, { prefix: `folder-${(folders += 1)}/points` });
 beforeAll(async () => {
   const lab = await getLab();
@@ -34,7 +34,7 @@ const textOf = (body: Uint8Array | undefined): string | undefined => body && Buf
 
 async function failureOf(work: Promise<unknown>): Promise<StoreError> {
   const error: unknown = await work.then(
-    () => new Error('it did not fail'),
+    () => new Error('expected the operation to fail'),
     (thrown: unknown) => thrown,
   );
   if (error instanceof StoreError) return error;
@@ -43,7 +43,7 @@ async function failureOf(work: Promise<unknown>): Promise<StoreError> {
 
 describe('a bucket', () => {
   test.each([0, 1, 100_000, PART_SIZE, PART_SIZE + 1, 2 * PART_SIZE + 12_345])(
-    'gives back %i bytes as they were put',
+    'returns a body of %i bytes unchanged',
     async (length) => {
       const store = aStore();
       const body = randomBytes(length);
@@ -52,7 +52,7 @@ describe('a bucket', () => {
     },
   );
 
-  test('lists the keys of its prefix, however many, sorted, and nothing beside it', async () => {
+  test('lists only the keys under its prefix, sorted and across pages', async () => {
     const folder = `folder-${(folders += 1)}`;
     const directory = join(server.directory, BUCKET, folder, 'points', 'many');
     await mkdir(directory, { recursive: true });
@@ -64,7 +64,7 @@ describe('a bucket', () => {
     expect(await store.list('many/20', signal)).toEqual(names.slice(2000));
   });
 
-  test('has nothing where nothing was put', async () => {
+  test('treats a missing key as absent, not as an error', async () => {
     const store = aStore();
     expect(await store.get('a', signal)).toBeUndefined();
     expect(await store.list('', signal)).toEqual([]);
@@ -78,7 +78,7 @@ describe('a bucket', () => {
     expect(textOf(await store.get('claim', signal))).toBe('first');
   });
 
-  test('copies within itself; a copy outlives what it was made of', async () => {
+  test('copies on the server, and the copy outlives the original', async () => {
     const store = aStore();
     await store.put('a/one', bytes('body'), signal);
     expect(await store.copy('a/one', 'b/two', signal)).toBe(true);
@@ -88,17 +88,17 @@ describe('a bucket', () => {
     expect(await store.copy('a/one', 'c', signal)).toBe(false);
   });
 
-  test('takes a body at a pace, whole and no faster', async () => {
+  test('uploads a complete body within the rate limit', async () => {
     const store = aStore();
     const body = randomBytes(512 * 1024);
     const begun = systemClock.tick();
     await store.put('slow', body, signal, createRateLimiter(512 * 1024, systemClock));
-    // All but the last of eight chunks have been waited for.
+    // The rate limiter delays all but the last of the eight chunks.
     expect(systemClock.tick() - begun).toBeGreaterThan(850);
     expect(Buffer.compare(Buffer.from((await store.get('slow', signal)) ?? []), body)).toBe(0);
   });
 
-  test('shows nothing of a write that was told to stop half-way', async () => {
+  test('leaves no object after an aborted upload', async () => {
     const store = aStore();
     const stop = new AbortController();
     const pace = createRateLimiter(64 * 1024, systemClock);
@@ -113,14 +113,14 @@ describe('a bucket', () => {
     expect(await store.list('', signal)).toEqual([]);
   });
 
-  test('takes what is to be encrypted by the server', async () => {
+  test('supports server-side encryption', async () => {
     const store = bucketStore(server, BUCKET, { encryption: { algorithm: 'AES256' } });
     await store.put('encrypted', bytes('body'), signal);
     expect(await store.copy('encrypted', 'copied', signal)).toBe(true);
     expect(textOf(await store.get('copied', signal))).toBe('body');
   });
 
-  test('is as it was when its server was killed and came back', async () => {
+  test('keeps its contents when the server is killed and restarted', async () => {
     const store = aStore();
     await store.put('kept', bytes('body'), signal);
     await server.kill();
@@ -136,12 +136,12 @@ describe('a bucket', () => {
 describe('credentials', () => {
   const wrong = { accessKeyId: base64('antipode-lab'), secretAccessKey: base64('not the key') };
 
-  test('that were rotated are followed at the first refusal', async () => {
+  test('that were rotated are reloaded after the first rejection', async () => {
     const secrets: Secrets = { bucket: credentialsOf(server) };
     const store = s3Store(specOf(server, BUCKET), depsWith(secrets));
     await store.put('rotated', bytes('1'), signal);
     secrets['bucket'] = wrong;
-    // The old ones still work, so nobody asks for new ones yet.
+    // The cached credentials still work, so the Secret is not read again yet.
     await store.put('rotated', bytes('2'), signal);
     const other = s3Store(specOf(server, BUCKET), depsWith(secrets));
     const failure = await failureOf(other.put('rotated', bytes('3'), signal));
@@ -153,7 +153,7 @@ describe('credentials', () => {
     expect(textOf(await other.get('rotated', signal))).toBe('4');
   });
 
-  test('may end with the line end of the file they came from', async () => {
+  test('may have a trailing newline', async () => {
     const { accessKeyId, secretAccessKey } = server;
     const secret = {
       accessKeyId: base64(`${accessKeyId}\n`),
@@ -163,7 +163,7 @@ describe('credentials', () => {
     expect(await store.get('nothing', signal)).toBeUndefined();
   });
 
-  test('that are not known are told apart from those that are wrong', async () => {
+  test('with an unknown access key are distinguished from a wrong secret key', async () => {
     const unknown = { bucket: { ...wrong, accessKeyId: base64('nobody') } };
     const failure = await failureOf(s3Store(specOf(server, BUCKET), depsWith(unknown)).list('', signal));
     expect(failure.code).toBe('StoreUnauthorized');
@@ -180,7 +180,7 @@ describe('credentials', () => {
   });
 });
 
-describe('what is wrong is said with the field to correct', () => {
+describe('errors name the field to correct', () => {
   const attempt = (more: Parameters<typeof specOf>[2], bucket = BUCKET) =>
     failureOf(bucketStore(server, bucket, more).put('a', bytes('x'), signal));
 
@@ -189,7 +189,7 @@ describe('what is wrong is said with the field to correct', () => {
     expect(failure.code).toBe('StoreNotFound');
     expect(failure.message).toContain('bucket no-such-bucket at');
     expect(failure.message).toContain('spec.replication.store.s3.bucket');
-    // Also where a missing object would be no error.
+    // A missing bucket is also an error for reads, where a missing object is not.
     expect(await failureOf(bucketStore(server, 'no-such-bucket').get('a', signal))).toMatchObject({
       code: 'StoreNotFound',
     });
@@ -198,7 +198,7 @@ describe('what is wrong is said with the field to correct', () => {
   test.each([
     ['another region', { region: 'eu-west-1' }, 'StoreMisconfigured', 's3.region'],
     [
-      'a host name that is not resolved',
+      'a host name that does not resolve',
       { endpoint: 'http://nowhere.invalid' },
       'StoreUnavailable',
       's3.endpoint',
@@ -209,13 +209,13 @@ describe('what is wrong is said with the field to correct', () => {
     expect(failure.message).toContain(field);
   });
 
-  test('https where http is spoken', async () => {
+  test('an https endpoint for a server that speaks http', async () => {
     const failure = await attempt({ endpoint: server.endpoint.replace('http:', 'https:') });
     expect(failure.code).toBe('StoreMisconfigured');
     expect(failure.message).toContain('http or https');
   });
 
-  test('a certificate of an unknown authority, until caSecret names it', async () => {
+  test('a certificate from an unknown authority, until caSecret provides the CA', async () => {
     const secrets: Secrets = { bucket: credentialsOf(secure) };
     const failure = await failureOf(s3Store(specOf(secure, BUCKET), depsWith(secrets)).list('', signal));
     expect(failure.code).toBe('StoreMisconfigured');

@@ -1,4 +1,4 @@
-/** Several operators on one bucket of a real S3 server, at the same moment. */
+/** Several operators use one bucket on a real S3 server concurrently. */
 import { beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureS3, type LabS3 } from '../../../hack/harness/s3.ts';
@@ -11,7 +11,7 @@ import { bucketStore, makePoint, shop, silent, wallClock } from './support.ts';
 const MINUTE = 60_000;
 const START = Date.parse('2026-11-23T12:00:00Z');
 const signal = new AbortController().signal;
-/** Scenarios of the same name, each in an objective cluster of its own. */
+/** Scenarios with the same name, each in its own objective cluster. */
 const OPERATORS = ['1', '2', '3'].map((id) => ({
   scenario: { ...shop, uid: `uid-${id}` },
   objective: `cluster-${id}`,
@@ -30,7 +30,7 @@ const keepOne: PruneRequest = {
   use: async () => ({ inUse: new Map(), offered: new Set(), undecided: undefined }),
 };
 
-test('operators that capture and prune at once, under the same name and second, keep every point they published', async () => {
+test('operators that capture and prune concurrently, with the same scenario name and timestamp, each keep their newest point', async () => {
   const rounds = 5;
   const own = OPERATORS.map(() => [] as string[]);
   const refusals: string[] = [];
@@ -43,7 +43,7 @@ test('operators that capture and prune at once, under the same name and second, 
         const made = await makePoint(store, at, `of ${index}`, signal, operator).catch(
           (error: unknown) => error,
         );
-        // One of those that chose the same name at the same moment is told so, and chooses another next time.
+        // An operator that loses the race for a name gets an error, and chooses another name next time.
         if (made instanceof StoreError) refusals.push(made.code);
         else if (made instanceof Error) throw made;
         else own[index]?.push((made as { manifest: { name: string } }).manifest.name);

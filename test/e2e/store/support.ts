@@ -1,4 +1,4 @@
-/** What the tests of stores share: buckets of the lab's S3 server, points made without any cluster, stores that break. */
+/** Shared helpers for the store tests: buckets on the lab's S3 server, synthetic points, and fault injection. */
 import type { LabS3 } from '../../../hack/harness/s3.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { objectKey } from '../../../src/api/object.ts';
@@ -16,7 +16,7 @@ import type { Store } from '../../../src/store/store.ts';
 
 export const silent: Log = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
-/** Wall time that a test sets. */
+/** A clock whose wall time the test controls. */
 export function wallClock(start: number): Clock & { at: number } {
   const wall = { ...systemClock, at: start, now: () => instant(wall.at) };
   return wall;
@@ -24,7 +24,7 @@ export function wallClock(start: number): Clock & { at: number } {
 
 export const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** The Secrets that the operator would read, as a test has them at the moment. */
+/** The Secrets that the operator would read. A test can change them at any time. */
 export type Secrets = Record<string, Record<string, string> | undefined>;
 
 export const credentialsOf = ({ accessKeyId, secretAccessKey }: LabS3): Record<string, string> => ({
@@ -58,11 +58,11 @@ export interface Making {
   readonly scenario?: ScenarioIdentity;
   readonly objective?: string;
   readonly name?: string;
-  /** A point whose archive may be the same. */
+  /** An earlier point whose archive is copied if it is identical. */
   readonly like?: PublishedPoint;
 }
 
-/** Publishes a point of one Secret, as a capture at `at` would. */
+/** Publishes a point with one Secret, as a capture at time `at` would. */
 export async function makePoint(
   store: Store,
   at: number,
@@ -106,9 +106,8 @@ export class KilledError extends Error {
 }
 
 /**
- * The same store for a process that is killed at its n-th call, reading or
- * writing: that call happens or not, its answer is never seen, and nothing
- * comes after it.
+ * Wraps a store to simulate a process that is killed at its n-th call, whether a read or a write. `moment` decides
+ * whether that call takes effect. Its result is never returned, and all later calls fail.
  */
 export function killedAt(
   store: Store,
