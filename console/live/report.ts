@@ -7,7 +7,7 @@ import {
   reportForbidden,
   reportUnavailable,
   unpackReport,
-} from '../../src/report/published-report.ts';
+} from '../../src/domain/published-report.ts';
 import { answered, type Fetch, messageOf } from './requests.ts';
 
 export async function fetchReport(

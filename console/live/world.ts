@@ -15,8 +15,8 @@ import type {
   RegionObject,
   ScenarioObject,
 } from '../../src/domain/overview/facts.ts';
+import type { ReportFile } from '../../src/domain/published-report.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/time.ts';
-import type { ReportFile } from '../../src/report/published-report.ts';
 import { collection } from './collection.ts';
 import { monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';

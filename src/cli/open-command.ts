@@ -1,11 +1,7 @@
 /** `antipode open`: chooses the active region manually. It annotates the scenario, and the operator updates the fences. */
 import { RUNS_IN_ANNOTATION } from '../api/v1alpha1/placement.ts';
-import { type ExecutionView, executionsOf } from '../controllers/executions.ts';
-import { findCondition } from '../domain/conditions.ts';
-import { hasEnded } from '../domain/execution/ended.ts';
-import { moves } from '../domain/execution/move-kinds.ts';
-import { nextEpoch } from '../domain/fencing/epochs.ts';
-import { intendedPlacement, newestOf } from '../domain/fencing/placement.ts';
+import { executionsOf } from '../controllers/executions.ts';
+import { activationConsequences, previewActivation } from '../domain/overview/activation-preview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
@@ -74,44 +70,15 @@ async function readOpening(
   if (scenario === undefined)
     return problem(`there is no DRScenario ${namespace}/${name}: choose its namespace with -n`);
   const executions = await executionsOf(key, objective, signal);
-  const running = executions.find((one) => moves(one.spec.kind) && !hasEnded(one));
-  if (running !== undefined)
-    return problem(
-      `${running.spec.kind} ${running.name} of ${name} is still running: wait for it, or cancel it`,
-    );
-  const regions = regionsOfLastMove(scenario, executions);
+  const current = { uid: scenario.object.metadata.uid, status: scenario.status };
+  const preview = previewActivation(current, executions);
+  const { regions, epoch, blocker } = preview;
+  if (blocker !== undefined) return problem(blocker);
   if (regions.length === 0)
     return problem(
       `${name} has never changed regions, so no region is fenced. Use switchover or failover to move it`,
     );
   if (!regions.includes(region))
     return problem(`${region} is not a region of ${name}: choose ${regions.join(' or ')}`);
-  const { placement, gates = [], conditions = [] } = scenario.status;
-  const other = regions.filter((one) => one !== region).join(' and ');
-  const closable = findCondition(conditions, 'Closable');
-  return {
-    kind: 'possible',
-    epoch: nextEpoch([placement, ...gates, ...executions.map(({ status }) => status.plan?.move)]),
-    course: [
-      closable?.status === 'False'
-        ? `${other} may NOT be fenced, so stop the application there manually: ${closable.message}`
-        : `${other} will be fenced as soon as it is reachable, which stops the application's Pods there`,
-      `${region} will be unfenced and run with its existing data`,
-      'no data is copied and DNS is not changed',
-    ],
-  };
-}
-
-/** Empty if the application never moved. After the objective cluster was replaced, only the fences record a move. */
-function regionsOfLastMove(
-  { object, status }: Scenario,
-  executions: readonly ExecutionView[],
-): readonly string[] {
-  const { placement, gates = [] } = status;
-  const aims = executions
-    .filter((one) => one.status.plan?.scenarioUid === object.metadata.uid)
-    .map(intendedPlacement);
-  const last = newestOf([placement, ...aims].filter((one) => one?.left !== undefined));
-  if (last?.left !== undefined) return [last.active.region, last.left.region];
-  return gates.some(({ state }) => state !== undefined) ? gates.map(({ region }) => region) : [];
+  return { kind: 'possible', epoch, course: activationConsequences(current, preview, region) };
 }

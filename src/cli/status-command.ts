@@ -1,5 +1,5 @@
 /** `antipode status`: shows the state of regions and scenarios, and what needs attention. */
-import { overviewOf } from '../domain/overview/overview.ts';
+import { overviewOf, type ScenarioLine } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type CliContext, styleOf } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -54,7 +54,10 @@ async function show(
     const overview = overviewOf(facts);
     return {
       kind: 'done',
-      text: output === 'json' ? json(overview) : overviewText(overview, renderOptions),
+      text:
+        output === 'json'
+          ? json({ ...overview, scenarios: overview.scenarios.map(forJson) })
+          : overviewText(overview, renderOptions),
       notes,
     };
   }
@@ -67,5 +70,19 @@ async function show(
       notes,
     };
   const detail = detailOf(scenario, facts);
-  return { kind: 'done', text: output === 'json' ? json(detail) : detailText(detail, renderOptions), notes };
+  return {
+    kind: 'done',
+    text:
+      output === 'json'
+        ? json({ ...detail, scenario: forJson(detail.scenario) })
+        : detailText(detail, renderOptions),
+    notes,
+  };
 }
+
+/** Scripts match on `state`, so it keeps its released values. `label` is the text that people see. */
+const forJson = ({ state, jsonState = state, ...line }: ScenarioLine) => ({
+  ...line,
+  state: jsonState,
+  label: state,
+});

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ReportFormat } from '../../../src/api/v1alpha1/report-config-map.ts';
 import type { ExecutionObject } from '../../../src/domain/overview/facts.ts';
-import { locateReport } from '../../../src/report/published-report.ts';
+import { locateReport } from '../../../src/domain/published-report.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { formatMessage } from '../../parts/names.ts';

@@ -12,12 +12,7 @@ export interface LogInPage {
   readonly namespace?: string | undefined;
 }
 
-export function logInPage({
-  problem,
-  name,
-  isFormHidden: isFormHidden = false,
-  namespace = '',
-}: LogInPage): string {
+export function logInPage({ problem, name, isFormHidden = false, namespace = '' }: LogInPage): string {
   const page = html`<!doctype html>
 <html lang="en">
   <head>

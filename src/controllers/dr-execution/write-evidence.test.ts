@@ -12,10 +12,10 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { textAt } from '../../api/fields.ts';
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { unpackReport } from '../../domain/published-report.ts';
 import { instant, minutes, seconds } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { makeKeyPair, readPublicKey } from '../../report/keys.ts';
-import { unpackReport } from '../../report/published-report.ts';
 import { readReport } from '../../report/signed-report.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import { publishReport } from './publish-report.ts';
@@ -115,7 +115,7 @@ test.each([
   'if publishing fails with %s, the report is %s and the status has the error',
   async (code, state) => {
     const { objective, write, evidence } = aWorld();
-    const { apply } = objective.cluster;
+    const apply = objective.cluster.apply.bind(objective.cluster);
     const failing: typeof apply = async (object, ...rest) => {
       if (object.kind === 'ConfigMap') throw new KubeError(code, 'no ConfigMaps', { cluster: 'objective' });
       return apply(object, ...rest);

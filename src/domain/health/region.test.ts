@@ -244,7 +244,7 @@ describe('the message of a failed region', () => {
   });
 
   test('shortens a long list of zones', () => {
-    expect(messageOf([...[...'abcdef'].map(refused), blind('g')])).toContain(
+    expect(messageOf([...'abcdef'.split('').map(refused), blind('g')])).toContain(
       '6 of 7 zones are down (a, b, c, d and 2 more: connection refused)',
     );
   });

@@ -18,6 +18,7 @@ const confirmationRequired: Rule = (facts) => {
     unconfirmed && {
       urgency: 'Act',
       state: 'Confirmation required',
+      jsonState: 'Waits for your answer',
       why: unconfirmed.message,
       next: 'review the message, then confirm or fix what it reports',
     }
@@ -27,7 +28,13 @@ const confirmationRequired: Rule = (facts) => {
 const notAccepted: Rule = (facts) => {
   const accepted = conditionOf(facts, 'Accepted');
   return accepted?.status === 'False'
-    ? { urgency: 'Broken', state: 'Invalid spec', why: accepted.message, next: 'correct the spec' }
+    ? {
+        urgency: 'Broken',
+        state: 'Invalid spec',
+        jsonState: 'Spec refused',
+        why: accepted.message,
+        next: 'correct the spec',
+      }
     : undefined;
 };
 
@@ -47,6 +54,7 @@ const recoveryLost: Rule = ({ recovery, scenario }) =>
     ? {
         urgency: 'Look',
         state: 'Running, not protected',
+        jsonState: 'Runs, not protected',
         why: `recovery region ${directionOf(scenario).to} is down; replication resumes when it returns`,
         next: 'if the outage lasts, choose another recovery region',
       }
@@ -65,7 +73,12 @@ const noPointYet: Rule = (facts) => {
         why: replicated?.message ?? 'no capture has succeeded',
         next: 'fix the cause; captures are retried automatically',
       }
-    : { urgency: 'Busy', state: 'Initializing', why: 'the first recovery point is being created' };
+    : {
+        urgency: 'Busy',
+        state: 'Initializing',
+        jsonState: 'Being set up',
+        why: 'the first recovery point is being created',
+      };
 };
 
 const rpoExceeded: Rule = (facts) => {
@@ -74,20 +87,38 @@ const rpoExceeded: Rule = (facts) => {
   const replicated = conditionOf(facts, 'Replicated');
   const why =
     replicated === undefined || replicated.status === 'True' ? protection.message : replicated.message;
-  return { urgency: 'Broken', state: 'RPO exceeded', why, next: 'fix the problem that blocks replication' };
+  return {
+    urgency: 'Broken',
+    state: 'RPO exceeded',
+    jsonState: 'RPO not held',
+    why,
+    next: 'fix the problem that blocks replication',
+  };
 };
 
 const notFeasible: Rule = (facts) => {
   const feasible = conditionOf(facts, 'Feasible');
   if (feasible?.status !== 'False') return undefined;
   const remedy = facts.scenario.status.feasibility?.findings[0]?.remedy ?? 'see status.feasibility';
-  return { urgency: 'Broken', state: 'Preflight checks failed', why: feasible.message, next: remedy };
+  return {
+    urgency: 'Broken',
+    state: 'Preflight checks failed',
+    jsonState: 'Would not recover as agreed',
+    why: feasible.message,
+    next: remedy,
+  };
 };
 
 const dnsNotReady: Rule = (facts) => {
   const ready = conditionOf(facts, 'DNSReady');
   return ready?.status === 'False'
-    ? { urgency: 'Broken', state: 'DNS not ready', why: ready.message, next: 'fix the DNS record' }
+    ? {
+        urgency: 'Broken',
+        state: 'DNS not ready',
+        jsonState: 'Names would not move',
+        why: ready.message,
+        next: 'fix the DNS record',
+      }
     : undefined;
 };
 
@@ -105,7 +136,8 @@ const drTestFailed: Rule = (facts) => {
 };
 
 const testOrRestoreRunning: Rule = ({ running }) =>
-  running && assessRunningExecution(running, running.spec.kind === 'Test' ? 'Testing' : 'Restoring');
+  running &&
+  assessRunningExecution(running, running.spec.kind === 'Test' ? 'Being tested' : 'Being restored');
 
 const volumeDataUnprotected: Rule = (facts) => {
   const volumes = conditionOf(facts, 'VolumeDataProtected');
@@ -118,6 +150,7 @@ const volumeDataUnprotected: Rule = (facts) => {
     ? {
         urgency: 'Look',
         state: 'Volume data not replicated',
+        jsonState: 'Data left out',
         why: volumes.message,
         next: 'configure a replication method for these PVCs, or exclude them',
       }

@@ -12,6 +12,8 @@ export interface Assessment {
   readonly urgency: Urgency;
   /** A short label. The same cause always gives the same label. */
   readonly state: string;
+  /** The released value of `state` in `status -o json`, where it differs from the label. Never change one. */
+  readonly jsonState?: string;
   readonly why?: string;
   /** The next action for the user. */
   readonly next?: string;

@@ -26,6 +26,7 @@ export const activeRegionUnclear: Rule = (facts) => {
   return {
     urgency: 'Act',
     state: hasReason(fenced, 'GateClosed') ? 'Down, active region fenced' : 'Active region unclear',
+    jsonState: hasReason(fenced, 'GateClosed') ? 'Down, its region is closed' : 'Waits for your decision',
     why: fenced.message,
     next: fencingAdvice(scenario),
   };
@@ -45,6 +46,7 @@ export const plannedMoveFailed: Rule = ({ failed }) =>
 export const moved: Rule = (facts) => {
   const { scenario } = facts;
   if (!isMoved(scenario)) return undefined;
+  const moved = scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over';
   const result = lastFailoverResult(facts);
   const lastFailover =
     result === undefined
@@ -52,7 +54,8 @@ export const moved: Rule = (facts) => {
       : ` (last failover: ${formatDuration(result.lossMillis)} of data lost, ${formatDuration(result.recoveryMillis)} to recover)`;
   return {
     urgency: 'Moved',
-    state: `${scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over'}, not protected`,
+    state: `${moved}, not protected`,
+    jsonState: moved,
     why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}`,
     next: reprotectionAdvice(scenario),
   };

@@ -22,6 +22,7 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
     return {
       urgency: 'Act',
       state: 'Approval required',
+      jsonState: 'Waits for your approval',
       why: status.message ?? name,
       next: `approve ${name}`,
       execution: name,
@@ -30,6 +31,7 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
     return {
       urgency: 'Act',
       state: 'Down, hourly failover limit reached',
+      jsonState: 'Down, held by the limit of the hour',
       why: status.message ?? name,
       next: `cancel ${name} and fail over manually, or wait until the limit allows it to start`,
       execution: name,
@@ -55,6 +57,7 @@ export function assessRunningExecution(
   return {
     urgency: 'Busy',
     state: phase === 'Pending' ? `${spec.kind} pending` : state,
+    ...(phase === 'Pending' && { jsonState: `${spec.kind} is next` }),
     why: progress === undefined ? `${name}: ${message}` : `${name}: ${progress} steps`,
     execution: name,
   };
@@ -68,6 +71,7 @@ export const regionDown: Rule = (facts) => {
     return {
       urgency: 'Act',
       state: 'Down after failover',
+      jsonState: 'Down again',
       why: `${region} is down, and the application was not protected after it moved there`,
       next: `bring ${region} back, or recover from the data that remains in ${directionOf(scenario).from}`,
     };
@@ -75,6 +79,7 @@ export const regionDown: Rule = (facts) => {
     return {
       urgency: 'Act',
       state: 'Down, no recovery point',
+      jsonState: 'Down, nothing to recover from',
       why: `${region} is down, and there is no verified recovery point`,
       next: `bring ${region} back, or fail over to an unverified recovery point by specifying its name`,
     };
@@ -98,6 +103,7 @@ const failoverFailed: Rule = (facts) => {
   return {
     urgency: 'Act',
     state: 'Down, failover failed',
+    jsonState: 'Down, its failover failed',
     why: `${failed.name}: ${failed.status.message ?? 'failed'}`,
     next: `fix the cause, then ${failoverAdvice(facts)}`,
     remedy: 'Failover',
@@ -108,7 +114,12 @@ const failoverFailed: Rule = (facts) => {
 const automaticFailoverStarting: Rule = (facts) => {
   const automatic = conditionOf(facts, 'AutomaticFailover');
   return hasReason(automatic, 'Armed', 'FailoverStarted')
-    ? { urgency: 'Busy', state: 'Down, failover starting', why: automatic?.message ?? '' }
+    ? {
+        urgency: 'Busy',
+        state: 'Down, failover starting',
+        jsonState: 'Down, failover begins',
+        why: automatic?.message ?? '',
+      }
     : undefined;
 };
 
@@ -117,6 +128,7 @@ function manualFailoverRequired(facts: ScenarioFacts): Assessment {
   return {
     urgency: 'Act',
     state: blocker === undefined ? 'Down, failover required' : 'Down, automatic failover blocked',
+    jsonState: blocker === undefined ? 'Down, waits for you' : 'Down, held by a rule',
     why: blocker ?? `${activeRegionOf(facts.scenario)} is down, and failover is manual`,
     next: failoverAdvice(facts),
     remedy: 'Failover',

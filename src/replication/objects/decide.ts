@@ -99,7 +99,7 @@ const ACCEPT_RULES: readonly AcceptRule[] = [
   },
   {
     // A platform controller creates it in every namespace: ServiceAccounts, pull secrets, a mesh's CA certificate.
-    when: (existing, _, { owners = [], named = [], sameNameObjects: sameNameObjects = [], makers }) =>
+    when: (existing, _, { owners = [], named = [], sameNameObjects = [], makers }) =>
       isPlatformKind(existing) &&
       named.length === 0 &&
       owners.every(({ metadata }) => metadata.namespace === undefined) &&

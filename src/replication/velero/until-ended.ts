@@ -47,7 +47,7 @@ const MOVER_PICKUP_TIMEOUT = minutes(5);
  */
 export async function untilEnded(
   followed: Followed,
-  { snapshots, queued, maxWait, stopAt: stopAt = isEnd }: WaitOptions,
+  { snapshots, queued, maxWait, stopAt = isEnd }: WaitOptions,
   { clock, log }: { readonly clock: Clock; readonly log: Log },
   signal: AbortSignal,
 ): Promise<Ended> {

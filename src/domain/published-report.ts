@@ -5,6 +5,7 @@
 import { textAt } from '../api/fields.ts';
 import type { EvidenceStatus } from '../api/v1alpha1/dr-execution-evidence.ts';
 import { REPORT_KEYS, type ReportFormat } from '../api/v1alpha1/report-config-map.ts';
+import { gunzipBase64 } from './gunzip.ts';
 
 /** The same limit as for `report verify`. It stops a modified ConfigMap from exhausting memory. */
 const MAX_UNPACKED_BYTES = 16 * 1024 * 1024;
@@ -49,7 +50,7 @@ export async function unpackReport(
   const packed = textAt(configMap, 'binaryData', REPORT_KEYS[format]);
   if (packed === undefined) return failed(`has no key ${REPORT_KEYS[format]}`);
   try {
-    return { kind: 'file', text: await gunzip(packed) };
+    return { kind: 'file', text: await gunzipBase64(packed, MAX_UNPACKED_BYTES) };
   } catch (error) {
     return failed(`is damaged (${(error instanceof Error && error.message) || 'not gzip data'})`);
   }
@@ -58,18 +59,4 @@ export async function unpackReport(
 function storeHint({ json, html }: EvidenceStatus): string {
   const keys = [json, html].filter((key) => key !== undefined).join(' and ');
   return `Get the report from the scenario's store${keys === '' ? '' : `: ${keys}`}`;
-}
-
-async function gunzip(base64: string): Promise<string> {
-  let length = 0;
-  const limit = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, controller) {
-      length += chunk.length;
-      if (length > MAX_UNPACKED_BYTES) throw new Error(`it unpacks to more than ${MAX_UNPACKED_BYTES} bytes`);
-      controller.enqueue(chunk);
-    },
-  });
-  const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-  const unpacked = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')).pipeThrough(limit);
-  return new Response(unpacked).text();
 }
