@@ -1,4 +1,4 @@
-/** A command after a restore that takes its time: who waits for it, and who does not. */
+/** Tests which steps wait for a slow AfterRestore hook. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -13,11 +13,11 @@ import { getLab } from '../lab.ts';
 import { type Kubelet, startKubelet } from './kubelet.ts';
 import { addNode, addRunningPod } from './node.ts';
 
-/** Of a step; its hook takes longer. */
+/** The step timeout. The hook takes longer. */
 const STEP_SECONDS = 20;
 const labels = { app: 'db' };
 const node = `kubelet-${process.pid}-recovery`;
-/** In the Pod that the test adds, and in none of the application's own. */
+/** Matches the Pod that the test adds, and none of the application's own Pods. */
 const hook = {
   name: 'reindex',
   when: 'AfterRestore',
@@ -46,7 +46,7 @@ afterAll(async () => {
   await kubelet?.stop();
 });
 
-/** With workers of its own, as the operator has them. */
+/** Runs hooks on separate workers, as the operator does. */
 function hookRuns(): HookRuns {
   const busy = new Set<string>();
   const runs: HookRuns = createHookRuns({
@@ -66,22 +66,25 @@ function hookRuns(): HookRuns {
 const stepOf = ({ steps = [] }: DRExecutionStatus, name: string) =>
   steps.find(({ id }) => id === `restore/Deployment.apps/${bench.namespace}/${name}`);
 
-test('a hook that takes longer than a step may is waited for by what needs its unit, and by nothing else', async () => {
+test('a hook may outlast the step timeout, and delays only the steps that depend on its unit', async () => {
   const reconcile = drExecutionReconciler({ ...bench.deps, hooks: hookRuns() });
   const key: Key = await bench.execute('failover');
-  const passUntil = (what: string, isSo: (status: DRExecutionStatus) => boolean) =>
+  const reconcileUntil = (what: string, isReached: (status: DRExecutionStatus) => boolean) =>
     waitFor({ what, seconds: 120, every: 300 }, async () => {
       await reconcile(key, never);
       const status = await bench.status(key);
-      if (isSo(status)) return status;
+      if (isReached(status)) return status;
       throw new Error(JSON.stringify(status.steps));
     });
 
-  await passUntil('the database to be restored', (status) => stepOf(status, 'db')?.appliedAt !== undefined);
+  await reconcileUntil(
+    'the database to be restored',
+    (status) => stepOf(status, 'db')?.appliedAt !== undefined,
+  );
   await addRunningPod(lab.recovery, { namespace: bench.namespace, name: 'db-0', labels, node });
-  await passUntil('the hook to run', () => kubelet.asked.length > 0);
+  await reconcileUntil('the hook to run', () => kubelet.asked.length > 0);
   const begun = performance.now();
-  const meanwhile = await passUntil('the hook to outlast a step', (status) => {
+  const meanwhile = await reconcileUntil('the hook to outlast a step', (status) => {
     const isLong = performance.now() - begun > (STEP_SECONDS + 2) * 1000;
     return isLong && stepOf(status, 'cache')?.phase === 'Succeeded';
   });
@@ -92,7 +95,7 @@ test('a hook that takes longer than a step may is waited for by what needs its u
   expect(stepOf(meanwhile, 'web')).toMatchObject({ phase: 'Pending' });
 
   kubelet.tell();
-  const ended = await passUntil('the execution to end', ({ phase }) => phase === 'Succeeded');
+  const ended = await reconcileUntil('the execution to end', ({ phase }) => phase === 'Succeeded');
   expect(stepOf(ended, 'db')?.message).toContain('hook reindex: done in 1 Pod');
   expect(kubelet.asked).toEqual([`${bench.namespace}/db-0/db: until-told`]);
 });

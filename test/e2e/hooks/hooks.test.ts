@@ -1,6 +1,6 @@
 /**
- * Hooks through a real API server: to a node whose kubelet answers, to nodes
- * that have none (as all others of the lab), with and without the right to exec.
+ * Tests hooks through a real API server: on a node with a fake kubelet, on nodes without one (like all other nodes in
+ * the lab), and with and without the RBAC permissions for exec.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -60,7 +60,7 @@ describe('exec in a Pod', () => {
   const place = () => ({ namespace, name: 'db-0' });
   const request = (...command: readonly string[]) => ({ container: 'db', command, timeout: seconds(60) });
 
-  test('tells the exit code and the last words, whatever the arguments are', async () => {
+  test('returns the exit code and the end of the output, and passes special characters through', async () => {
     const words = 'a b+c&d=é "x" %20';
     expect(await cluster.exec(place(), request('succeed', words), signal)).toEqual({
       kind: 'exited',
@@ -76,38 +76,38 @@ describe('exec in a Pod', () => {
     });
   });
 
-  test('tells that the program could not be started', async () => {
+  test('reports that the command could not be started', async () => {
     expect(await cluster.exec(place(), request('missing'), signal)).toMatchObject({
       kind: 'not-started',
       message: 'executable file not found in $PATH',
     });
   });
 
-  test('gives up in time, with what was said until then', async () => {
-    // The time that it takes to start the program counts too.
+  test('times out, and returns the output so far', async () => {
+    // The timeout includes the time to start the command.
     const result = await cluster.exec(place(), { ...request('run'), timeout: seconds(10) }, signal);
     expect(result).toEqual({ kind: 'timed-out', output: 'working' });
   });
 
-  test('ends with the reason of the caller who gives up', async () => {
+  test('rejects with the abort reason when the caller cancels', async () => {
     const stop = new AbortController();
     const running = cluster.exec(place(), request('run', 'until stopped'), stop.signal);
     await expect
-      .poll(() => kubelet.asked.some((asked) => asked.endsWith('until stopped')), { timeout: 120_000 })
+      .poll(() => kubelet.asked.some((line) => line.endsWith('until stopped')), { timeout: 120_000 })
       .toBe(true);
     stop.abort(new Error('stopped'));
     await expect(running).rejects.toThrow('stopped');
   });
 
-  test('is an error when the connection breaks before the end', async () => {
+  test('fails if the connection closes before the command finishes', async () => {
     const broken = cluster.exec(place(), request('vanish'), signal);
     await expect(broken).rejects.toThrow(
-      `eu-west: cannot exec Pod ${namespace}/db-0: the connection ended before the program did`,
+      `eu-west: cannot exec Pod ${namespace}/db-0: the connection closed before the command finished`,
     );
     await expect(broken).rejects.toBeInstanceOf(KubeError);
   });
 
-  test('leaves the client fit for other calls', async () => {
+  test('leaves the client usable for other calls', async () => {
     await expect(cluster.raw('/readyz', signal)).resolves.toBe('ok');
   });
 });
@@ -117,13 +117,13 @@ describe('a hook', () => {
     expect(await run(hook('succeed', 'both'))).toEqual([
       { kind: 'succeeded', message: 'hook freeze: done in 2 Pods' },
     ]);
-    expect(kubelet.asked.filter((asked) => asked.endsWith('succeed both')).toSorted()).toEqual([
+    expect(kubelet.asked.filter((line) => line.endsWith('succeed both')).toSorted()).toEqual([
       `${namespace}/db-0/db: succeed both`,
       `${namespace}/db-1/db: succeed both`,
     ]);
   });
 
-  test('says which Pod it failed in, and with which words', async () => {
+  test('reports the Pod in which it failed, and the output', async () => {
     const [outcome] = await run(hook('fail', 'disk full'));
     expect(outcome).toMatchObject({ kind: 'failed', again: false });
     expect(outcome?.message).toMatch(
@@ -131,8 +131,8 @@ describe('a hook', () => {
     );
   });
 
-  test('says that exec is not possible where no kubelet answers', async () => {
-    // Not before it is needed: a Pod whose node does not exist is deleted after a while.
+  test('reports that exec is not possible if the kubelet is unreachable', async () => {
+    // The Pod is created only now, because a Pod whose node does not exist is deleted after a while.
     await addRunningPod(server, {
       namespace,
       name: 'elsewhere',
@@ -148,7 +148,7 @@ describe('a hook', () => {
     );
   });
 
-  test('says which Pods it did not find', async () => {
+  test('reports a selector that matches no Pod', async () => {
     const [outcome] = await run(hook('succeed').map((one) => ({ ...one, podSelector: { app: 'none' } })));
     expect(outcome?.message).toBe(
       `hook freeze: no Pod in namespace ${namespace} of eu-west has the labels app=none: correct its podSelector or namespace, or remove the hook`,
@@ -156,7 +156,7 @@ describe('a hook', () => {
   });
 });
 
-describe('an account', () => {
+describe('a ServiceAccount', () => {
   const account = async (name: string, verbs: readonly string[]): Promise<Cluster> => {
     const metadata = { name, namespace };
     const exec = verbs.length === 0 ? [] : [{ apiGroups: [''], resources: ['pods/exec'], verbs }];
@@ -180,9 +180,9 @@ describe('an account', () => {
     return testClient(withParts(directKubeconfig(server), { user: { token } }), { name: 'eu-west' }).cluster;
   };
 
-  test('with the rights that the chart gives runs hooks', async () => {
+  test('with the permissions that the chart grants runs hooks', async () => {
     const allowed = await account('allowed', ['get', 'create']);
-    // Rights take a moment to reach the API server's own cache.
+    // RBAC changes take a moment to reach the API server's cache.
     await expect
       .poll(async () => (await run(hook('succeed'), allowed))[0]?.kind, { timeout: 120_000 })
       .toBe('succeeded');
@@ -193,7 +193,7 @@ describe('an account', () => {
     ['none', []],
     ['only-create', ['create']],
     ['only-get', ['get']],
-  ] as const)('without them (%s) is told how to get them', async (name, verbs) => {
+  ] as const)('without them (%s) gets an error with the fix', async (name, verbs) => {
     const denied = await account(name, verbs);
     const message = async () => (await run(hook('succeed'), denied))[0]?.message ?? '';
     await expect

@@ -1,4 +1,4 @@
-/** A node whose kubelet the test serves itself, and Pods that seem to run on it. */
+/** Creates a node that points to the test's fake kubelet, and Pods that appear to run on it. */
 import type { LabCluster } from '../../../hack/lab/types.ts';
 
 export interface PodOnNode {
@@ -27,7 +27,7 @@ export async function addRunningPod(
     spec: {
       nodeName: node,
       automountServiceAccountToken: false,
-      // Else the lab's nodes, which are none, would be told to stop it.
+      // Without this toleration the Pod would be evicted, because its node is not a real one.
       tolerations: [{ operator: 'Exists' }],
       containers: [{ name: 'db', image: 'registry.example/db:1' }],
     },

@@ -61,7 +61,7 @@ test('Auto picks the mover, and a live copy is protected only when the user allo
   expect(allowed.data).toBe('2/2');
 });
 
-test('restic alone restores a PVC with what the CLI prints', async () => {
+test('restic alone restores a PVC with the commands that the CLI prints', async () => {
   const printed = await runCli(
     lab,
     'restic',
@@ -116,18 +116,18 @@ test('a failover binds the pre-filled volumes, without the bucket transferring t
   expect(await readRows(await pathOf(lab.recovery, APP, 'db'))).toMatchObject({ rows, corrupt: [] });
 });
 
-test('a failback loses nothing, sends only the changes, and keeps the diverged data', async () => {
-  const away = await pathOf(lab.recovery, APP, 'files');
+test('a failback loses nothing, sends only the changes, and keeps the unreplicated data', async () => {
+  const recoveredFiles = await pathOf(lab.recovery, APP, 'files');
   await lab.source.start();
   await world.untilProtectedIn(lab.recovery);
   const reversed = await world.until(
-    'pre-filled at home',
+    'pre-filled in the primary region',
     (status) => volumeIn(status, 'files')?.restored?.region === lab.source.name,
   );
   const { bytes = 0, bytesUploaded } = volumeIn(reversed, 'files') ?? {};
   expect(bytesUploaded).toBeLessThan(bytes / 20);
-  writeFileSync(join(away, 'photos/2026/7.jpg'), 'changed in the recovery region');
-  [tree, rows] = [listTree(away), await addRows(await pathOf(lab.recovery, APP, 'db'))];
+  writeFileSync(join(recoveredFiles, 'photos/2026/7.jpg'), 'changed in the recovery region');
+  [tree, rows] = [listTree(recoveredFiles), await addRows(await pathOf(lab.recovery, APP, 'db'))];
 
   const { phase, report } = await world.execute('home', { kind: 'Failback' });
 
@@ -136,12 +136,14 @@ test('a failback loses nothing, sends only the changes, and keeps the diverged d
   expect(await readRows(await pathOf(lab.source, APP, 'db'))).toMatchObject({ rows, corrupt: [] });
   expect(existsSync(join(files, 'unreplicated'))).toBe(true);
   const fills = (await world.antipode.log()).split('\n').filter((line) => line.includes('filled a volume'));
-  const atHome = fills.map((line) => JSON.parse(line)).filter(({ cluster }) => cluster === lab.source.name);
-  expect(atHome).not.toEqual([]);
-  expect(atHome.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0)).toBeLessThan(bytes / 20);
+  const inPrimary = fills
+    .map((line) => JSON.parse(line))
+    .filter(({ cluster }) => cluster === lab.source.name);
+  expect(inPrimary).not.toEqual([]);
+  expect(inPrimary.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0)).toBeLessThan(bytes / 20);
 });
 
-test('a Restore brings a deleted PVC back from the repository', async () => {
+test('a Restore recreates a deleted PVC from the repository', async () => {
   const { recoveryPoint } = await world.untilProtectedIn(lab.source);
   await lab.source.kubectl(['-n', APP, 'delete', 'deployment/app', 'pvc/files']);
   const objects = [`PersistentVolumeClaim/${APP}/files`];

@@ -27,7 +27,7 @@ let files: string;
 /** At the bandwidth of one Pod, this takes three seconds each way. */
 const change = () => writeFileSync(join(files, 'changing'), randomBytes(12 * 2 ** 20));
 
-/** The process ID of a restic with that command in a Pod of the region. */
+/** Waits until a Pod of the region runs that restic command, and returns the process ID. */
 const untilRestic = (region: LabCluster, command: string) =>
   waitFor({ what: `restic ${command} in ${region.name}`, seconds: 120, every: 20 }, async () =>
     readdirSync('/proc').find((pid) => {
@@ -42,13 +42,13 @@ async function prefilledTree(): Promise<string> {
   return listTree(await pathOf(lab.recovery, 'antipode-data', staged?.metadata.name ?? ''));
 }
 
-const untilRefused = (text: string) =>
+const untilReplicationError = (text: string) =>
   world.until(text, (status) => conditionIn(status, 'Replicated')?.message.includes(text) === true);
 
 beforeAll(async () => {
   lab = await getLab();
   await addOnPrograms(['restic']);
-  // The source's account is not bothWays, so the chart's admission policies apply to it.
+  // The source is installed without bothWays, so the chart's admission policies apply to its ServiceAccount.
   world = await moverWorld(lab, APP, ['mover.bandwidth=16Mi']);
   await apply(lab.source, [aClaim({ namespace: APP, name: 'files' }, { storageClass: 'standard' })]);
   files = await pathOf(lab.source, APP, 'files');
@@ -99,18 +99,18 @@ test('a resized PVC gets a larger pre-filled volume', async () => {
   expect(await prefilledTree()).toBe(listTree(files));
 });
 
-test('a wrong key and an unreadable file stop the copies with the PVC and the fix, until they are fixed', async () => {
+test('a wrong key and an unreadable file stop replication until they are fixed, and the condition names the PVC and the fix', async () => {
   const other = join(lab.directory, 'other.key');
   writeFileSync(other, await generateX25519Identity());
   await runCli(lab, 'key', 'install', '--replace', other);
-  expect(conditionIn(await untilRefused('kubectl dr key install'), 'Replicated')?.message).toContain(
+  expect(conditionIn(await untilReplicationError('kubectl dr key install'), 'Replicated')?.message).toContain(
     `${APP}/files`,
   );
 
   const name = 'd'.repeat(250);
   execFileSync('bash', ['-c', `for i in $(seq 17); do mkdir ${name} && cd ${name}; done`], { cwd: files });
   await runCli(lab, 'key', 'install', '--replace', world.keyFile);
-  const { recoveryPoint } = await untilRefused('files cannot be read');
+  const { recoveryPoint } = await untilReplicationError('files cannot be read');
   expect(recoveryPoint?.verifiedAt).toBeDefined();
 
   execFileSync('rm', ['-rf', join(files, name)]);
@@ -148,7 +148,7 @@ test('without pre-filling the recovery region keeps no volume, and the data stay
   await world.untilCurrent();
 });
 
-test("the source's account cannot use its mover permissions for anything else", async () => {
+test("the source's ServiceAccount cannot use its mover permissions for anything else", async () => {
   await expectPermissions(lab.source, 'antipode-region', moverPermissions, 'antipode-system');
   const as = '--as=system:serviceaccount:antipode-system:antipode-region';
   const run = [
@@ -178,7 +178,7 @@ test("the source's account cannot use its mover permissions for anything else", 
   );
 });
 
-test('a failover in the middle of a refresh hands over the whole recovery point', async () => {
+test('a failover in the middle of a refresh restores the whole recovery point', async () => {
   change();
   const [last, since] = [listTree(files), new Date().toISOString()];
   await world.until(

@@ -1,4 +1,4 @@
-/** The program of a mover Pod with real restic and a repository in a folder: what restic alone gets wrong. */
+/** Tests the mover program with real restic and a local repository, on the cases that restic alone gets wrong. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -50,7 +50,7 @@ async function expectRestored(copy: Copy, more?: object, options?: MoverOptions)
   return result.bytesWritten;
 }
 
-/** As a second write through mmap does: other content, the same size and mtime. */
+/** Changes a file's content but not its size or mtime, as a second write through mmap does. */
 function changeSilently(path: string): void {
   execFileSync('sh', [
     '-c',

@@ -1,4 +1,4 @@
-/** An operator, two regions that share no storage, and a bucket. */
+/** Shared setup for the mover tests: an operator, two regions that share no storage, and a bucket. */
 import { ensureCsi } from '../../../hack/harness/csi.ts';
 import { ensureBucket } from '../../../hack/harness/mover.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -10,7 +10,7 @@ import { aNamespace, apply, aScenario, installOn } from '../support/antipode.ts'
 
 const DATA = 'antipode-data';
 
-/** @param name of the application's namespace, the scenario and the bucket */
+/** @param name names the application's namespace, the scenario and the bucket */
 export async function moverWorld(lab: Lab, name: string, values: readonly string[], listsSnapshots = true) {
   await ensureCsi(lab, { backend: 'separate', listsSnapshots });
   const bucket = await ensureBucket(lab, name);
@@ -30,7 +30,7 @@ export async function moverWorld(lab: Lab, name: string, values: readonly string
         aScenario(lab, { ...key, namespaces: [name], spec: { ...spec, replication } }),
       ]);
     },
-    /** Until every PVC is copied and pre-filled with what it holds now. */
+    /** Waits until every PVC is copied and pre-filled with its current data. */
     untilCurrent: () => {
       const since = new Date().toISOString();
       return scenario.until(
@@ -58,7 +58,7 @@ export async function disableMover(lab: Lab): Promise<void> {
   }
 }
 
-/** The folder of a PVC's volume, once it has one. */
+/** Waits until a PVC has a volume, and returns its directory. */
 export const pathOf = (region: LabCluster, namespace: string, claim: string): Promise<string> =>
   waitFor({ what: `the volume of ${namespace}/${claim}`, seconds: 120 }, async () => {
     const name = await region.kubectl([

@@ -1,4 +1,4 @@
-/** Data of claims through a data mover that Velero directs: each region has storage of its own, so only the mover can bring it. */
+/** Tests volume data through a Velero data mover. The regions share no storage, so only the mover can copy it. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -27,15 +27,15 @@ import {
   type World,
 } from './support.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const RUN = Date.now().toString(36);
 const SHOP = `mover-shop-${RUN}`;
 const CONTRACT = `mover-contract-${RUN}`;
 const UNLUCKY = `mover-unlucky-${RUN}`;
-/** What it is called in the recovery region. */
+/** The namespace that {@link UNLUCKY} is mapped to in the recovery region. */
 const LUCKY = `mover-lucky-${RUN}`;
-/** A fifth of the time passes until it is said what is waited for. */
-const HASTY: Clock = { ...clock, tick: () => (performance.now() * 5) as Tick };
+/** Runs five times as fast, so that the engine reports sooner what it is waiting for. */
+const FAST_CLOCK: Clock = { ...clock, tick: () => (performance.now() * 5) as Tick };
 const keyOf = (namespace: string) => `PersistentVolumeClaim/${namespace}/data`;
 const { signal } = new AbortController();
 
@@ -102,7 +102,7 @@ test('it meets the contract of replication methods', async () => {
   });
 });
 
-test('a mover that fails makes the capture fail by the claim and the mover’s words, and there is no point', async () => {
+test('a failed upload fails the capture with the PVC and the mover’s error, and publishes no recovery point', async () => {
   mover.setFaults({ uploads: { kind: 'fails', message: 'the bucket is full' } });
 
   const result = await capture(UNLUCKY);
@@ -112,7 +112,7 @@ test('a mover that fails makes the capture fail by the claim and the mover’s w
   expect(await world.engine.points(scenarioNamed(UNLUCKY), signal)).toEqual([]);
 });
 
-test('a claim that no mover fills is told with what the mover says until it is deleted, and is filled then, also in a namespace of another name', async () => {
+test('a PVC that the mover does not fill is reported until it is deleted, and is then restored, also into a mapped namespace', async () => {
   await writeFile(join(await csi.source.volumePath(UNLUCKY, 'data'), 'rows'), 'kept');
   const { manifest } = await pointOf(UNLUCKY);
   const point = transformedPoint(await world.engine.open(manifest.name, signal), [
@@ -120,16 +120,16 @@ test('a claim that no mover fills is told with what the mover says until it is d
   ]);
 
   mover.setFaults({ downloads: { kind: 'silent' } });
-  const { engine: hasty } = enginesOn(world.velero, world.store, world.regions, HASTY);
-  const waiting = await obstacleSaying(
-    `${keyOf(LUCKY)} is not taken up by the data mover ${DATA_MOVER}`,
+  const { engine: fastEngine } = enginesOn(world.velero, world.store, world.regions, FAST_CLOCK);
+  const waiting = await untilBlockedWith(
+    `${keyOf(LUCKY)} has not been picked up by the data mover ${DATA_MOVER}`,
     point,
-    hasty,
+    fastEngine,
   );
   mover.setFaults({ downloads: { kind: 'fails', message: 'the bucket is gone' } });
-  const failed = await obstacleSaying('the bucket is gone', point);
+  const failed = await untilBlockedWith('the bucket is gone', point);
   mover.setFaults({});
-  const again = await obstacleSaying('the bucket is gone', point);
+  const again = await untilBlockedWith('the bucket is gone', point);
   const evidence = await evidenceOf(point, LUCKY);
   await lab.recovery.kubectl(['-n', LUCKY, 'delete', 'pvc/data', '--timeout=120s']);
   await restoreOf(point, UNLUCKY);
@@ -137,7 +137,7 @@ test('a claim that no mover fills is told with what the mover says until it is d
   expect(waiting.kind).toBe('blocked');
   expect(failed).toMatchObject({ kind: 'blocked', key: keyOf(LUCKY) });
   expect(failed.message).toContain(
-    'its data was not brought back: the bucket is gone. Delete the PVC and the Pods that use it, so that it is recreated',
+    'its data was not restored: the bucket is gone. Delete the PVC and the Pods that use it, so that it is recreated',
   );
   expect(again).toEqual(failed);
   expect(evidence).toMatchObject({ kind: 'refuted', message: expect.stringContaining('the bucket is gone') });
@@ -145,7 +145,7 @@ test('a claim that no mover fills is told with what the mover says until it is d
   expect(await readFile(join(await csi.recovery.volumePath(LUCKY, 'data'), 'rows'), 'utf8')).toBe('kept');
 });
 
-test('every row that was durable before the point is in the other region after the first is lost', async () => {
+test('every row that was durable before the recovery point is restored after the source is lost', async () => {
   writer = await startWriter(await csi.source.volumePath(SHOP, 'data'), { rowsPerSecond: 50 });
   await writer.reached(20);
   const published = await pointOf(SHOP);
@@ -177,20 +177,20 @@ test('every row that was durable before the point is in the other region after t
   expect(lossOf(writer.acknowledged, found).differs).toBe(false);
 });
 
-/** Tries the units of a point in their order until something that stands in the way is said so. */
-function obstacleSaying(text: string, point: OpenPoint, engine = world.engine): Promise<Obstacle> {
+/** Restores the units in order, and retries until the first blocked object has `text` in its message. */
+function untilBlockedWith(text: string, point: OpenPoint, engine = world.engine): Promise<Blocker> {
   const { regions } = world;
   const { units } = point.manifest;
-  return waitFor({ what: `an obstacle that says: ${text}`, seconds: 120 }, async () => {
+  return waitFor({ what: `the restore to be blocked with: ${text}`, seconds: 120 }, async () => {
     for (const { objects } of units) {
       const scenario = scenarioNamed(UNLUCKY);
       const options = { conflicts: 'Report' } as const;
       const outcomes = await engine.restore(point, objects, scenario, regions.recovery, options, signal);
-      const obstacle = outcomes.find((outcome) => outcome.kind !== 'applied');
-      if (obstacle !== undefined) return obstacle.message.includes(text) ? obstacle : undefined;
+      const blocker = outcomes.find((outcome) => outcome.kind !== 'applied');
+      if (blocker !== undefined) return blocker.message.includes(text) ? blocker : undefined;
     }
-    throw new Error('nothing stood in the way');
+    throw new Error('the restore was not blocked');
   });
 }
 
-type Obstacle = Exclude<ApplyOutcome, { kind: 'applied' }>;
+type Blocker = Exclude<ApplyOutcome, { kind: 'applied' }>;

@@ -1,4 +1,4 @@
-/** The whole promise with real Velero: the operator protects a shop through it, the region is killed, and Velero brings it back. */
+/** Tests a full failover with real Velero: the operator protects a shop, its region is killed, and it is restored. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -30,10 +30,10 @@ import {
   type World,
 } from './support.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const RUN = Date.now().toString(36);
 const KEY = { namespace: `velero-dr-${RUN}`, scenario: 'shop' };
-const BY_HAND = `by-hand-${RUN}`;
+const MANUAL = `by-hand-${RUN}`;
 
 let lab: Lab;
 let world: World;
@@ -46,14 +46,14 @@ beforeAll(async () => {
   lab = await getLab();
   shop = await loadShop(`velero-shop-${RUN}`);
   await deployShop(lab.source, shop);
-  await applyObjects(lab.source, ...application(BY_HAND));
+  await applyObjects(lab.source, ...application(MANUAL));
   world = await veleroWorld(lab);
-  // Velero learns of new kinds when it starts, and every five minutes.
+  // Velero discovers new kinds at startup and every five minutes.
   await world.velero.source.stop();
   await world.velero.source.start();
   antipode = await installOn(lab, { regionValues: ['velero.enabled=true'] });
   const { s3, source } = world.velero;
-  await source.cli(['backup', 'create', BY_HAND, '--include-namespaces', BY_HAND, '--wait']);
+  await source.cli(['backup', 'create', MANUAL, '--include-namespaces', MANUAL, '--wait']);
   const replication = { store: { s3: storeSpec(s3.endpoint) } };
   await apply(lab.objective, [
     aNamespace(KEY.namespace),
@@ -71,7 +71,7 @@ beforeAll(async () => {
     aScenario(lab, {
       namespace: KEY.namespace,
       name: 'by-hand',
-      namespaces: [BY_HAND],
+      namespaces: [MANUAL],
       spec: { replication },
     }),
   ]);
@@ -90,7 +90,7 @@ beforeAll(async () => {
       apiVersion: 'antipode.dev/v1alpha1',
       kind: 'DRExecution',
       metadata: { name: 'from-velero', namespace: KEY.namespace },
-      spec: { scenario: 'by-hand', kind: 'Failover', recoveryPoint: BY_HAND, reason: 'a test' },
+      spec: { scenario: 'by-hand', kind: 'Failover', recoveryPoint: MANUAL, reason: 'a test' },
     },
   ]);
   imported = await untilExecuted(lab.objective, { ...KEY, scenario: 'by-hand' }, 300);
@@ -101,7 +101,7 @@ afterAll(async () => {
   await lab?.source.start();
   if (lab === undefined) return;
   for (const cluster of [lab.source, lab.recovery]) {
-    await removeApplication(cluster, BY_HAND);
+    await removeApplication(cluster, MANUAL);
     await cluster.kubectl([
       'delete',
       'namespace',
@@ -120,7 +120,7 @@ describe('a shop that Velero protects', () => {
     recordTiming('failover with Velero: achieved RPO', Number(execution.status.report?.achievedRpoMillis));
   });
 
-  it('was brought back by Velero, object by object in the order of its dependencies', async () => {
+  it('is restored by Velero in dependency order', async () => {
     const steps = new Map((execution.status.steps ?? []).map((step) => [step.id, step]));
     let compared = 0;
     for (const step of steps.values())
@@ -137,10 +137,10 @@ describe('a shop that Velero protects', () => {
     await lab.recovery.kubectl(['-n', front, 'rollout', 'status', 'deployment/web', '--timeout=120s']);
   });
 
-  it('leaves nothing of the restores behind', async () => {
+  it('leaves no Restores or temporary backups behind', async () => {
     const point = execution.status.plan?.recoveryPoint ?? 'none';
     const { signal } = new AbortController();
-    // Velero removes a Restore a moment after it was told to.
+    // Velero removes a Restore shortly after its deletion is requested.
     await waitFor({ what: 'the restores to be removed', seconds: 120 }, async () => {
       const restores = await veleroNames(lab.recovery, 'restores');
       expect(restores.filter((name) => name.startsWith(point))).toEqual([]);
@@ -149,7 +149,7 @@ describe('a shop that Velero protects', () => {
     });
   });
 
-  it('says plainly that the data in volumes was not restored', () => {
+  it('warns that the volume data was not restored', () => {
     expect(execution.status.report?.warnings.join('\n')).toContain(
       `PersistentVolumeClaim/${shop.namespaces[1]}/data-db-0`,
     );
@@ -168,12 +168,12 @@ describe('a shop that Velero protects', () => {
   });
 });
 
-describe('a DRExecution that names a backup made by hand', () => {
-  it('restores it, dated by Velero', async () => {
+describe('a DRExecution that names a manually created backup', () => {
+  it('restores that backup', async () => {
     expect(imported.status.message).toBeDefined();
     expect(imported.status.phase).toBe('Succeeded');
-    expect(imported.status.plan?.recoveryPoint).toBe(BY_HAND);
-    const value = ['-n', BY_HAND, 'get', 'configmap/settings', '-o', 'jsonpath={.data.colour}'];
+    expect(imported.status.plan?.recoveryPoint).toBe(MANUAL);
+    const value = ['-n', MANUAL, 'get', 'configmap/settings', '-o', 'jsonpath={.data.colour}'];
     expect(await lab.recovery.kubectl(value)).toBe('green');
   });
 });

@@ -1,4 +1,4 @@
-/** Data of claims through Velero: real CSI snapshots, imported by their handles, and what is said when they fail. */
+/** Tests volume data with the Velero engine: real CSI snapshots, imported by handle, and the errors when they fail. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -21,7 +21,7 @@ import {
   type World,
 } from './support.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const NAMESPACE = `velero-volumes-${Date.now().toString(36)}`;
 const CLAIM = { namespace: NAMESPACE, name: 'data' };
 const CLAIM_KEY = `PersistentVolumeClaim/${NAMESPACE}/data`;
@@ -43,16 +43,16 @@ afterAll(async () => {
   await Promise.all([removeApplication(lab.source, NAMESPACE), removeApplication(lab.recovery, NAMESPACE)]);
 });
 
-function capture(wishes: object = {}) {
+function capture(overrides: object = {}) {
   const { engine, regions, velero } = world;
-  const volumes = { snapshotTimeout: '5m', ...wishes };
+  const volumes = { snapshotTimeout: '5m', ...overrides };
   return engine.capture(scenario, specFor(velero, [NAMESPACE], { volumes }), regions, signal);
 }
 
 const write = async (text: string): Promise<void> =>
   writeFile(join(await csi.source.volumePath(NAMESPACE, 'data'), 'rows'), text);
 
-test('the data of a claim comes back as it was when it was captured, byte for byte', async () => {
+test('a PVC is restored with the data that it had when captured, byte for byte', async () => {
   const { engine, regions, velero } = world;
   await write('before');
   const result = await capture();
@@ -69,7 +69,7 @@ test('the data of a claim comes back as it was when it was captured, byte for by
   expect(manifest.volumes).toEqual([
     expect.objectContaining({ claim: CLAIM_KEY, strategy: 'SnapshotHandle' }),
   ]);
-  await waitFor({ what: 'proof of the data', seconds: 120 }, async () => {
+  await waitFor({ what: 'the volume data to be verified', seconds: 120 }, async () => {
     const evidence = await engine.verifyVolumes(point, [CLAIM_KEY], regions.recovery, signal);
     return evidence.get(CLAIM_KEY)?.kind === 'proven' ? true : undefined;
   });
@@ -78,7 +78,7 @@ test('the data of a claim comes back as it was when it was captured, byte for by
   );
 });
 
-test('a claim whose snapshot fails makes the capture fail by its name, and the backup is not kept', async () => {
+test('a failed snapshot fails the capture with the PVC name, and the backup is not kept', async () => {
   const message = 'the pool is full';
   csi.source.setFaults({ error: { calls: ['CreateSnapshot'], code: 'RESOURCE_EXHAUSTED', message } });
 
@@ -87,14 +87,14 @@ test('a claim whose snapshot fails makes the capture fail by its name, and the b
   if (result.kind !== 'incomplete') throw new Error(JSON.stringify(result));
   expect(result.messages).toHaveLength(1);
   expect(result.messages[0]).toContain(CLAIM_KEY);
-  expect(result.messages[0]).toMatch(/Error backing up item: .*the last errors of its log: .*VolumeSnapshot/);
+  expect(result.messages[0]).toMatch(/Error backing up item: .*last errors in its log: .*VolumeSnapshot/);
   const requests = await veleroNames(lab.source, 'deletebackuprequests');
   const points = (await world.engine.points(scenario, signal)).map(({ name }) => name);
   expect(points).toHaveLength(1);
   expect(requests.filter((name) => name.startsWith(`dr-${NAMESPACE}`))).not.toEqual(points);
 });
 
-test('the snapshot class that the scenario names is the one that Velero uses', async () => {
+test('Velero uses the snapshot class that the scenario names', async () => {
   const name = `${NAMESPACE}-chosen`;
   await apply(lab.source, {
     apiVersion: 'snapshot.storage.k8s.io/v1',
@@ -111,7 +111,7 @@ test('the snapshot class that the scenario names is the one that Velero uses', a
   const result = await capture({ snapshotTimeout: '20s', snapshotClass: name });
 
   await lab.source.kubectl(['delete', 'volumesnapshotclass', name]);
-  // Only with this class a snapshot needs a secret, which is not there.
+  // Only this class requires a Secret, which does not exist, so the failure shows that it was used.
   if (result.kind !== 'incomplete') throw new Error(JSON.stringify(result));
   expect(result.messages[0]).toContain(CLAIM_KEY);
 });

@@ -1,4 +1,4 @@
-/** The Velero engine on two real Velero servers: points are made, proven, restored and removed by them. */
+/** Tests the Velero engine with two real Velero servers: creating, verifying, restoring and pruning recovery points. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -24,7 +24,7 @@ import {
   type World,
 } from './support.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const NAMESPACE = `velero-engine-${Date.now().toString(36)}`;
 const scenario = scenarioNamed(NAMESPACE);
 const { signal } = new AbortController();
@@ -34,7 +34,7 @@ let world: World;
 beforeAll(async () => {
   lab = await getLab();
   await apply(lab.source, ...application(NAMESPACE));
-  // What is still coming up changes after it was captured.
+  // A Deployment that is still rolling out would change after the capture.
   for (const name of ['db', 'web'])
     await lab.source.kubectl(['-n', NAMESPACE, 'rollout', 'status', `deployment/${name}`, '--timeout=120s']);
   world = await veleroWorld(lab);
@@ -43,7 +43,7 @@ afterAll(async () => {
   await Promise.all([removeApplication(lab.source, NAMESPACE), removeApplication(lab.recovery, NAMESPACE)]);
 });
 
-/** What a test stopped and could not start again would fail those after it; starting what runs changes nothing. */
+/** Restarts servers that a failed test left stopped. Starting a running server has no effect. */
 afterEach(async () => {
   await world.velero.s3.start();
   await Promise.all([world.velero.source.start(), world.velero.recovery.start()]);
@@ -56,19 +56,19 @@ async function captured(): Promise<PublishedPoint> {
   return result.point;
 }
 
-/** The same source for an operator that is killed when it has looked twice at the backup that it waits for. */
+/** Wraps the source so that the operator is killed after it has polled the pending Backup twice. */
 function killedWhileWaiting(source: Cluster): { readonly source: Cluster; readonly killed: AbortSignal } {
   const stop = new AbortController();
-  let looks = 0;
-  const get: Cluster['get'] = async (type, key, looking) => {
-    const found = await source.get(type, key, looking);
-    if (type.kind === 'Backup' && found !== undefined && (looks += 1) === 2) stop.abort(new Error('killed'));
+  let polls = 0;
+  const get: Cluster['get'] = async (type, key, getSignal) => {
+    const found = await source.get(type, key, getSignal);
+    if (type.kind === 'Backup' && found !== undefined && (polls += 1) === 2) stop.abort(new Error('killed'));
     return found;
   };
   return { source: { ...source, get }, killed: stop.signal };
 }
 
-describe('a point made by Velero', () => {
+describe('a recovery point created by Velero', () => {
   let point: PublishedPoint;
   let opened: OpenPoint;
   beforeAll(async () => {
@@ -76,7 +76,7 @@ describe('a point made by Velero', () => {
     opened = await world.engine.open(point.manifest.name, signal);
   });
 
-  test('holds exactly what a native point would', async () => {
+  test('has exactly the contents of a native recovery point', async () => {
     const { native, regions, velero } = world;
     const result = await native.capture(
       scenarioNamed(`${NAMESPACE}-native`),
@@ -92,7 +92,7 @@ describe('a point made by Velero', () => {
     expect(point.manifest.units.map(({ id }) => id)).toEqual(result.point.manifest.units.map(({ id }) => id));
   });
 
-  test('is proven against the source', async () => {
+  test('is verified against the source', async () => {
     const { engine, regions, velero } = world;
 
     expect(await engine.verify(point, specFor(velero, [NAMESPACE]), regions, signal)).toMatchObject({
@@ -101,11 +101,11 @@ describe('a point made by Velero', () => {
     });
   });
 
-  test('is known to Velero in the recovery region before its own synchronisation', async () => {
+  test('is known to Velero in the recovery region without waiting for its backup sync', async () => {
     expect(await phaseOf(lab.recovery, 'backup', point.manifest.name)).toBe('Completed');
   });
 
-  test('is restored by Velero, marked as ours, with its owners, and nothing is left of the restore', async () => {
+  test('is restored by Velero with our labels, and the restore is cleaned up', async () => {
     const { engine, regions, store } = world;
 
     await restoreAll(engine, opened, scenario, regions.recovery, signal);
@@ -128,7 +128,7 @@ describe('a point made by Velero', () => {
     const mark = await lab.recovery.kubectl(['-n', NAMESPACE, 'get', 'deployment/web', ...labels]);
     expect(mark).toBe(`dr.${NAMESPACE}`);
     await lab.recovery.kubectl(['-n', NAMESPACE, 'rollout', 'status', 'deployment/web', '--timeout=120s']);
-    await waitFor({ what: 'nothing to be left of the restores', seconds: 120 }, async () => {
+    await waitFor({ what: 'the restores to be cleaned up', seconds: 120 }, async () => {
       const ours = (name: string) => name.startsWith(point.manifest.name);
       expect((await veleroNames(lab.recovery, 'restores')).filter(ours)).toEqual([]);
       expect((await veleroNames(lab.recovery, 'backups')).filter(ours)).toEqual([point.manifest.name]);
@@ -137,7 +137,7 @@ describe('a point made by Velero', () => {
     });
   });
 
-  test('restored once more changes nothing and asks nothing of Velero', async () => {
+  test('can be restored again without changing anything or needing Velero', async () => {
     const { engine, regions, velero } = world;
     const versions = [
       '-n',
@@ -170,7 +170,7 @@ describe('a storage location that is ReadOnly in the recovery region', () => {
     ]);
   afterAll(() => setAccess('ReadWrite'));
 
-  test('serves for making points and for restoring them, and nothing is left of the restore', async () => {
+  test('supports captures and restores, and the restore is cleaned up', async () => {
     const { engine, regions } = world;
     await setAccess('ReadOnly');
     const { manifest } = await captured();
@@ -192,8 +192,8 @@ describe('a storage location that is ReadOnly in the recovery region', () => {
   });
 });
 
-describe('what stands in the way', () => {
-  test('an object that Velero was told to leave out is missed by name', async () => {
+describe('capture failures', () => {
+  test('an object that is labelled for exclusion from Velero backups is reported as missing', async () => {
     const { engine, regions, velero } = world;
     const label = 'velero.io/exclude-from-backup';
     await lab.source.kubectl(['-n', NAMESPACE, 'label', 'configmap/settings', `${label}=true`]);
@@ -208,7 +208,7 @@ describe('what stands in the way', () => {
     expect(result.messages[0]).toContain(label);
   });
 
-  test('a storage location elsewhere is said with both places', async () => {
+  test('a mismatched storage location is reported with the actual and the required prefix', async () => {
     const { native, store, regions, velero } = world;
     const settings = settingsOf(specFor(velero, [NAMESPACE]));
     if (settings === undefined) throw new Error('no settings');
@@ -225,7 +225,7 @@ describe('what stands in the way', () => {
     expect(result.messages[0]).toContain(`bucket ${BUCKET} with prefix other/velero`);
   });
 
-  test('a backup asked for while no server runs is not asked for twice, and is a point when the server is back', async () => {
+  test('a backup requested while the server is down is requested only once, and becomes a recovery point when it is back', async () => {
     const { engine, regions, velero } = world;
     await velero.source.stop();
     const before = new Set(await veleroNames(lab.source, 'backups'));
@@ -244,17 +244,17 @@ describe('what stands in the way', () => {
     expect(await fresh()).toEqual([point.manifest.name]);
   });
 
-  test('a server killed in the middle of a backup makes that capture fail with its word, and the next succeed', async () => {
+  test('a server killed during a backup fails that capture with its reason, and the next capture succeeds', async () => {
     const { engine, regions, velero } = world;
     const before = new Set(await veleroNames(lab.source, 'backups'));
-    // It does not end before it is seen: the server halts until the backup is there, and then waits for its bucket.
+    // Keep the backup InProgress: suspend the server until the Backup exists, then suspend the bucket instead.
     const server = await lab.program('velero-source').start();
     const bucket = await lab.program('s3').start();
     let capture: ReturnType<typeof engine.capture>;
     process.kill(server.pid, 'SIGSTOP');
     try {
       capture = engine.capture(scenario, specFor(velero, [NAMESPACE]), regions, signal);
-      const name = await waitFor({ what: 'a backup to be asked for', seconds: 120 }, async () =>
+      const name = await waitFor({ what: 'a backup to be requested', seconds: 120 }, async () =>
         (await veleroNames(lab.source, 'backups')).find((one) => !before.has(one)),
       );
       process.kill(bucket.pid, 'SIGSTOP');
@@ -263,7 +263,7 @@ describe('what stands in the way', () => {
         (await phaseOf(lab.source, 'backup', name)) === 'InProgress' ? true : undefined,
       );
     } finally {
-      // Also where a server was halted and the test has failed.
+      // This also runs if the test fails while a server is suspended.
       await velero.source.kill();
       process.kill(bucket.pid, 'SIGCONT');
       await velero.source.start();
@@ -276,7 +276,7 @@ describe('what stands in the way', () => {
     expect((await captured()).manifest.objects.length).toBeGreaterThan(8);
   });
 
-  test('a bucket that Velero cannot reach is said as such, before a backup is asked for', async () => {
+  test('a bucket that Velero cannot reach is reported before a backup is requested', async () => {
     const { engine, regions, velero } = world;
     const before = new Set(await veleroNames(lab.source, 'backups'));
     await velero.s3.stop();
@@ -303,13 +303,13 @@ describe('what stands in the way', () => {
     expect(result.messages[0]).toContain(
       `BackupStorageLocation velero/default in ${lab.source.name} is Unavailable`,
     );
-    // Some of those before may have been on their way out.
+    // Check only for new backups, because earlier ones may have been deleted meanwhile.
     expect((await veleroNames(lab.source, 'backups')).filter((name) => !before.has(name))).toEqual([]);
   });
 });
 
 describe('retention', () => {
-  test('has Velero delete its backups, and leaves those of others', async () => {
+  test("deletes the scenario's old backups through Velero, and keeps unrelated ones", async () => {
     const { engine, velero, store } = world;
     await velero.source.cli([
       'backup',

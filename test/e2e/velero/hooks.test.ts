@@ -1,4 +1,4 @@
-/** Hooks around a backup that Velero makes: between them lies everything that Velero reads. */
+/** Tests that the capture hooks run before and after a Velero backup. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -60,12 +60,12 @@ const capture = (...hooks: readonly object[]) =>
     world.regions,
     signal,
   );
-/** Of this scenario: those of others may be on their way out. */
+/** Lists only this scenario's backups, because those of other tests may be deleted at any time. */
 const backups = async () =>
   (await veleroNames(lab.source, 'backups')).filter((name) => name.startsWith(`dr-${NAMESPACE}-`));
-const ran = () => kubelet.asked.map((asked) => asked.slice(asked.indexOf(': ') + 2));
+const ran = () => kubelet.asked.map((line) => line.slice(line.indexOf(': ') + 2));
 
-test('a backup is made between the hooks', async () => {
+test('a backup runs between the hooks', async () => {
   const result = await capture(
     hook('BeforeCapture', 'succeed', 'frozen'),
     hook('AfterCapture', 'succeed', 'thawed'),
@@ -75,7 +75,7 @@ test('a backup is made between the hooks', async () => {
   expect(ran()).toEqual(['succeed frozen', 'succeed thawed']);
 });
 
-test('without its first hook no backup is asked for, and what it may have begun is undone', async () => {
+test('if the BeforeCapture hook fails, no backup is requested and the AfterCapture hook still runs', async () => {
   const before = await backups();
 
   const result = await capture(
@@ -91,7 +91,7 @@ test('without its first hook no backup is asked for, and what it may have begun 
   expect(await backups()).toEqual(before);
 });
 
-test('a backup whose last hook failed is no point, and is deleted', async () => {
+test('if the AfterCapture hook fails, the backup is deleted and not published', async () => {
   const before = await backups();
 
   const result = await capture(
@@ -106,7 +106,7 @@ test('a backup whose last hook failed is no point, and is deleted', async () => 
   });
 });
 
-test('a hook that may fail leaves a warning with the point', async () => {
+test('a failed hook with onFailure: Continue adds a warning to the recovery point', async () => {
   const result = await capture({ ...hook('AfterCapture', 'fail', 'a hiccup'), onFailure: 'Continue' });
 
   expect(result).toMatchObject({

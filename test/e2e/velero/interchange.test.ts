@@ -1,4 +1,4 @@
-/** What Antipode writes a stock Velero restores, and what a stock Velero writes Antipode restores, with the data of its claims. */
+/** Tests that stock Velero restores Antipode's recovery points, and Antipode restores Velero's backups with data. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -22,14 +22,14 @@ import {
   type World,
 } from './support.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const RUN = Date.now().toString(36);
 const [NATIVE, STOCK] = [`native-${RUN}`, `stock-${RUN}`];
 const CLAIM = { namespace: STOCK, name: 'data' };
 const CLAIM_KEY = `PersistentVolumeClaim/${STOCK}/data`;
 const { signal } = new AbortController();
-/** Velero looks for new backups every minute, and skips every second look. */
-const SYNCHRONISED = 400;
+/** Velero checks for new backups every minute, and skips every second check. */
+const SYNC_TIMEOUT_SECONDS = 400;
 
 let lab: Lab;
 let csi: LabCsi;
@@ -46,7 +46,7 @@ afterAll(async () => {
     await Promise.all([removeApplication(lab.source, name), removeApplication(lab.recovery, name)]);
 });
 
-/** Objects of a point that a cluster does not have. */
+/** Returns the keys of a recovery point's objects that are missing in a cluster. */
 async function missingIn(cluster: LabCluster, { objects }: PointManifest): Promise<readonly string[]> {
   const missing: string[] = [];
   for (const { key } of objects) {
@@ -67,7 +67,7 @@ async function missingIn(cluster: LabCluster, { objects }: PointManifest): Promi
   return missing;
 }
 
-test('a stock Velero finds a native point in the bucket and restores all of it', {
+test('stock Velero finds a native recovery point in the bucket and restores all of it', {
   timeout: 900_000,
 }, async () => {
   const { native, regions, velero } = world;
@@ -76,7 +76,7 @@ test('a stock Velero finds a native point in the bucket and restores all of it',
   const { manifest } = result.point;
   expect(await missingIn(lab.recovery, manifest)).toHaveLength(manifest.objects.length);
 
-  await waitFor({ what: 'Velero to find the point', seconds: SYNCHRONISED, every: 1000 }, async () =>
+  await waitFor({ what: 'Velero to find the point', seconds: SYNC_TIMEOUT_SECONDS, every: 1000 }, async () =>
     (await veleroNames(lab.recovery, 'backups')).includes(manifest.name) ? true : undefined,
   );
   await velero.recovery.cli(['restore', 'create', NATIVE, '--from-backup', manifest.name, '--wait']);
@@ -87,7 +87,7 @@ test('a stock Velero finds a native point in the bucket and restores all of it',
     await lab.recovery.kubectl(['-n', NATIVE, 'rollout', 'status', `deployment/${name}`, '--timeout=120s']);
 });
 
-test('the native engine restores what velero backup create has made, in the order of its dependencies, and the data of its claims', async () => {
+test('the native engine restores a backup from velero backup create in dependency order, with its volume data', async () => {
   const { native, regions, store, velero } = world;
   const rows = join(await csi.source.volumePath(STOCK, 'data'), 'rows');
   await writeFile(rows, 'before');
@@ -117,14 +117,14 @@ test('the native engine restores what velero backup create has made, in the orde
   expect(manifest.volumes).toEqual([
     expect.objectContaining({ claim: CLAIM_KEY, strategy: 'SnapshotHandle' }),
   ]);
-  await waitFor({ what: 'proof of the data', seconds: 120 }, async () => {
+  await waitFor({ what: 'the volume data to be verified', seconds: 120 }, async () => {
     const evidence = await native.verifyVolumes(point, [CLAIM_KEY], regions.recovery, signal);
     return evidence.get(CLAIM_KEY)?.kind === 'proven' ? true : undefined;
   });
   expect(await readFile(join(await csi.recovery.volumePath(STOCK, 'data'), 'rows'), 'utf8')).toBe('before');
 });
 
-test('an imported backup stays the same point, and is not taken for a point of retention', async () => {
+test('importing a backup again gives the same recovery point, which is not subject to retention', async () => {
   const { native, store, velero } = world;
   const scenario = scenarioNamed(STOCK);
   const spec = specFor(velero, [STOCK]);
@@ -137,7 +137,7 @@ test('an imported backup stays the same point, and is not taken for a point of r
 });
 
 test.each([
-  ['there is none of that name', `${STOCK}-none`, { kind: 'not-found' }],
+  ['it does not exist', `${STOCK}-none`, { kind: 'not-found' }],
   [
     'it belongs to another scenario',
     STOCK,

@@ -1,7 +1,6 @@
 /**
- * An operator that is killed at any write to an API server while it has Velero
- * make a point, gives the other region its record, and has older points deleted.
- * Each time another operator, which knows nothing of it, goes on.
+ * Kills the operator at each API write while it creates a recovery point with Velero, copies the Backup object to the
+ * other region, and prunes. After each kill, a new operator with no memory of the first takes over.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -23,13 +22,13 @@ import {
   type World,
 } from './support.ts';
 
-/** Each kill is two backups and two deletions of their own. */
-const PATIENCE = 30 * 60_000;
+/** Each kill takes two backups and two deletions. */
+const TEST_TIMEOUT = 30 * 60_000;
 const MOMENT = 'answer lost';
 const RUN = Date.now().toString(36);
 const NAMESPACE = `velero-killed-${RUN}`;
 const { signal } = new AbortController();
-/** Later than any capture lasts: whatever is unfinished then belongs to nobody. */
+/** Further ahead than any capture lasts, so that everything unfinished counts as abandoned. */
 const LATER: Clock = { ...clock, now: () => instant(clock.now() + minutes(180)) };
 
 let lab: Lab;
@@ -43,13 +42,13 @@ afterAll(() => removeApplication(lab.source, NAMESPACE));
 
 type Scenario = ReturnType<typeof scenarioNamed>;
 
-/** Everything an operator does in one cycle; the name of the point it made. */
+/** Captures, verifies and prunes, as the operator does in one cycle. Returns the new recovery point's name. */
 async function cycle(engine: Engine, regions: World['regions'], scenario: Scenario): Promise<string> {
   const spec = specFor(world.velero, [NAMESPACE]);
   const result = await engine.capture(scenario, spec, regions, signal);
   if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
-  const proof = await engine.verify(result.point, spec, regions, signal);
-  if (proof.kind !== 'verified') throw new Error(JSON.stringify(proof));
+  const verification = await engine.verify(result.point, spec, regions, signal);
+  if (verification.kind !== 'verified') throw new Error(JSON.stringify(verification));
   const { name } = result.point.manifest;
   await engine.prune(scenario, { ...keeping(1), verified: new Set([name]) }, signal);
   await engine.collectGarbage(scenario, regions.recovery, new Set(), signal);
@@ -61,11 +60,11 @@ async function backupsOf(cluster: LabCluster, stem: string): Promise<readonly st
   return (await cluster.kubectl(names)).split(' ').filter((name) => name.startsWith(stem));
 }
 
-/** What no point needs is gone from both clusters and the bucket, once Velero has done what it was asked to. */
+/** Waits until everything that no recovery point needs is deleted from both clusters and the bucket. */
 async function untilNothingIsLeft(scenario: Scenario, newest: string, what: string): Promise<void> {
   const later = enginesOn(world.velero, world.store, world.regions, LATER).engine;
   const stem = `${scenario.namespace}-${scenario.name}`;
-  await waitFor({ what: `${what}: nothing to be left`, seconds: 240, every: 1000 }, async () => {
+  await waitFor({ what: `${what}: leftovers to be deleted`, seconds: 240, every: 1000 }, async () => {
     await later.prune(scenario, { ...keeping(1), verified: new Set([newest]) }, signal);
     expect(await later.collectGarbage(scenario, world.regions.recovery, new Set(), signal)).toBeUndefined();
     expect(await backupsOf(lab.source, stem), 'in the source').toEqual([newest]);
@@ -90,7 +89,7 @@ async function killAt(n: number, scenario: Scenario): Promise<string | undefined
   const { engine } = enginesOn(world.velero, world.store, world.regions);
   const seen = (await engine.points(scenario, signal)).map(({ name }) => name);
   for (const name of seen) await engine.open(name, signal);
-  // The former may have been replaced by then, but only by a newer one that is whole, as those seen are.
+  // The previous recovery point may have been replaced, but only by a newer one that opens, as checked above.
   const [newest = ''] = seen;
   expect(newest >= (former?.name ?? 'none'), `${what}: ${newest} instead of ${former?.name}`).toBe(true);
 
@@ -101,7 +100,7 @@ async function killAt(n: number, scenario: Scenario): Promise<string | undefined
 }
 
 test(
-  'an operator that is killed at any write while Velero works for it shows no point in part, loses none, and leaves nothing that the next run does not remove',
+  'a kill at any write during a Velero capture and prune leaves no partial recovery point, loses none, and is cleaned up by the next run',
   async () => {
     const scenario = scenarioNamed(`${NAMESPACE}-a`);
     await cycle(world.engine, world.regions, scenario);
@@ -110,5 +109,5 @@ test(
       new Set(['create Backup', 'create DeleteBackupRequest', 'delete Backup']),
     );
   },
-  PATIENCE,
+  TEST_TIMEOUT,
 );

@@ -1,4 +1,4 @@
-/** Velero and S3 as add-ons of the lab: what the tests of engines and stores take for granted. */
+/** Tests the lab's Velero and S3 add-ons, which the engine and store tests rely on. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 
 const BUCKET = 'lab-velero';
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const NAME = `lab-velero-${Date.now().toString(36)}`;
 const progress = (line: string): void => console.log(`lab: ${line}`);
 
@@ -26,12 +26,12 @@ afterAll(async () => {
   await Promise.all([lab.source.kubectl(away), lab.recovery.kubectl(away)]);
 });
 
-test('a Backup made in the source is restored in the recovery region', async () => {
+test('a Backup created in the source is restored in the recovery region', async () => {
   const { source, recovery } = velero;
 
   await source.cli(['backup', 'create', NAME, '--include-namespaces', NAME, '--wait']);
   expect(await phaseOf(source, 'backup', NAME)).toBe('Completed');
-  await handOver(NAME);
+  await copyToRecovery(NAME);
   await recovery.cli(['restore', 'create', NAME, '--from-backup', NAME, '--wait']);
 
   expect(await phaseOf(recovery, 'restore', NAME)).toBe('Completed');
@@ -40,14 +40,14 @@ test('a Backup made in the source is restored in the recovery region', async () 
   await lab.recovery.kubectl(['-n', NAME, 'rollout', 'status', 'deployment/web', '--timeout=120s']);
 });
 
-test('what Velero writes are files in the bucket, also those it says it has', async () => {
+test('Velero stores a backup as files in the bucket, and can read its log back', async () => {
   const backup = join(velero.s3.directory, BUCKET, 'backups', NAME);
 
   expect(existsSync(join(backup, 'velero-backup.json'))).toBe(true);
   expect(await velero.source.cli(['backup', 'logs', NAME])).toContain('Backed up a total of');
 });
 
-test('a Backup asked for while the server is dead is made when it is back', async () => {
+test('a Backup requested while the server is down completes when it is back', async () => {
   await velero.source.kill();
   const backup = {
     apiVersion: 'velero.io/v1',
@@ -64,7 +64,7 @@ test('a Backup asked for while the server is dead is made when it is back', asyn
     .toBe('Completed');
 });
 
-test('a killed S3 server refuses, and comes back with the same objects at the same place', async () => {
+test('a killed S3 server refuses connections, and restarts with the same objects and address', async () => {
   const { s3, source } = velero;
   await s3.kill();
   await expect(fetch(s3.endpoint)).rejects.toMatchObject({ cause: { code: 'ECONNREFUSED' } });
@@ -74,7 +74,7 @@ test('a killed S3 server refuses, and comes back with the same objects at the sa
   expect(await source.cli(['backup', 'logs', NAME])).toContain('Backed up a total of');
 });
 
-test('asked for again the servers are the same; with other options they are restarted for these', async () => {
+test('ensureVelero reuses running servers, and restarts them if the options differ', async () => {
   const before = await lab.program('velero-recovery').start();
 
   await ensureVelero(lab, { bucket: BUCKET });
@@ -85,7 +85,7 @@ test('asked for again the servers are the same; with other options they are rest
   expect((await lab.program('velero-recovery').start()).pid).not.toBe(before.pid);
 });
 
-test('S3 is served with TLS too, to those who trust its authority', async () => {
+test('S3 is also served over TLS, to clients that trust its CA', async () => {
   const plain: LabS3 = velero.s3;
   const s3 = await ensureS3(lab, { tls: true });
 
@@ -104,8 +104,8 @@ async function phaseOf(server: LabVeleroServer, kind: 'backup' | 'restore', name
   return server.cluster.kubectl(args);
 }
 
-/** Copies a Backup with its status, so that nobody waits for Velero's own sync. */
-async function handOver(name: string): Promise<void> {
+/** Copies a Backup with its status, so that the test need not wait for Velero's backup sync. */
+async function copyToRecovery(name: string): Promise<void> {
   const from = ['-n', velero.source.namespace, 'get', `backup.velero.io/${name}`, '-o', 'json'];
   const backup = JSON.parse(await lab.source.kubectl(from));
   const { namespace, labels, annotations } = backup.metadata;

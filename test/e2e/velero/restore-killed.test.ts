@@ -1,8 +1,7 @@
 /**
- * An operator that is killed at any write to an API server while it has Velero
- * restore a point: the records and the Restores it makes, what it corrects of
- * the objects afterwards, and what it cleans up. Each time another operator,
- * which knows nothing of it, restores the same point.
+ * Kills the operator at each API write while it restores a recovery point with Velero: creating Backups and Restores,
+ * correcting the restored objects, and cleaning up. After each kill, a new operator with no memory of the first
+ * restores the same recovery point.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -19,8 +18,8 @@ import { getLab } from '../lab.ts';
 import { killAtEachWrite, killedAtWrite, untilKilled } from '../support/killed-process.ts';
 import { enginesOn, removeApplication, scenarioNamed, specFor, veleroWorld, type World } from './support.ts';
 
-/** Each kill is two restores by Velero at least. */
-const PATIENCE = 30 * 60_000;
+/** Each kill takes at least two Velero restores. */
+const TEST_TIMEOUT = 30 * 60_000;
 const MOMENT = 'answer lost';
 const NEVER = Number.POSITIVE_INFINITY;
 const NAMESPACE = `velero-restore-killed-${Date.now().toString(36)}`;
@@ -31,9 +30,9 @@ const { signal } = new AbortController();
 let lab: Lab;
 let world: World;
 let point: OpenPoint;
-/** Of the bucket, with the point alone. */
+/** The recovery point's keys in the bucket before any restore. */
 let keys: readonly string[];
-/** Restores of others in the recovery region, by uid. */
+/** The UIDs of unrelated Restores in the recovery region. */
 let foreign: readonly string[];
 
 beforeAll(async () => {
@@ -45,7 +44,7 @@ beforeAll(async () => {
   if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
   point = await engine.open(result.point.manifest.name, signal);
   keys = await keysOfPoint();
-  // So that every restore that is to be killed finds the same: the namespace, and nothing in it.
+  // Every killed restore starts from the same state: the namespace exists and is empty.
   await restoreBy(engine, regions.recovery);
   await removeRestored();
   await apply(lab.recovery, ...restoresOfOthers());
@@ -57,7 +56,10 @@ afterAll(async () => {
     await lab.recovery.kubectl(['-n', 'velero', 'delete', 'restores.velero.io', metadata.name]);
 });
 
-/** Settings, what needs them, and what that owns: two restores one after the other, and an owner to correct. */
+/**
+ * Deploys a ConfigMap, a Deployment that needs it, and a ConfigMap that the Deployment owns. Restoring them takes two
+ * consecutive Restores and the correction of an owner reference.
+ */
 async function deploy(cluster: LabCluster): Promise<void> {
   const at = (name: string) => ({ name, namespace: NAMESPACE });
   const labels = { app: 'web' };
@@ -96,7 +98,7 @@ async function deploy(cluster: LabCluster): Promise<void> {
   });
 }
 
-/** One that a person has made, and one of a scenario of the same name that was deleted since. */
+/** Builds a manually created Restore, and one from a deleted scenario of the same name. */
 function restoresOfOthers() {
   const former = ownerLabels({ ...scenario, uid: 'another' }, 'Wave');
   return Object.entries({ 'by-hand': {}, former }).map(([name, labels]) => ({
@@ -116,7 +118,7 @@ async function listed(cluster: LabCluster, args: readonly string[]): Promise<rea
 }
 
 const restores = () => listed(lab.recovery, ['-n', 'velero', 'get', 'restores.velero.io']);
-const there = () => listed(lab.recovery, ['-n', NAMESPACE, 'get', RESTORED]);
+const restoredObjects = () => listed(lab.recovery, ['-n', NAMESPACE, 'get', RESTORED]);
 
 const uidsOf = (objects: readonly KubeObject[], chosen: (uid: string) => boolean): readonly string[] =>
   objects
@@ -135,28 +137,31 @@ const restoreBy = (engine: Engine, recovery: World['regions']['recovery']) =>
 const removeRestored = () =>
   lab.recovery.kubectl(['-n', NAMESPACE, 'delete', 'deployment,configmap', '--all', '--cascade=foreground']);
 
-async function expectWhole(what: string): Promise<void> {
-  const found = await waitFor({ what: `${what}: all to be there`, seconds: 120, every: 100 }, async () => {
-    const objects = await there();
-    const kinds = objects.map(({ kind, metadata: { name } }) =>
-      kind === 'ConfigMap' ? `${kind}/${name}` : kind,
-    );
-    expect(kinds.toSorted(), what).toEqual([
-      'ConfigMap/child',
-      'ConfigMap/kube-root-ca.crt',
-      'ConfigMap/settings',
-      'Deployment',
-      'Pod',
-      'ReplicaSet',
-    ]);
-    const pod = objects.find(({ kind }) => kind === 'Pod');
-    return textAt(pod, 'status', 'phase') === 'Running' ? objects : undefined;
-  });
+async function expectFullyRestored(what: string): Promise<void> {
+  const found = await waitFor(
+    { what: `${what}: all objects to be restored`, seconds: 120, every: 100 },
+    async () => {
+      const objects = await restoredObjects();
+      const kinds = objects.map(({ kind, metadata: { name } }) =>
+        kind === 'ConfigMap' ? `${kind}/${name}` : kind,
+      );
+      expect(kinds.toSorted(), what).toEqual([
+        'ConfigMap/child',
+        'ConfigMap/kube-root-ca.crt',
+        'ConfigMap/settings',
+        'Deployment',
+        'Pod',
+        'ReplicaSet',
+      ]);
+      const pod = objects.find(({ kind }) => kind === 'Pod');
+      return textAt(pod, 'status', 'phase') === 'Running' ? objects : undefined;
+    },
+  );
   const byKey = new Map(found.map((object) => [objectKey(object), object]));
   for (const name of ['ConfigMap/NS/child', 'ConfigMap/NS/settings', 'Deployment.apps/NS/web']) {
     const key = name.replace('NS', NAMESPACE);
     const [object, captured] = [byKey.get(key), point.object(key)];
-    if (object === undefined || captured === undefined) throw new Error(`${what}: ${key} is not there`);
+    if (object === undefined || captured === undefined) throw new Error(`${what}: ${key} is missing`);
     expect(objectDigest(object), `${what}: ${key}`).toBe(objectDigest(captured));
     expect(isOurs(object, scenario), `${what}: ${key}`).toBe(true);
   }
@@ -165,9 +170,9 @@ async function expectWhole(what: string): Promise<void> {
   expect(child, what).toMatchObject([{ name: 'web', uid: owner }]);
 }
 
-/** Neither in the recovery region nor in the bucket; Velero removes a Restore a moment after it was told to. */
+/** Waits for cleanup in the recovery region and the bucket. Velero removes a Restore shortly after the request. */
 const untilNothingIsLeft = (what: string) =>
-  waitFor({ what: `${what}: nothing to be left`, seconds: 120, every: 200 }, async () => {
+  waitFor({ what: `${what}: leftovers to be deleted`, seconds: 120, every: 200 }, async () => {
     const left = (await restores()).filter(({ metadata: { uid = '' } }) => !foreign.includes(uid));
     expect(left.map(({ metadata }) => metadata.name)).toEqual([]);
     const records = await listed(lab.recovery, ['-n', 'velero', 'get', 'backups.velero.io']);
@@ -189,19 +194,19 @@ async function killAt(n: number): Promise<string | undefined> {
   const what = `${MOMENT}: ${process.writes[n - 1] ?? 'nothing'}`;
 
   await restoreBy(enginesOn(velero, store, regions).engine, regions.recovery);
-  await expectWhole(what);
+  await expectFullyRestored(what);
   await untilNothingIsLeft(what);
 
   const idle = killedAtWrite(NEVER, MOMENT);
   const target = idle.cluster(regions.recovery);
   await restoreBy(enginesOn(velero, store, { ...regions, recovery: target }).engine, target);
-  expect(idle.writes, `${what}: written though all was there`).toEqual([]);
+  expect(idle.writes, `${what}: writes although everything was already restored`).toEqual([]);
   await removeRestored();
   return process.isKilled() ? (process.writes[n - 1] ?? '') : undefined;
 }
 
 test(
-  'an operator that is killed at any write while Velero restores for it leaves what another one completes: nothing twice, nothing of others touched, nothing left over',
+  'after a kill at any write during a Velero restore, the next operator completes it without duplicates or leftovers, and keeps unrelated Restores',
   async () => {
     const killed = await killAtEachWrite(killAt);
     expect(new Set(killed.map((write) => write.split('/')[0]))).toEqual(
@@ -209,5 +214,5 @@ test(
     );
     expect(uidsOf(await restores(), (uid) => foreign.includes(uid))).toEqual(foreign);
   },
-  PATIENCE,
+  TEST_TIMEOUT,
 );

@@ -1,4 +1,4 @@
-/** What the tests of the Velero engine share: real Velero in both regions, the engine on its bucket, and an application. */
+/** Shared setup for the Velero engine tests: real Velero in both regions, the engine, and a sample application. */
 
 import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { ensureVelero, type LabVelero } from '../../../hack/harness/velero.ts';
@@ -31,7 +31,7 @@ export interface World {
   readonly regions: Regions & { readonly recovery: NonNullable<Regions['recovery']> };
 }
 
-/** Both servers run for {@link BUCKET}; an application that was deployed before is known to them with all its kinds. */
+/** Starts both Velero servers on {@link BUCKET}. They know all kinds of an application that was deployed before. */
 export async function veleroWorld(lab: Lab, features: readonly string[] = []): Promise<World> {
   const velero = await ensureVelero(lab, {
     bucket: BUCKET,
@@ -44,7 +44,7 @@ export async function veleroWorld(lab: Lab, features: readonly string[] = []): P
   return { lab, velero, store, regions, ...enginesOn(velero, store, regions) };
 }
 
-/** Engines that remember nothing, as after a restart. */
+/** Creates engines with no in-memory state, as after a restart. */
 export function enginesOn(
   velero: LabVelero,
   store: Store,
@@ -72,7 +72,7 @@ export function storeOn({ s3 }: LabVelero): Store {
   return s3Store(storeSpec(s3.endpoint), { secrets, clock, random: Math.random });
 }
 
-/** As in spec.replication.store.s3. */
+/** The value for spec.replication.store.s3. */
 export const storeSpec = (endpoint: string) => ({
   bucket: BUCKET,
   prefix: FOLDER,
@@ -110,7 +110,7 @@ export const scenarioNamed = (name: string): ScenarioIdentity => ({
   uid: `uid-of-${name}`,
 });
 
-/** Keeps the newest `keep`; nothing else needs a point. */
+/** A prune request that keeps the newest `keep` recovery points, with none in use. */
 export const keeping = (keep: number): PruneRequest => ({
   listed: [],
   policy: { keep, maxAge: undefined, hourly: 0, daily: 0, weekly: 0, monthly: 0 },
@@ -118,7 +118,7 @@ export const keeping = (keep: number): PruneRequest => ({
   use: async () => ({ inUse: new Map(), offered: new Set(), undecided: undefined }),
 });
 
-/** Configuration, secret, account with rights, a database and a front that needs it; cluster-scoped rights as well. */
+/** Builds an application: configuration, a ServiceAccount with cluster-wide RBAC, a database and a frontend. */
 export function application(namespace: string): readonly KubeObject[] {
   const object = (apiVersion: string, kind: string, name: string, rest: object): KubeObject => ({
     apiVersion,
@@ -167,7 +167,7 @@ export async function removeApplication(cluster: LabCluster, namespace: string):
   await cluster.kubectl(['delete', 'clusterrole,clusterrolebinding', `${namespace}-reader`, ...away]);
 }
 
-/** Names of Velero's objects of a kind, sorted. */
+/** Lists the names of Velero's objects of a kind, sorted. */
 export async function veleroNames(cluster: LabCluster, kind: string): Promise<readonly string[]> {
   const names = ['-o', 'jsonpath={.items[*].metadata.name}'];
   const text = await cluster.kubectl(['-n', 'velero', 'get', `${kind}.velero.io`, ...names]);

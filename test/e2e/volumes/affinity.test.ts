@@ -1,4 +1,4 @@
-/** Volumes that are bound to the nodes of their region. */
+/** Tests restoring volumes whose node affinity ties them to a region. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { getLab } from '../lab.ts';
@@ -20,7 +20,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-test('case 17, PV zone and region affinity: the restored volume has the region it is in, and the rows', async () => {
+test('a restored PV has the node affinity of the recovery region, and contains the rows', async () => {
   const namespace = await world.namespace();
   const [path = ''] = await claims(world, namespace, ['db']);
   const writer = await world.write(path);

@@ -1,4 +1,4 @@
-/** Storage that ends at the border of its region: the data is left out, and it is said why; a wish that cannot be had is refused. */
+/** Tests storage that the regions do not share: Auto excludes the data, and SnapshotHandle fails the capture. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -20,7 +20,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-test('Auto leaves out what the recovery region cannot read, says what it tried, and keeps no snapshot of it', async () => {
+test('Auto excludes a PVC whose snapshot the recovery region cannot read, lists the rejected methods, and deletes the snapshot', async () => {
   const namespace = await world.namespace();
   const claim = `PersistentVolumeClaim/${namespace}/db`;
   await claims(world, namespace, ['db']);
@@ -32,17 +32,17 @@ test('Auto leaves out what the recovery region cannot read, says what it tried, 
     { claim, strategy: 'Exclude', reason: expect.any(String), volume: expect.any(Object) },
   ]);
   const reason = manifest.volumes?.[0]?.reason ?? '';
-  expect(reason).toContain(`${world.lab.recovery.name} does not read snapshots of ${world.lab.source.name}`);
+  expect(reason).toContain(`${world.lab.recovery.name} cannot read snapshots from ${world.lab.source.name}`);
   expect(reason).toContain('can not find snapshot');
   expect(reason).toContain('no VolSync');
   expect(reason).toContain('no data mover');
-  await waitFor({ what: 'the snapshot that was tried to be gone', seconds: 120 }, async () => {
+  await waitFor({ what: 'the trial snapshot to be deleted', seconds: 120 }, async () => {
     const left = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
     return left.length === 0 ? true : undefined;
   });
 });
 
-test('a wish for snapshots is refused, naming the claim, what is missing and the remedy', async () => {
+test('requesting SnapshotHandle fails with the PVC, the unavailable method and the fix', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
 
@@ -55,7 +55,7 @@ test('a wish for snapshots is refused, naming the claim, what is missing and the
   expect(result.kind).toBe('incomplete');
   const [message = ''] = result.kind === 'incomplete' ? result.messages : [];
   expect(message).toContain(`PersistentVolumeClaim/${namespace}/db`);
-  expect(message).toContain('asks for SnapshotHandle');
+  expect(message).toContain('requests SnapshotHandle, which is unavailable');
   expect(message).toContain('choose another strategy');
   expect(await madeFor(world.lab.recovery, 'volumesnapshotcontents', scenarioOf(namespace))).toEqual([]);
 });

@@ -16,9 +16,9 @@ export interface MethodSetup {
   readonly csi: LabCsi;
   readonly source: Cluster;
   readonly recovery: Cluster;
-  /** It selects one namespace, which exists in the source and has no PVC. */
+  /** Must select one namespace, which exists in the source and has no PVC. */
   readonly spec: DRScenarioSpec;
-  /** Plays the part of a program that the lab lacks, during the capture. */
+  /** Runs during the capture, to simulate a program that the lab lacks. */
   readonly duringCapture?: (content: string) => Promise<unknown>;
 }
 
@@ -44,7 +44,7 @@ export async function expectMethodContract(method: MethodName, setup: MethodSetu
   if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
   const { manifest } = result.point;
   expect(manifest).toMatchObject({ volumes: [{ claim: key, strategy: method }], volumesWithoutData: [] });
-  // Velero's data mover has no instant for each PVC.
+  // Velero's data mover records no timestamp per PVC.
   const instant = manifest.volumes?.[0]?.instant ?? new Date().toISOString();
   expect(Date.parse(manifest.capturedAt)).toBeLessThanOrEqual(Date.parse(instant));
   await writeFile(await fileIn('source'), 'written later');
@@ -52,7 +52,7 @@ export async function expectMethodContract(method: MethodName, setup: MethodSetu
     kind: 'verified',
   });
 
-  // A PVC that only has the same name is never taken for the restored one.
+  // An unrelated PVC with the same name is never mistaken for the restored one.
   const point = await engine.open(manifest.name, signal);
   const evidence = async () => (await engine.verifyVolumes(point, [key], recovery, signal)).get(key)?.kind;
   await applyTo(csi.recovery.cluster, [

@@ -1,4 +1,4 @@
-/** Storage that is slow, says no, or loses what it had: no point is made or counted of it, and the earlier one stays. */
+/** Tests slow, failing and lossy storage. A bad snapshot never yields a verified recovery point. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -16,8 +16,8 @@ import {
   volumesWorld,
 } from './support.ts';
 
-/** A snapshot has to be cut, or the storage to say no, in this time. */
-const QUICK = { volumes: { snapshotTimeout: '15s' } };
+/** A short timeout, within which a snapshot must be taken or the storage must report an error. */
+const SHORT_TIMEOUT = { volumes: { snapshotTimeout: '15s' } };
 
 let world: VolumesWorld;
 beforeAll(async () => {
@@ -29,18 +29,18 @@ afterEach(() => {
 });
 afterAll(() => world?.end());
 
-test('case 10, a snapshot that is never ready to use ends the capture with its claim named, leaves nothing behind, and the earlier point is there', async () => {
+test('a snapshot that never becomes ready fails the capture with the PVC name, is deleted, and leaves the earlier recovery point intact', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const earlier = await verifiedPoint(world, specOf(world, namespace));
   world.csi.source.setFaults({ readyAfter: 'never' });
 
-  const result = await capture(world, world.engine, specOf(world, namespace, QUICK));
+  const result = await capture(world, world.engine, specOf(world, namespace, SHORT_TIMEOUT));
 
   expect(result).toEqual({
     kind: 'incomplete',
     messages: [
-      `PersistentVolumeClaim/${namespace}/db: its snapshot was cut, but is not ready to use after 15s`,
+      `PersistentVolumeClaim/${namespace}/db: its snapshot was taken, but is not ready to use after 15s`,
     ],
   });
   await untilOnly(namespace, earlier.manifest.name);
@@ -53,12 +53,12 @@ test('the first snapshot of a PVC may take longer than snapshotTimeout', async (
   await claims(world, namespace, ['db']);
   world.csi.source.setFaults({ readyAfter: 20_000 });
 
-  const result = await capture(world, world.engine, specOf(world, namespace, QUICK));
+  const result = await capture(world, world.engine, specOf(world, namespace, SHORT_TIMEOUT));
 
   expect(result).toMatchObject({ kind: 'captured', point: { manifest: { volumesWithoutData: [] } } });
 });
 
-test('an error of the storage is told in its own words', async () => {
+test('a storage error is reported verbatim', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const message = 'the pool is full';
@@ -66,15 +66,15 @@ test('an error of the storage is told in its own words', async () => {
     error: { calls: ['CreateSnapshot'], code: 'RESOURCE_EXHAUSTED', message },
   });
 
-  const result = await capture(world, world.engine, specOf(world, namespace, QUICK));
+  const result = await capture(world, world.engine, specOf(world, namespace, SHORT_TIMEOUT));
 
   expect(result).toMatchObject({ kind: 'incomplete', messages: [expect.stringContaining(message)] });
-  // The snapshot controller lets go of one that was asked for only when the storage has answered.
+  // The snapshot controller releases a requested snapshot only after the storage has responded.
   world.csi.source.setFaults({});
   await untilOnly(namespace, undefined);
 });
 
-test('a slow snapshot is of the moment it was cut, and so is the point', async () => {
+test('a slow snapshot and its recovery point are dated by when the snapshot was taken', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   world.csi.source.setFaults({ slow: { calls: ['CreateSnapshot'], milliseconds: 2500 } });
@@ -85,7 +85,7 @@ test('a slow snapshot is of the moment it was cut, and so is the point', async (
   expect(Date.parse(manifest.finishedAt) - Date.parse(manifest.capturedAt)).toBeGreaterThanOrEqual(2500);
 });
 
-test('a handle that vanished is found when the point is verified, with the claim and what the region says', async () => {
+test('verification reports a snapshot that is missing from the storage, with the PVC and the error', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const spec = specOf(world, namespace);
@@ -98,13 +98,13 @@ test('a handle that vanished is found when the point is verified, with the claim
     kind: 'mismatch',
     differences: [
       expect.stringMatching(
-        new RegExp(`^PersistentVolumeClaim/${namespace}/db: .* does not read its snapshot: .*can not find`),
+        new RegExp(`^PersistentVolumeClaim/${namespace}/db: .* cannot read its snapshot: .*can not find`),
       ),
     ],
   });
 });
 
-test('a point is not verified while the recovery region cannot be asked, and is once it can', async () => {
+test('a recovery point is verified only while the recovery region is reachable', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const spec = specOf(world, namespace);
@@ -122,7 +122,7 @@ test('a point is not verified while the recovery region cannot be asked, and is 
 });
 
 async function untilOnly(namespace: string, point: string | undefined): Promise<void> {
-  await waitFor({ what: 'what was made to be gone', seconds: 120 }, async () => {
+  await waitFor({ what: 'the snapshots of the failed capture to be deleted', seconds: 120 }, async () => {
     const left = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
     const others = left.filter((name) => point === undefined || !name.includes(point));
     if (others.length > 0) throw new Error(others.join());

@@ -1,6 +1,6 @@
 /**
- * Claims of one application: cut as one where the storage can do that, else it is
- * said how far apart they are. With no more rights than the chart gives the operator.
+ * Tests group snapshots of an application's PVCs, and the warning about snapshot skew when no group can be used.
+ * The engine has only the RBAC permissions that the chart grants the operator.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -28,7 +28,7 @@ import {
 } from './support.ts';
 
 const keyOf = (namespace: string, name: string) => `PersistentVolumeClaim/${namespace}/${name}`;
-const APART = /were captured \d+ ms apart \(.*\): what it writes to several of them may not fit together/;
+const SKEW_WARNING = /were captured \d+ ms apart \(.*\): data written across them may be inconsistent/;
 
 let world: VolumesWorld;
 beforeAll(async () => {
@@ -36,7 +36,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-test('case 11, claims of one application at different instants: labels of their own make them one cut, of both databases at once', async () => {
+test('PVCs that their labels select exactly are captured at one instant, in a group snapshot', async () => {
   const namespace = await world.namespace();
   const paths = await claims(world, namespace, ['log', 'table'], { labels: { app: 'db' } });
   await claims(world, namespace, ['cache'], { labels: { app: 'web' } });
@@ -61,30 +61,30 @@ test('case 11, claims of one application at different instants: labels of their 
     await untilEvidence(world, opened, keyOf(namespace, name), 'proven');
     const found = await rowsThere(world, namespace, name);
     expect(found).toMatchObject({ corrupt: [], firstMissing: undefined });
-    // All that was acknowledged before the instant, and nothing that was begun after it, in both alike.
+    // Both volumes have every row acknowledged before the snapshot, and none started after it.
     const acknowledged = writers[index]?.acknowledged ?? [];
-    const cutAt = Date.parse(capturedAt);
-    const due = acknowledged.filter(({ acknowledgedAt }) => acknowledgedAt < cutAt);
+    const takenAt = Date.parse(capturedAt);
+    const due = acknowledged.filter(({ acknowledgedAt }) => acknowledgedAt < takenAt);
     expect(found.rows).toBeGreaterThanOrEqual(due.length);
-    expect(found.lastRowAt).toBeLessThanOrEqual(cutAt + 1);
+    expect(found.lastRowAt).toBeLessThanOrEqual(takenAt + 1);
   }
-  // A member is imported with its group; neither is left.
-  await waitFor({ what: 'nothing imported to be left', seconds: 120 }, async () => {
+  // Each member is imported with its group, and both imports are deleted afterwards.
+  await waitFor({ what: 'the imported snapshots to be deleted', seconds: 120 }, async () => {
     for (const kind of ['volumegroupsnapshotcontents', 'volumesnapshotcontents', 'volumesnapshots'])
       expect(await madeFor(world.lab.recovery, kind, scenarioOf(namespace))).toEqual([]);
     return true;
   });
 });
 
-test('case 11, where no labels choose exactly these claims, it is said how many milliseconds apart they are', async () => {
+test('the snapshot skew is reported if no labels select exactly these PVCs', async () => {
   const namespace = await world.namespace();
   const first = await pointOfTwo(namespace, { labels: { app: 'db' }, others: { app: 'db' } });
 
   expect(groupsOf(first)).toEqual([undefined, undefined]);
-  expect(first.manifest.warnings?.join()).toMatch(APART);
+  expect(first.manifest.warnings?.join()).toMatch(SKEW_WARNING);
 });
 
-test('case 11, where there is no class for groups, it is said how many milliseconds apart they are', async () => {
+test('the snapshot skew is reported if there is no VolumeGroupSnapshotClass', async () => {
   const { source } = world.lab;
   const kind = 'volumegroupsnapshotclass';
   const text = await source.kubectl(['get', kind, GROUP_SNAPSHOT_CLASS, '-o', 'json']);
@@ -92,14 +92,14 @@ test('case 11, where there is no class for groups, it is said how many milliseco
   try {
     const point = await pointOfTwo(await world.namespace(), { labels: { app: 'db' } });
     expect(groupsOf(point)).toEqual([undefined, undefined]);
-    expect(point.manifest.warnings?.join()).toMatch(APART);
+    expect(point.manifest.warnings?.join()).toMatch(SKEW_WARNING);
   } finally {
     const { kind: Kind, apiVersion, metadata, ...rest }: ClassObject = JSON.parse(text);
     await applyTo(source, [{ kind: Kind, apiVersion, metadata: { name: metadata.name }, ...rest }]);
   }
 });
 
-test('a group goes from the storage as a whole when its point is pruned, and not before', async () => {
+test('all snapshots of a group stay in the storage until their recovery point is pruned', async () => {
   const namespace = await world.namespace();
   const first = await pointOfTwo(namespace, { labels: { app: 'db' } });
   const second = await verifiedPoint(world, specOf(world, namespace));
@@ -108,12 +108,15 @@ test('a group goes from the storage as a whole when its point is pruned, and not
 
   expect(await pruneTo(world, namespace, 1)).toEqual([first.manifest.name]);
 
-  await waitFor({ what: 'the members of the group to be gone from the storage', seconds: 120 }, async () => {
-    const there = await snapshotsInBackend(world);
-    const left = handlesOf(first).filter((handle) => there.has(handle));
-    if (left.length > 0) throw new Error(left.join());
-    return true;
-  });
+  await waitFor(
+    { what: 'the members of the group to be deleted from the storage', seconds: 120 },
+    async () => {
+      const there = await snapshotsInBackend(world);
+      const left = handlesOf(first).filter((handle) => there.has(handle));
+      if (left.length > 0) throw new Error(left.join());
+      return true;
+    },
+  );
   for (const handle of handlesOf(second)) expect(await snapshotsInBackend(world)).toContain(handle);
 });
 
@@ -128,7 +131,7 @@ const groupsOf = ({ manifest }: PublishedPoint) =>
     .filter(({ strategy }) => strategy === 'SnapshotHandle')
     .map(({ snapshot }) => snapshot?.group);
 
-/** @param others labels of a third claim, that is excluded */
+/** Captures two PVCs that one Pod uses. @param others the labels of a third, excluded PVC */
 async function pointOfTwo(
   namespace: string,
   { labels, others }: { readonly labels: Labels; readonly others?: Labels },
@@ -137,7 +140,7 @@ async function pointOfTwo(
   if (others !== undefined) await claims(world, namespace, ['cache'], { labels: others });
   await applyTo(world.lab.source, [aPod(namespace, 'db', ['log', 'table'])]);
   const excluded = { volumes: { claims: [{ claim: `${namespace}/cache`, strategy: 'Exclude' }] } };
-  // By themselves, two that are asked for at once may be cut at the same instant.
+  // Without a delay, two snapshots that are requested together may be taken at the same instant.
   const source = cutLate('table', 1, world.source);
   return verifiedPoint({ ...world, source }, specOf(world, namespace, excluded));
 }

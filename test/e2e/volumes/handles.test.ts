@@ -1,4 +1,4 @@
-/** Data that reaches the recovery region by the handles of its snapshots: cut, confirmed, restored, proven, cleaned up. */
+/** Tests the SnapshotHandle method: taking, verifying, restoring and deleting snapshots that both regions can read. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -41,20 +41,20 @@ afterEach(() => {
 });
 afterAll(() => world?.end());
 
-test('before the first point counts a volume is made of one of its snapshots, and nothing of it is left', async () => {
+test('verifying the first recovery point runs a sample restore and cleans it up', async () => {
   const metadata = { name: CHECK_NAMESPACE };
   await applyTo(world.lab.recovery, [{ apiVersion: 'v1', kind: 'Namespace', metadata }]);
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
-  const told: unknown[] = [];
-  const log = { ...quiet, info: (...line: readonly unknown[]) => void told.push(line) };
+  const logged: unknown[] = [];
+  const log = { ...quiet, info: (...line: readonly unknown[]) => void logged.push(line) };
   const engine = world.anotherEngine(undefined, log);
 
   const { manifest } = await verifiedPoint({ ...world, engine }, specOf(world, namespace));
 
   const filled = { point: manifest.name, claim: keyOf(namespace, 'db'), cluster: world.recovery.name };
-  expect(told).toContainEqual([filled, 'a volume was restored to see that it can be, and removed']);
-  await waitFor({ what: 'nothing to be left of it', seconds: 120, every: 200 }, async () => {
+  expect(logged).toContainEqual([filled, 'sample restore succeeded; its volume was deleted']);
+  await waitFor({ what: 'the sample restore to be cleaned up', seconds: 120, every: 200 }, async () => {
     const kinds = ['persistentvolumeclaims', 'volumesnapshots', 'volumesnapshotcontents'];
     const left = await Promise.all(
       kinds.map((kind) => madeFor(world.lab.recovery, kind, scenarioOf(namespace))),
@@ -63,7 +63,7 @@ test('before the first point counts a volume is made of one of its snapshots, an
   });
 });
 
-test('every row that is older than the point is there after a restore, byte for byte', async () => {
+test('a restore contains every row that is older than the recovery point, byte for byte', async () => {
   const namespace = await world.namespace();
   const scenario = scenarioOf(namespace);
   const [path = ''] = await claims(world, namespace, ['db']);
@@ -89,9 +89,9 @@ test('every row that is older than the point is there after a restore, byte for 
   expect(older.length).toBeGreaterThanOrEqual(50);
   expect(found).toMatchObject({ corrupt: [], firstMissing: undefined });
   expect(lossOf(older, found)).toEqual({ rows: 0, milliseconds: 0, differs: false });
-  // And the instant says how much was lost: it is the one of the cut, to the millisecond.
+  // The timestamp measures the data loss: it is the time of the snapshot, to the millisecond.
   expect(found.lastRowAt).toBeLessThanOrEqual(instant + 1);
-  await waitFor({ what: 'the objects of the restore to be gone', seconds: 120 }, async () => {
+  await waitFor({ what: 'the imported snapshots to be deleted', seconds: 120 }, async () => {
     const left = [
       ...(await madeFor(world.lab.recovery, 'volumesnapshots', scenario)),
       ...(await madeFor(world.lab.recovery, 'volumesnapshotcontents', scenario)),
@@ -99,11 +99,11 @@ test('every row that is older than the point is there after a restore, byte for 
     if (left.length > 0) throw new Error(left.join());
     return true;
   });
-  // Their deletion has taken nothing of the storage.
+  // Deleting the imports has not deleted the snapshot from the storage.
   expect(await snapshotsInBackend(world)).toContain(handlesOf({ manifest, digest: '' })[0]);
 });
 
-test('a claim that was deleted where the application runs is made again there, with the data of the point', async () => {
+test('a PVC that was deleted in the active region is restored there with its data', async () => {
   const namespace = await world.namespace();
   const key = keyOf(namespace, 'db');
   const [path = ''] = await claims(world, namespace, ['db']);
@@ -120,12 +120,12 @@ test('a claim that was deleted where the application runs is made again there, w
   await untilEvidence({ ...world, recovery: world.source }, point, key, 'proven');
   const restored = await world.csi.source.volumePath(namespace, 'db');
   expect(await readFile(join(restored, 'orders'), 'utf8')).toBe('of before');
-  // The snapshot of the point stays, for the next time.
+  // The recovery point keeps its snapshot for later restores.
   expect(await snapshotsInBackend(world)).toContain(handlesOf({ manifest, digest: '' })[0]);
   expect(await madeFor(world.lab.source, 'volumesnapshots', scenario)).toHaveLength(1);
 });
 
-test('case 9, a volume restored empty: a claim of ours without the data of the point is refuted, though it is bound', async () => {
+test('an empty PVC with our label does not count as restored, although it is Bound', async () => {
   const namespace = await world.namespace();
   const scenario = scenarioOf(namespace);
   await claims(world, namespace, ['db']);
@@ -143,11 +143,11 @@ test('case 9, a volume restored empty: a claim of ours without the data of the p
   const evidence = await world.engine.verifyVolumes(point, [keyOf(namespace, 'db')], world.recovery, signal);
   expect(evidence.get(keyOf(namespace, 'db'))).toMatchObject({
     kind: 'refuted',
-    message: expect.stringContaining('was not made from the snapshot of this recovery point'),
+    message: expect.stringContaining("was not restored from this recovery point's snapshot"),
   });
 });
 
-test('case 10, a snapshot deleted while being restored: the claim is never taken for restored, and what is said of it is told', async () => {
+test('if a snapshot is deleted during the restore, the PVC never counts as restored and the error is reported', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const { manifest } = await verifiedPoint(world, specOf(world, namespace));
@@ -155,7 +155,7 @@ test('case 10, a snapshot deleted while being restored: the claim is never taken
 
   const { point } = await restore(world, manifest.name, scenarioOf(namespace));
 
-  await waitFor({ what: 'the loss of the snapshot to be told', seconds: 120 }, async () => {
+  await waitFor({ what: 'the loss of the snapshot to be reported', seconds: 120 }, async () => {
     const evidence = await world.engine.verifyVolumes(
       point,
       [keyOf(namespace, 'db')],
@@ -169,7 +169,7 @@ test('case 10, a snapshot deleted while being restored: the claim is never taken
   await expect(world.csi.recovery.volumePath(namespace, 'db')).rejects.toThrow('is not bound');
 });
 
-test('case 12, corruption already replicated: an older point brings the older rows', async () => {
+test('an older recovery point restores intact rows after corruption has been replicated', async () => {
   const namespace = await world.namespace();
   const spec = specOf(world, namespace);
   const [path = ''] = await claims(world, namespace, ['db']);
@@ -189,7 +189,7 @@ test('case 12, corruption already replicated: an older point brings the older ro
   expect(found.rows).toBeGreaterThanOrEqual(20);
 });
 
-test('a claim whose class waits for its first consumer does not hold up the restore, and has the data once a pod uses it', async () => {
+test('a WaitForFirstConsumer PVC does not block the restore, and gets its data once a Pod uses it', async () => {
   const namespace = await world.namespace();
   await applyTo(world.lab.source, [
     aClaim({ namespace, name: 'db' }, { storageClass: STORAGE_CLASS_WFFC }),
@@ -210,7 +210,7 @@ test('a claim whose class waits for its first consumer does not hold up the rest
 
   await put(others);
   await untilEvidence(world, point, keyOf(namespace, 'db'), 'waits-for-pod');
-  await waitFor({ what: 'the Pod to be let in', seconds: 120 }, async () => {
+  await waitFor({ what: 'the Pod to be admitted', seconds: 120 }, async () => {
     const outcomes = await put(pods);
     return outcomes.every(({ kind }) => kind === 'applied') ? outcomes : undefined;
   });
@@ -219,7 +219,7 @@ test('a claim whose class waits for its first consumer does not hold up the rest
   expect((await rowsThere(world, namespace, 'db')).rows).toBeGreaterThanOrEqual(20);
 });
 
-test('a namespace deleted in the source does not take the snapshots of its points along; a prune does', async () => {
+test('snapshots survive the deletion of their source namespace, until their recovery point is pruned', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const point = await verifiedPoint(world, specOf(world, namespace));
@@ -238,13 +238,13 @@ test('a namespace deleted in the source does not take the snapshots of its point
   expect(await snapshotsInBackend(world)).toContain(handlesOf(next)[0]);
 });
 
-test('snapshots of a capture that was killed are removed by the next prune, those of others are not', async () => {
+test('the next prune deletes the snapshots of a killed capture, and no others', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const point = await verifiedPoint(world, specOf(world, namespace));
   const before = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
   const killed = new AbortController();
-  // Never ready, so that it is killed in the middle.
+  // The snapshot never becomes ready, so the capture is still running when it is killed.
   world.csi.source.setFaults({ readyAfter: 'never' });
   const capturing = world
     .anotherEngine()
@@ -260,7 +260,7 @@ test('snapshots of a capture that was killed are removed by the next prune, thos
 
   await pruneTo(world, namespace, 5);
 
-  await waitFor({ what: `${orphan} to be gone`, seconds: 120 }, async () => {
+  await waitFor({ what: `${orphan} to be deleted`, seconds: 120 }, async () => {
     const left = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
     return left.includes(orphan) ? undefined : left;
   });
@@ -268,30 +268,30 @@ test('snapshots of a capture that was killed are removed by the next prune, thos
 });
 
 async function untilGone(volumes: VolumesWorld, handles: readonly string[]): Promise<void> {
-  await waitFor({ what: `${handles.join()} to be gone from the storage`, seconds: 120 }, async () => {
+  await waitFor({ what: `${handles.join()} to be deleted from the storage`, seconds: 120 }, async () => {
     const there = await snapshotsInBackend(volumes);
     return handles.some((handle) => there.has(handle)) ? undefined : true;
   });
 }
 
-test('the snapshots of a scenario that was deleted can be removed by hand, by their label', async () => {
+test('the snapshots of a deleted scenario can be removed manually by label', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const [handle = ''] = handlesOf(await verifiedPoint(world, specOf(world, namespace)));
   expect(await snapshotsInBackend(world)).toContain(handle);
   const kubectl = (args: readonly string[]) => world.lab.source.kubectl(args);
-  const ofPoints = `antipode.dev/scenario=dr.${namespace},antipode.dev/volume-purpose=point`;
+  const selector = `antipode.dev/scenario=dr.${namespace},antipode.dev/volume-purpose=point`;
 
-  // As docs/configure/storage.md has it.
-  const listed = await kubectl(['get', 'volumesnapshotcontents', '-l', ofPoints, '-o', 'name']);
+  // These are the commands in docs/configure/storage.md.
+  const listed = await kubectl(['get', 'volumesnapshotcontents', '-l', selector, '-o', 'name']);
   const contents = listed.split(/\s+/).filter((name) => name !== '');
   const patch = ['--type=merge', '-p', '{"spec":{"deletionPolicy":"Delete"}}'];
   for (const content of contents) await kubectl(['patch', ...patch, content]);
-  await kubectl(['delete', 'volumesnapshots', '-A', '-l', ofPoints]);
-  await kubectl(['delete', 'volumesnapshotcontents', '-l', ofPoints]);
+  await kubectl(['delete', 'volumesnapshots', '-A', '-l', selector]);
+  await kubectl(['delete', 'volumesnapshotcontents', '-l', selector]);
 
   expect(contents).toHaveLength(1);
-  await waitFor({ what: 'its snapshot to be gone', seconds: 120, every: 200 }, async () =>
+  await waitFor({ what: 'its snapshot to be deleted', seconds: 120, every: 200 }, async () =>
     (await snapshotsInBackend(world)).has(handle) ? undefined : true,
   );
 });

@@ -1,8 +1,7 @@
 /**
- * An operator that is killed at any write to the recovery region while it puts
- * claims back with their data: snapshots are imported by their handles, alone
- * and with their group, claims are made of them, proven and noted, and the
- * imports removed. Each time another operator, which knows nothing of it, goes on.
+ * Kills the operator at each write to the recovery region while it restores PVCs: importing snapshots (single or
+ * grouped), creating the PVCs, verifying and annotating them, and deleting the imports. After each kill, a new
+ * operator with no memory of the first must complete the restore.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,7 +24,7 @@ import {
   volumesWorld,
 } from './support.ts';
 
-const PATIENCE = 40 * 60_000;
+const TEST_TIMEOUT = 40 * 60_000;
 
 let world: VolumesWorld;
 beforeAll(async () => {
@@ -33,7 +32,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-/** An application with two points; each claim has a file that says which point it is of. */
+/** An application with two recovery points. Each PVC has a file that identifies the recovery point. */
 interface Setting {
   readonly namespace: string;
   readonly names: readonly string[];
@@ -55,21 +54,21 @@ async function setUp(names: readonly string[], isGroup: boolean): Promise<Settin
   };
   const points = { older: await pointWith('older'), newer: await pointWith('newer') };
   const setting = { namespace, names, folders, ...points };
-  // So that every restore that is to be killed finds the same: the namespace, without the claims.
+  // Every killed restore starts from the same state: the namespace exists and has no PVCs.
   await restored(world, setting, points.newer);
   await removeClaims(setting);
   return setting;
 }
 
-/** As an execution does it, until all data is proven. */
-async function restored(its: VolumesWorld, { namespace, names }: Setting, name: string): Promise<void> {
-  const { engine, recovery } = its;
+/** Restores a recovery point as an execution does, and waits until all volume data is verified. */
+async function restored(operator: VolumesWorld, { namespace, names }: Setting, name: string): Promise<void> {
+  const { engine, recovery } = operator;
   const point = await engine.open(name, signal);
   await restoreAll(engine, point, scenarioOf(namespace), recovery, signal);
   const keys = names.map((claim) => `PersistentVolumeClaim/${namespace}/${claim}`);
-  const proven = await waitFor({ what: `${name} to be proven`, seconds: 120, every: 100 }, async () => {
+  const proven = await waitFor({ what: `${name} to be verified`, seconds: 120, every: 100 }, async () => {
     const [proof] = await Promise.allSettled([engine.verifyVolumes(point, keys, recovery, signal)]);
-    // Whoever is dead does not ask again.
+    // A killed operator does not retry.
     if (proof.status === 'rejected' && proof.reason instanceof KilledError) return proof.reason;
     if (proof.status === 'rejected') throw proof.reason;
     const kinds = [...proof.value.values()].map(({ kind }) => kind);
@@ -90,7 +89,7 @@ async function killAt(n: number, moment: Moment, setting: Setting, next: Which):
   const stored = snapshotsOf(world, folders);
   await untilKilled(process, restored(dying, setting, setting.newer));
   const what = `${moment}: ${process.writes[n - 1] ?? 'nothing'}`;
-  // Claims of another point are in the way of an older one, and a person removes them.
+  // PVCs from the newer recovery point conflict with the older one, so an administrator deletes them.
   if (next === 'older') await removeClaims(setting);
 
   await restored({ ...world, engine: world.anotherEngine() }, setting, setting[next]);
@@ -98,12 +97,17 @@ async function killAt(n: number, moment: Moment, setting: Setting, next: Which):
     const folder = await world.csi.recovery.volumePath(namespace, name);
     expect(await readFile(join(folder, 'state'), 'utf8'), `${what}: ${name}`).toBe(next);
   }
-  await waitFor({ what: `${what}: nothing imported to be left`, seconds: 120, every: 200 }, async () => {
-    const left = [SNAPSHOT, CONTENT, GROUP_CONTENT].map((kind) => countFor(world.recovery, kind, namespace));
-    expect(await Promise.all(left)).toEqual([0, 0, 0]);
-    return true;
-  });
-  expect(snapshotsOf(world, folders), `${what}: what the points have`).toEqual(stored);
+  await waitFor(
+    { what: `${what}: the imported snapshots to be deleted`, seconds: 120, every: 200 },
+    async () => {
+      const left = [SNAPSHOT, CONTENT, GROUP_CONTENT].map((kind) =>
+        countFor(world.recovery, kind, namespace),
+      );
+      expect(await Promise.all(left)).toEqual([0, 0, 0]);
+      return true;
+    },
+  );
+  expect(snapshotsOf(world, folders), `${what}: snapshots of the recovery points`).toEqual(stored);
   await removeClaims(setting);
   return process.isKilled() ? (process.writes[n - 1] ?? '') : undefined;
 }
@@ -112,9 +116,9 @@ const removeClaims = ({ namespace }: Setting) =>
   world.lab.recovery.kubectl(['-n', namespace, 'delete', 'pvc', '--all', '--wait']);
 
 const CASES = [
-  { what: 'of its own', names: ['db'], isGroup: false, kills: 6, moment: 'never sent', next: 'newer' },
+  { what: 'a snapshot', names: ['db'], isGroup: false, kills: 6, moment: 'never sent', next: 'newer' },
   {
-    what: 'of a group',
+    what: 'a group snapshot',
     names: ['log', 'table'],
     isGroup: true,
     kills: 16,
@@ -124,11 +128,11 @@ const CASES = [
 ] as const;
 
 test.concurrent.each(CASES)(
-  'an operator that is killed at any write while it restores claims from snapshots $what ($moment) leaves what the next one, with the $next point, completes: bound claims with the data, and nothing imported left behind',
+  'after a kill at any write ($moment) while restoring PVCs from $what, the next operator restores the $next recovery point and leaves no imports behind',
   async ({ names, isGroup, kills, moment, next }) => {
     const setting = await setUp(names, isGroup);
     const killed = await killAtEachWrite((n) => killAt(n, moment, setting, next));
     expect(killed.length).toBeGreaterThanOrEqual(kills);
   },
-  PATIENCE,
+  TEST_TIMEOUT,
 );

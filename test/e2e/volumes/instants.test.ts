@@ -1,4 +1,4 @@
-/** Claims that one application writes to: whether all are in a point, of one instant, and what is said when they are not. */
+/** Tests that a recovery point includes all of an application's PVCs, and reports skew between their snapshots. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { applyTo } from '../../../hack/harness/csi-claims.ts';
@@ -28,7 +28,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-/** A namespace with a database that writes to both claims. */
+/** Creates a namespace with a database that uses both PVCs. */
 async function database(): Promise<string> {
   const namespace = await world.namespace();
   await claims(world, namespace, NAMES);
@@ -52,8 +52,8 @@ async function database(): Promise<string> {
   return namespace;
 }
 
-/** The same source, in which a claim comes and gets its volume when the first snapshot is asked for. */
-function joinedBy(claim: string, namespace: string, source: Cluster): Cluster {
+/** Wraps the source so that another PVC is created and bound when the first snapshot is requested. */
+function withLatePvc(claim: string, namespace: string, source: Cluster): Cluster {
   let joined: Promise<unknown> | undefined;
   return {
     ...source,
@@ -65,23 +65,23 @@ function joinedBy(claim: string, namespace: string, source: Cluster): Cluster {
   };
 }
 
-test('a claim that comes while the others are cut has its data in the same point, and of the first cut nothing is left', async () => {
+test('a PVC created during a capture is included in the same recovery point, and the first set of snapshots is deleted', async () => {
   const namespace = await database();
-  const joined = { ...world, source: joinedBy('index', namespace, world.source) };
+  const joined = { ...world, source: withLatePvc('index', namespace, world.source) };
 
   const point = await verifiedPoint(joined, specOf(world, namespace));
 
   const claimed = (point.manifest.volumes ?? []).map(({ claim }) => claim.split('/').at(-1));
   expect(new Set(claimed)).toEqual(new Set(['index', ...NAMES]));
-  await waitFor({ what: 'the first cut to be gone', seconds: 120 }, async () => {
+  await waitFor({ what: 'the first set of snapshots to be deleted', seconds: 120 }, async () => {
     const left = await listOf(world.source, SNAPSHOT, { namespace }, AbortSignal.timeout(60_000));
     return left.length === handlesOf(point).length ? left : undefined;
   });
   expect(handlesOf(point)).toHaveLength(claimed.length);
 });
 
-/** The same source, in which another capture is first with all that this one makes. */
-const secondIn = (source: Cluster): Cluster => ({
+/** Wraps the source so that every object already exists, as if another capture had created it first. */
+const withRivalCapture = (source: Cluster): Cluster => ({
   ...source,
   create: async (object, creating, options) => {
     await source.create(object, creating, options);
@@ -89,15 +89,15 @@ const secondIn = (source: Cluster): Cluster => ({
   },
 });
 
-test('a capture that finds the snapshots of another under the name of its point leaves them, and says so', async () => {
+test('a capture reports snapshots that another capture created under the same name, and does not delete them', async () => {
   const namespace = await database();
   const spec = specOf(world, namespace);
 
-  const result = await capture({ ...world, source: secondIn(world.source) }, world.engine, spec);
+  const result = await capture({ ...world, source: withRivalCapture(world.source) }, world.engine, spec);
 
   expect(result).toMatchObject({
     kind: 'incomplete',
-    messages: [expect.stringContaining('another capture makes')],
+    messages: [expect.stringContaining('another capture is creating')],
   });
   await waitFor({ what: 'the other capture to have its snapshots', seconds: 120 }, async () => {
     const found = await listOf(world.source, SNAPSHOT, { namespace }, AbortSignal.timeout(60_000));
@@ -106,8 +106,8 @@ test('a capture that finds the snapshots of another under the name of its point 
   });
 });
 
-describe('case 11, claims of one application captured at different instants', () => {
-  test('are told with how far they are apart, and the point is as old as the oldest', async () => {
+describe('PVCs of one application that are captured at different instants', () => {
+  test('cause a warning with the skew, and the recovery point is as old as the oldest snapshot', async () => {
     const namespace = await database();
     const late = { ...world, source: cutLate('log', 1, world.source) };
 

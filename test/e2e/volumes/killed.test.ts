@@ -1,8 +1,7 @@
 /**
- * An operator that is killed at any write to an API server while it captures
- * data, proves the point and prunes: snapshots are asked for, protected, shown
- * to the recovery region, restored for a look, and removed. Each time another
- * operator, which knows nothing of it, goes on.
+ * Kills the operator at each API write while it captures volume data, verifies the recovery point and prunes:
+ * requesting snapshots, protecting them, importing them into the recovery region, running a sample restore, and
+ * deleting them. After each kill, a new operator with no memory of the first takes over.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -26,9 +25,9 @@ import {
   volumesWorld,
 } from './support.ts';
 
-/** Each kill is several captures of their own. */
-const PATIENCE = 40 * 60_000;
-/** Points that a prune leaves. */
+/** Each kill takes several captures. */
+const TEST_TIMEOUT = 40 * 60_000;
+/** The number of recovery points that a prune keeps. */
 const KEPT = 2;
 
 let world: VolumesWorld;
@@ -39,20 +38,23 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-/** The same world for another process. */
-const worldOf = (its: VolumesWorld, changes: Partial<VolumesWorld>): VolumesWorld => ({ ...its, ...changes });
+/** Returns the world as another operator process sees it. */
+const worldOf = (operator: VolumesWorld, changes: Partial<VolumesWorld>): VolumesWorld => ({
+  ...operator,
+  ...changes,
+});
 
-/** Everything an operator does in one cycle. */
-async function cycle(its: VolumesWorld, namespace: string): Promise<string> {
-  const { manifest } = await verifiedPoint(its, specOf(its, namespace));
-  await pruneTo(its, namespace, KEPT);
+/** Captures, verifies and prunes, as the operator does in one cycle. */
+async function cycle(operator: VolumesWorld, namespace: string): Promise<string> {
+  const { manifest } = await verifiedPoint(operator, specOf(operator, namespace));
+  await pruneTo(operator, namespace, KEPT);
   return manifest.name;
 }
 
-/** An application with as many points as are kept. */
+/** An application with {@link KEPT} recovery points. */
 interface Setting {
   readonly namespace: string;
-  /** Of its volumes in the source. */
+  /** The directories of its volumes in the source. */
   readonly folders: readonly string[];
 }
 
@@ -92,26 +94,26 @@ async function killAt(n: number, moment: Moment, setting: Setting): Promise<stri
     for (const handle of handles) expect(there, `${what}: data of ${name}`).toContain(handle);
   }
 
-  await anotherSecond(died);
+  await untilNextSecond(died);
   const next = await cycle(successor, namespace);
   expect((await successor.engine.points(scenario, signal))[0]?.name, what).toBe(next);
   await untilNothingIsLeft(successor, setting, what);
   return process.isKilled() ? (process.writes[n - 1] ?? '') : undefined;
 }
 
-/** Points are named by their second, and no operator takes over within the one that its predecessor died in. */
-const anotherSecond = (died: number): Promise<boolean> =>
-  waitFor({ what: 'another second', seconds: 2, every: 50 }, async () =>
+/** Waits for the next second. Recovery points are named by the second, and a real takeover is never faster. */
+const untilNextSecond = (died: number): Promise<boolean> =>
+  waitFor({ what: 'the next second', seconds: 2, every: 50 }, async () =>
     Math.floor(Date.now() / 1000) > Math.floor(died / 1000) ? true : undefined,
   );
 
-/** What no point needs is gone from the clusters and from the storage. */
+/** Waits until everything that no recovery point needs is deleted from the clusters and the storage. */
 async function untilNothingIsLeft(
-  its: VolumesWorld,
+  operator: VolumesWorld,
   { namespace, folders }: Setting,
   what: string,
 ): Promise<void> {
-  const { source, recovery, engine } = its;
+  const { source, recovery, engine } = operator;
   const scenario = scenarioOf(namespace);
   const points = await engine.points(scenario, signal);
   expect(points).toHaveLength(KEPT);
@@ -124,12 +126,12 @@ async function untilNothingIsLeft(
     contents: needed.length,
     groups: groups.size,
     groupContents: groups.size,
-    looks: [0, 0, 0, 0],
+    inRecovery: [0, 0, 0, 0],
     inStorage: needed,
   };
-  const looks = [PVC, SNAPSHOT, CONTENT, GROUP_CONTENT];
-  // The controllers try again what failed at ever longer intervals, and what comes late goes with a later cycle.
-  await waitFor({ what: `${what}: nothing to be left`, seconds: 240, every: 500 }, async () => {
+  const verificationKinds = [PVC, SNAPSHOT, CONTENT, GROUP_CONTENT];
+  // The controllers retry with backoff, so objects that appear late are deleted in a later cycle.
+  await waitFor({ what: `${what}: leftovers to be deleted`, seconds: 240, every: 500 }, async () => {
     for (const region of [source, recovery])
       expect(await engine.collectGarbage(scenario, region, new Set(), signal)).toBeUndefined();
     const found = {
@@ -137,11 +139,11 @@ async function untilNothingIsLeft(
       contents: await countFor(source, CONTENT, namespace),
       groups: await countFor(source, GROUP, namespace),
       groupContents: await countFor(source, GROUP_CONTENT, namespace),
-      looks: await Promise.all(looks.map((kind) => countMarked(recovery, kind, scenario))),
-      inStorage: snapshotsOf(its, folders),
+      inRecovery: await Promise.all(verificationKinds.map((kind) => countMarked(recovery, kind, scenario))),
+      inStorage: snapshotsOf(operator, folders),
     };
     if (isDeepStrictEqual(found, expected)) return true;
-    throw new Error(`there are ${JSON.stringify(found)}, needed are ${JSON.stringify(expected)}`);
+    throw new Error(`found ${JSON.stringify(found)}, expected ${JSON.stringify(expected)}`);
   });
 }
 
@@ -151,11 +153,11 @@ const CASES = [
 ] as const;
 
 test.concurrent.each(CASES)(
-  'an operator that is killed at any write of a capture with $what, its proof and a prune shows no point in part, loses none, and leaves nothing that the next run does not remove ($moment)',
+  'a kill at any write ($moment) while capturing $what, verifying and pruning leaves no partial recovery point, loses none, and is cleaned up by the next run',
   async ({ names, groups, moment, kills }) => {
     const setting = await setUp(names, groups);
     const killed = await killAtEachWrite((n) => killAt(n, moment, setting));
     expect(killed.length).toBeGreaterThanOrEqual(kills);
   },
-  PATIENCE,
+  TEST_TIMEOUT,
 );

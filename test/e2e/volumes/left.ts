@@ -1,4 +1,4 @@
-/** What there is of an application's snapshots, to see that none is left over: counted in the clusters and in the storage. */
+/** Counts an application's snapshots in the clusters and the storage, to detect leftovers. */
 import { basename, dirname } from 'node:path';
 import { openBackend } from '../../../hack/lab/csi-driver/state.ts';
 import { textAt } from '../../../src/api/fields.ts';
@@ -9,7 +9,7 @@ import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
 import { type KindName, listOf } from '../../../src/replication/volumes/kinds.ts';
 import { signal, type VolumesWorld } from './support.ts';
 
-/** The handles of snapshots of volumes in these folders of the source. */
+/** Returns the sorted snapshot handles of the source volumes in these directories. */
 export function snapshotsOf({ csi }: VolumesWorld, folders: readonly string[]): readonly string[] {
   const volumes = new Set(folders.map((folder) => basename(dirname(folder))));
   const { snapshots } = openBackend(csi.source.backend);
@@ -20,17 +20,17 @@ export function snapshotsOf({ csi }: VolumesWorld, folders: readonly string[]): 
     .toSorted();
 }
 
-/** How many objects of a kind of snapshot are in a namespace, or, of a kind of content, stand for one there. */
+/** Counts the objects of a kind in a namespace. A snapshot content counts for the namespace of its snapshot. */
 export async function countFor(cluster: Cluster, kind: KindName, namespace: string): Promise<number> {
-  const placeOf = (object: KubeObject) =>
+  const namespaceOf = (object: KubeObject) =>
     object.metadata.namespace ??
     textAt(object, 'spec', 'volumeSnapshotRef', 'namespace') ??
     textAt(object, 'spec', 'volumeGroupSnapshotRef', 'namespace');
   const found = await listOf(cluster, kind, {}, signal);
-  return found.filter((object) => placeOf(object) === namespace).length;
+  return found.filter((object) => namespaceOf(object) === namespace).length;
 }
 
-/** How many objects of a kind, wherever they are, bear the mark of a scenario. */
+/** Counts the objects of a kind, in any namespace, that have a scenario's label. */
 export async function countMarked(
   cluster: Cluster,
   kind: KindName,

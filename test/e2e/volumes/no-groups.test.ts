@@ -1,4 +1,4 @@
-/** Kinds and class of group snapshots are there, and the feature gate of the driver's sidecar is off, as it is by default. */
+/** Tests a cluster that has the group snapshot CRDs and a class, but the sidecar's feature gate off (the default). */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -20,9 +20,9 @@ import {
 } from './support.ts';
 
 const NAMES = ['log', 'table'] as const;
-const PATIENCE_SECONDS = 120;
-/** That a group is waited for. */
-const FOR_GROUPS_MS = (PATIENCE_SECONDS / 4) * 1000;
+const SNAPSHOT_TIMEOUT_SECONDS = 120;
+/** How long a capture waits for a group snapshot. */
+const GROUP_TIMEOUT_MS = (SNAPSHOT_TIMEOUT_SECONDS / 4) * 1000;
 
 let world: VolumesWorld;
 beforeAll(async () => {
@@ -33,10 +33,10 @@ afterAll(() => world?.end());
 const groupsOf = ({ manifest }: PublishedPoint): readonly unknown[] =>
   (manifest.volumes ?? []).flatMap(({ snapshot }) => snapshot?.group ?? []);
 
-test('a group that nobody cuts is cut one by one in the same capture and no other is asked for, also by an operator that knows nothing of it, until somebody cuts groups', async () => {
+test('a capture falls back to single snapshots if its group snapshot is ignored, and requests no further group, even after a restart, until groups work', async () => {
   const namespace = await world.namespace();
   const folders = await claims(world, namespace, NAMES, { labels: { app: 'db' } });
-  const spec = specOf(world, namespace, { volumes: { snapshotTimeout: `${PATIENCE_SECONDS}s` } });
+  const spec = specOf(world, namespace, { volumes: { snapshotTimeout: `${SNAPSHOT_TIMEOUT_SECONDS}s` } });
   const groups = () => listOf(world.source, GROUP, { namespace }, signal);
 
   const first = await verifiedPoint(world, spec);
@@ -46,20 +46,20 @@ test('a group that nobody cuts is cut one by one in the same capture and no othe
   expect([first, second].flatMap(groupsOf)).toEqual([]);
   recordTiming(
     'capture without groups, relative to the group timeout',
-    (performance.now() - begun) / FOR_GROUPS_MS,
+    (performance.now() - begun) / GROUP_TIMEOUT_MS,
   );
   const needed = [first, second].flatMap(handlesOf).toSorted();
   expect(needed).toHaveLength(2 * NAMES.length);
   expect(await countFor(world.source, SNAPSHOT, namespace)).toBe(needed.length);
   expect(await countFor(world.source, CONTENT, namespace)).toBe(needed.length);
   expect(snapshotsOf(world, folders)).toEqual(needed);
-  // Whoever cuts it takes its finalizer off, and nobody does.
+  // Only the sidecar removes the finalizer, and it ignores groups.
   const left = await groups();
   expect(left).toHaveLength(1);
   expect(left[0]?.metadata.deletionTimestamp).toBeDefined();
 
   await ensureCsi(world.lab, { backend: 'shared' });
-  await waitFor({ what: 'the group that nobody cut to be gone', seconds: 120 }, async () =>
+  await waitFor({ what: 'the ignored group snapshot to be deleted', seconds: 120 }, async () =>
     (await groups()).length === 0 ? true : undefined,
   );
   expect(groupsOf(await verifiedPoint({ ...world, engine: world.anotherEngine() }, spec))).toHaveLength(2);

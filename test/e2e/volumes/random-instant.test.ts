@@ -1,13 +1,11 @@
 /**
- * What is lost when the source is lost at any instant. Ten databases write
- * while the real operator protects each by a scenario of its own; their region is
- * really killed at a random instant, and the operator fails over by itself. Every
- * row older than the recovery point is then there, byte for byte, and the
- * reported loss is never less than the real loss.
+ * Measures data loss when the source fails at a random instant. Databases write while the real operator protects
+ * each with its own scenario. Their region is then killed, and the operator fails over automatically. Every row older
+ * than the recovery point must be restored byte for byte, and the reported loss must never be less than the real loss.
  *
- * A kill, a failover and a restart of the region take most of a minute, so five
- * databases share each: their captures follow one another, and the kill meets
- * each at another point of its cycle. Set `ANTIPODE_TEST_KILLS=20` for more kills.
+ * A kill, a failover and a restart of the region take most of a minute, so five databases share each kill. Their
+ * captures run one after another, so the kill hits each at a different stage of its cycle. Set
+ * `ANTIPODE_TEST_KILLS=20` for more kills.
  */
 
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -36,17 +34,17 @@ import {
 import { countOf, randomFrom, seedOf } from './random.ts';
 import { rowsThere, type VolumesWorld, volumesWorld } from './support.ts';
 
-/** More for a longer look: twenty take a quarter of an hour. */
+/** Twenty kills take about 15 minutes. */
 const KILLS = countOf(process.env, 2);
 const DATABASES = 5;
 const ROWS_PER_SECOND = 25;
-/** The kill comes with any of so many rows: they take longer than from one capture to the next. */
+/** The kill happens within this many rows, which take longer to write than one capture interval. */
 const SPAN = 8 * ROWS_PER_SECOND;
 
 const seed = seedOf(process.env);
 const random = randomFrom(seed);
 const kills = Array.from({ length: KILLS }, (_, kill) => ({ kill, row: Math.floor(random() * SPAN) }));
-/** Of the scenarios, in the objective. */
+/** The namespace of the scenarios in the objective cluster. */
 const DR = `random-${seed.toString(36)}`;
 
 interface Database {
@@ -58,11 +56,11 @@ let lab: Lab;
 let world: VolumesWorld;
 let antipode: Antipode;
 beforeAll(async () => {
-  console.log(`the instants are those of SEED=${seed}`);
+  console.log(`kill times use SEED=${seed}`);
   lab = await getLab();
   world = await volumesWorld(lab, { backend: 'shared' });
   antipode = await installOn(lab, { regionValues: ['volumes.snapshots=true'] });
-  await apply(lab.objective, [aNamespace(DR), watchedClosely(lab.source)]);
+  await apply(lab.objective, [aNamespace(DR), withFrequentProbes(lab.source)]);
 }, ADD_ON_TIMEOUT_MS);
 afterEach(async () => {
   await lab.objective.kubectl(['-n', DR, 'delete', 'drx,drs', '--all', '--wait=false']);
@@ -76,7 +74,7 @@ afterAll(async () => {
 });
 
 test.each(kills)(
-  `${DATABASES} databases whose region is killed, time $kill, $row rows after all are protected`,
+  `${DATABASES} databases whose region is killed, kill $kill, $row rows after all are protected`,
   { timeout: 600_000 },
   async ({ row }) => {
     const databases = await Promise.all(Array.from({ length: DATABASES }, aDatabase));
@@ -104,13 +102,13 @@ test.each(kills)(
   },
 );
 
-/** Loss is counted up to the first look that found the region failing: the one that the loss falls into may have to end first. */
-function watchedClosely(cluster: LabCluster): Fields {
+/** Probes often: loss is counted up to the first failed probe, and a probe in flight may have to finish first. */
+function withFrequentProbes(cluster: LabCluster): Fields {
   const region = aRegionHealth(cluster);
   return { ...region, spec: { ...fieldsAt(region, 'spec'), interval: '500ms', probeTimeout: '500ms' } };
 }
 
-/** A database with its claim, as the operator is to restore it, and what writes to it. */
+/** Creates a database with its PVC, and starts a writer on the volume. */
 async function aDatabase(): Promise<Database> {
   const namespace = await world.namespace();
   const labels = { app: 'db' };
@@ -149,8 +147,9 @@ async function untilProtected({ namespace }: Database): Promise<void> {
 }
 
 /**
- * @param killedBy milliseconds since 1970. The region is lost not before the kill began, when the database ended, and not after it was done; what is
- * there was cut after the last row of it and before the first that is lost. What is true lies between.
+ * Checks the restored rows and the reported loss. The real loss is known only within bounds: the region failed between
+ * the writer's end and `killedBy`, and the snapshot was taken between the last restored row and the first lost one.
+ * @param killedBy when the kill had completed, in milliseconds since the epoch
  */
 async function expectLoss({ namespace, writer }: Database, killedBy: number): Promise<void> {
   const { plan, report } = await recovered(namespace);
@@ -166,7 +165,9 @@ async function expectLoss({ namespace, writer }: Database, killedBy: number): Pr
   const least = (lost.at(-1)?.writtenAt ?? 0) - (lost[0]?.writtenAt ?? 0);
   const most = killedBy - (found.lastRowAt ?? Number.NaN);
   const reported = report?.achievedRpoMillis ?? Number.NaN;
-  console.log(`${namespace}: ${lost.length} rows lost, of ${least} to ${most} ms; reported ${reported} ms`);
+  console.log(
+    `${namespace}: ${lost.length} rows lost, covering ${least} to ${most} ms; reported ${reported} ms`,
+  );
   expect(reported).toBeGreaterThanOrEqual(least);
   recordTiming('random kill: reported loss beyond real loss', reported - most);
 }
@@ -189,10 +190,10 @@ async function recovered(namespace: string): Promise<DRExecutionStatus> {
   return status;
 }
 
-/** Only then may its failure be judged again. */
+/** Waits until the source is Healthy, because only then can it be marked Failed again. */
 async function untilHealthy(): Promise<void> {
   const { name } = lab.source;
-  await waitFor({ what: `${name} to be judged well again`, seconds: 120 }, async () => {
+  await waitFor({ what: `${name} to be Healthy again`, seconds: 120 }, async () => {
     const verdict = await lab.objective.kubectl(['get', 'rh', name, '-o', 'jsonpath={.status.verdict}']);
     return verdict === 'Healthy' ? true : undefined;
   });

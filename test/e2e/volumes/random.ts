@@ -1,6 +1,6 @@
-/** Random numbers that can be had again: the seed is printed by who uses them. */
+/** Reproducible random numbers. The caller prints the seed. */
 
-/** A number in [0, 1) with each call; the same ones for the same seed (mulberry32). */
+/** Returns a generator of numbers in [0, 1) that repeats for the same seed (mulberry32). */
 export function randomFrom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -14,7 +14,7 @@ export function randomFrom(seed: number): () => number {
 /** The seed is fixed unless `SEED` is set, so that a failure can be reproduced. */
 export const seedOf = (environment: NodeJS.ProcessEnv): number => Number(environment['SEED'] ?? 1);
 
-/** How many random cases: of the environment, for a longer look than usual. */
+/** Returns the number of random cases: `ANTIPODE_TEST_KILLS` if it is a positive integer, otherwise `usual`. */
 export function countOf(environment: NodeJS.ProcessEnv, usual: number): number {
   const given = Number(environment['ANTIPODE_TEST_KILLS'] ?? Number.NaN);
   return Number.isInteger(given) && given > 0 ? given : usual;

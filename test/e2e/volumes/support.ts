@@ -1,4 +1,4 @@
-/** What the tests of volumes share: an application with a database on a claim, an engine on both regions, and rows. */
+/** Shared setup for the volume tests: CSI storage and an engine for both regions, PVCs, and writers of rows. */
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,16 +35,16 @@ export interface VolumesWorld {
   readonly recovery: Cluster;
   readonly engine: Engine;
   /**
-   * An engine on the same store that remembers nothing, as after a restart.
-   * @param through how it reaches the store. Default: as it is
-   * @param log Default: nobody hears it
+   * Creates an engine on the same store with no in-memory state, as after a restart.
+   * @param through wraps the store. Default: no wrapper
+   * @param log Default: discards all messages
    */
   anotherEngine(through?: (store: Store) => Store, log?: Log): Engine;
-  /** A namespace of this test alone, in the source; deleted at the end in both regions. */
+  /** Creates a namespace for one test in the source. `end` deletes it in both regions. */
   namespace(): Promise<string>;
-  /** Ends with the world. */
+  /** Starts a writer of rows. `end` stops it. */
   write(directory: string, rowsPerSecond?: number): Promise<Writer>;
-  /** Ends what was started; the CSI drivers stay. */
+  /** Stops and deletes what the tests started. The CSI drivers keep running. */
   end(): Promise<void>;
 }
 
@@ -53,10 +53,10 @@ export async function volumesWorld(
   options: {
     readonly backend: 'shared' | 'separate';
     readonly topology?: boolean;
-    /** Whether the sidecars cut groups. @default true */
+    /** Whether the sidecars take group snapshots. @default true */
     readonly groups?: boolean;
     readonly listsSnapshots?: boolean;
-    /** With the roles that the chart gives the operator in both regions. Default: it may do everything */
+    /** Limits the engine to the chart's RBAC permissions in both regions. Default: unrestricted */
     readonly chartRoles?: boolean;
   },
 ): Promise<VolumesWorld> {
@@ -70,7 +70,7 @@ export async function volumesWorld(
   ]);
   const directory = await mkdtemp(join(tmpdir(), 'antipode-volumes-'));
   const store = directoryStore(directory);
-  const anotherEngine = (through = (its: Store) => its, log: Log = quiet) =>
+  const anotherEngine = (through = (real: Store) => real, log: Log = quiet) =>
     nativeEngine({ store: through(store), clock: systemClock, log, objective: 'e2e' });
   const run = Date.now().toString(36);
   const namespaces: string[] = [];
@@ -86,7 +86,7 @@ export async function volumesWorld(
       const name = `vol-${run}-${namespaces.length}`;
       namespaces.push(name);
       await applyTo(lab.source, [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }]);
-      // Without it no Pod is let in.
+      // Pods are not admitted until the default ServiceAccount exists.
       const account = ['--for=create', 'serviceaccount/default', '--timeout=120s'];
       await lab.source.kubectl(['-n', name, 'wait', ...account]);
       return name;
@@ -128,7 +128,7 @@ export function specOf(
   });
 }
 
-/** Makes claims and waits until they are bound; answers their folders in the source. */
+/** Creates PVCs in the source, waits until they are bound, and returns their directories. */
 export async function claims(
   { lab, csi }: VolumesWorld,
   namespace: string,
@@ -152,7 +152,7 @@ export function capture(
   return engine.capture(scenarioOf(namespace), spec, { source, recovery }, signal);
 }
 
-/** Captures and proves a point. @throws when it is anything else */
+/** Captures and verifies a recovery point. @throws if either step fails */
 export async function verifiedPoint(world: VolumesWorld, spec: DRScenarioSpec): Promise<PublishedPoint> {
   const { engine, source, recovery } = world;
   const result = await capture(world, engine, spec);
@@ -162,7 +162,7 @@ export async function verifiedPoint(world: VolumesWorld, spec: DRScenarioSpec): 
   return result.point;
 }
 
-/** Everything of a point in its order, once. */
+/** Restores each unit of a recovery point once, in order. */
 export async function restore(
   { engine, recovery }: VolumesWorld,
   name: string,
@@ -177,7 +177,7 @@ export async function restore(
   return { point, outcomes };
 }
 
-/** Waits until a claim's data is as `kind` says. @throws DeadlineError with what is said of it last */
+/** Waits until a PVC's data is in the state `kind`. @throws DeadlineError with the last state */
 export async function untilEvidence(
   { engine, recovery }: VolumesWorld,
   point: OpenPoint,
@@ -192,12 +192,12 @@ export async function untilEvidence(
   });
 }
 
-/** Rows of a claim's volume in the recovery region. */
+/** Reads the rows from a PVC's volume in the recovery region. */
 export async function rowsThere({ csi }: VolumesWorld, namespace: string, claim: string): Promise<Rows> {
   return readRows(await csi.recovery.volumePath(namespace, claim));
 }
 
-/** Names of objects of a kind that Antipode has made for a scenario. */
+/** Lists the names of the objects of a kind that Antipode created for a scenario. */
 export async function madeFor(
   cluster: LabCluster,
   kind: string,
@@ -208,7 +208,7 @@ export async function madeFor(
   return (await cluster.kubectl(names)).split(' ').filter((name) => name !== '');
 }
 
-/** Handles of the snapshots that the backend has, whatever stands for them in the clusters. */
+/** Lists the snapshot handles in the storage backend, regardless of the objects in the clusters. */
 export async function snapshotsInBackend({ csi }: VolumesWorld): Promise<ReadonlySet<string>> {
   return new Set(await readdir(join(csi.source.backend, 'snapshots')));
 }
@@ -216,7 +216,11 @@ export async function snapshotsInBackend({ csi }: VolumesWorld): Promise<Readonl
 export const handlesOf = ({ manifest }: PublishedPoint): readonly string[] =>
   (manifest.volumes ?? []).flatMap(({ snapshot }) => snapshot?.handle ?? []);
 
-/** Prunes to the newest `keep` points and clears both regions, as after a capture; answers the names of those that went. @throws when something is left */
+/**
+ * Prunes to the newest `keep` recovery points and collects garbage in both regions, as after a capture.
+ * @returns the names of the removed recovery points
+ * @throws if garbage collection reports a problem
+ */
 export async function pruneTo(
   { engine, source, recovery, lab }: VolumesWorld,
   namespace: string,
@@ -232,12 +236,12 @@ export async function pruneTo(
   const { removed } = await engine.prune(scenarioOf(namespace), request, signal);
   for (const region of [source, recovery]) {
     const problem = await engine.collectGarbage(scenarioOf(namespace), region, new Set(), signal);
-    if (problem !== undefined) throw new Error(`garbage is left in ${region.name}: ${problem}`);
+    if (problem !== undefined) throw new Error(`garbage collection failed in ${region.name}: ${problem}`);
   }
   return removed;
 }
 
-/** A Pod that mounts claims. */
+/** Builds a Pod that mounts PVCs. */
 export function aPod(namespace: string, name: string, uses: readonly string[]): object {
   return {
     apiVersion: 'v1',
@@ -252,20 +256,20 @@ export function aPod(namespace: string, name: string, uses: readonly string[]): 
   };
 }
 
-/** Far more than the grain of instants. */
+/** The delay of the late snapshot. It is far above the resolution of snapshot timestamps. */
 export const CUT_APART = millis(200);
 
-/** The same source, in which the snapshot of one claim is made later than so many others: when those are cut. */
+/** Wraps the source so that one PVC's snapshot is requested only after `count` other snapshots have been taken. */
 export const cutLate = (claim: string, count: number, source: Cluster): Cluster => ({
   ...source,
   create: async (object, creating, options) => {
     const isLate = object.kind === 'VolumeSnapshot' && object.metadata.name.startsWith(claim);
     if (isLate) {
       const { namespace = '' } = object.metadata;
-      await waitFor({ what: 'the other snapshots to be cut', seconds: 120 }, async () => {
+      await waitFor({ what: 'the other snapshots to be taken', seconds: 120 }, async () => {
         const others = await listOf(source, SNAPSHOT, { namespace }, creating);
-        const areCut = others.every((snapshot) => at(snapshot, 'status', 'creationTime') !== undefined);
-        return areCut && others.length === count ? others : undefined;
+        const areTaken = others.every((snapshot) => at(snapshot, 'status', 'creationTime') !== undefined);
+        return areTaken && others.length === count ? others : undefined;
       });
       await systemClock.sleep(CUT_APART, creating);
     }

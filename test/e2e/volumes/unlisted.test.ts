@@ -1,4 +1,7 @@
-/** A driver without LIST_SNAPSHOTS, as Ceph's or Longhorn's: any imported snapshot is ready, also in a region that cannot read it. */
+/**
+ * Tests a driver without LIST_SNAPSHOTS, such as Ceph's or Longhorn's. It reports every imported snapshot as ready,
+ * even in a region that cannot read it.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { applyTo } from '../../../hack/harness/csi-claims.ts';
@@ -23,7 +26,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-test('snapshots from which the recovery region cannot provision a volume are not taken for a copy', async () => {
+test('a snapshot does not count as a copy if the recovery region cannot provision a volume from it', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
 
@@ -32,7 +35,7 @@ test('snapshots from which the recovery region cannot provision a volume are not
   expect(manifest.volumesWithoutData).toEqual([`PersistentVolumeClaim/${namespace}/db`]);
 });
 
-test('where no volume can be tried, the snapshot is kept but does not count as restored', async () => {
+test('if no sample restore is possible, the snapshot is kept but does not count as restored', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const transforms = [

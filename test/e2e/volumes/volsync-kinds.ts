@@ -1,7 +1,6 @@
 /**
- * VolSync's kinds without VolSync: definitions with nothing behind them, so that
- * a test can play its controllers. They check nothing; the fields are those that
- * VolSync 0.14 documents.
+ * Stand-ins for VolSync's CRDs, so that a test can simulate its controllers. They have no validation. The tests use
+ * the fields that VolSync 0.14 documents.
  */
 
 const definition = (kind: string, plural: string): object => ({

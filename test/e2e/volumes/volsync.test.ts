@@ -1,7 +1,6 @@
 /**
- * Copies by VolSync, whose part the test plays: it answers what Antipode asks
- * for as VolSync does, and makes the image from a snapshot of its own. VolSync
- * itself does not run in the lab, as its movers are Pods.
+ * Tests the VolSync method against a simulated VolSync: the test responds to Antipode's objects and creates the image
+ * from its own snapshot. VolSync itself does not run in the lab, because its movers are Pods.
  */
 
 import { readFile, writeFile } from 'node:fs/promises';
@@ -42,20 +41,20 @@ beforeAll(async () => {
   await Promise.all([source, recovery].map((cluster) => cluster.discover(signal, { refresh: true })));
 }, ADD_ON_TIMEOUT_MS);
 afterAll(async () => {
-  // Other tests must not find them.
+  // Delete the CRDs so that other tests do not detect VolSync.
   const away = ['delete', 'crd', ...CRDS, '--ignore-not-found', '--timeout=120s'];
   if (world !== undefined)
     await Promise.all([world.lab.source, world.lab.recovery].map((one) => one.kubectl(away)));
   await world?.end();
 });
 
-test('each point is a sync of its own, whose image is kept and restored from', async () => {
+test('each recovery point triggers one sync, whose image is retained and used for the restore', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const spec = specOf(world, namespace, VOLSYNC);
 
   const capturing = capture(world, world.engine, spec);
-  const mover = await playMover(namespace, 'received by the mover');
+  const mover = await simulateSync(namespace, 'received by the mover');
   const result = await capturing;
 
   if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
@@ -79,11 +78,11 @@ test('each point is a sync of its own, whose image is kept and restored from', a
 
 test('it meets the contract of replication methods', async () => {
   const namespace = await world.namespace();
-  const duringCapture = (content: string) => playMover(namespace, content);
+  const duringCapture = (content: string) => simulateSync(namespace, content);
   await expectMethodContract('VolSync', { ...world, spec: specOf(world, namespace, VOLSYNC), duringCapture });
 });
 
-test('a VolSync that does not take up its work ends the capture, naming the claim', async () => {
+test('a capture fails with the PVC name if VolSync does not respond', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const spec = specOf(world, namespace, { volumes: { strategy: 'VolSync', snapshotTimeout: '2s' } });
@@ -94,16 +93,16 @@ test('a VolSync that does not take up its work ends the capture, naming the clai
     kind: 'incomplete',
     messages: [
       expect.stringMatching(
-        new RegExp(`^PersistentVolumeClaim/${namespace}/db: VolSync in .* gives no address`),
+        new RegExp(`^PersistentVolumeClaim/${namespace}/db: VolSync in .* has not published an address`),
       ),
     ],
   });
 });
 
-/** Answers as VolSync does, for one sync. */
-async function playMover(namespace: string, received: string) {
+/** Simulates VolSync for one sync. */
+async function simulateSync(namespace: string, received: string) {
   const { lab, csi } = world;
-  const destination = await seen(lab.recovery, namespace, 'replicationdestination', 'antipode-db');
+  const destination = await untilExists(lab.recovery, namespace, 'replicationdestination', 'antipode-db');
   const key = {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -114,8 +113,8 @@ async function playMover(namespace: string, received: string) {
   const trigger = textAt(destination, 'spec', 'trigger', 'manual') ?? '';
   const listening = { rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
   await setStatus(lab.recovery, namespace, 'replicationdestination', listening);
-  const origin = await seen(lab.source, namespace, 'replicationsource', 'antipode-db');
-  const secret = await seen(
+  const origin = await untilExists(lab.source, namespace, 'replicationsource', 'antipode-db');
+  const secret = await untilExists(
     lab.source,
     namespace,
     'secret',
@@ -134,7 +133,7 @@ async function playMover(namespace: string, received: string) {
   return { trigger, key: textAt(secret, 'data', 'psk.txt') };
 }
 
-function seen(cluster: LabCluster, namespace: string, kind: string, name: string): Promise<unknown> {
+function untilExists(cluster: LabCluster, namespace: string, kind: string, name: string): Promise<unknown> {
   return waitFor({ what: `${kind} ${name}`, seconds: 120 }, () => read(cluster, namespace, kind, name));
 }
 
