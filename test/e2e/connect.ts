@@ -1,4 +1,4 @@
-/** A client of a lab's cluster as the operator has it: through the link, with the operator's own code. */
+/** Connects to a lab cluster as the operator does: through the cluster's link, with the operator's own client. */
 import type { LabCluster } from '../../hack/lab/types.ts';
 import { systemClock } from '../../src/clock.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
@@ -11,8 +11,8 @@ const ignore = (): void => undefined;
 export const quiet: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 /**
- * Close it when done.
- * @param kubeconfig of the account to use. Default: the lab's administrator
+ * The caller must close the client.
+ * @param kubeconfig the credentials to use (default: the lab's administrator)
  */
 export async function connect(cluster: LabCluster, kubeconfig?: string): Promise<Cluster> {
   const text = kubeconfig ?? (await cluster.linkedKubeconfig());

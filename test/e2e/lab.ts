@@ -1,15 +1,15 @@
-/** How e2e tests get the lab of their worker: `const lab = await getLab()` in a beforeAll. */
+/** Gives an e2e test file the lab of its worker. Call `await getLab()` in a beforeAll. */
 import { inject } from 'vitest';
 import { attachLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
 
 /**
- * The worker's lab with everything up: what an earlier file killed is started,
- * failed zones and cut, slow or narrow links are healed. Objects that earlier
- * files left in the clusters are still there, so use namespaces of your own.
+ * Returns the worker's lab with everything running. It restarts what an earlier file killed, and heals failed zones
+ * and cut, delayed or throttled links. Objects that earlier files left in the clusters remain, so use your own
+ * namespaces.
  */
 export async function getLab(): Promise<Lab> {
-  // From 1 to as many as there are workers, and of one file at a time.
+  // Worker IDs start at 1, and each worker runs one file at a time.
   const worker = Number(process.env['VITEST_POOL_ID']);
   const directory = inject('labDirectories')[worker - 1];
   if (directory === undefined) throw new Error(`worker ${worker} has no lab`);

@@ -1,8 +1,7 @@
 /**
- * Once per e2e run: the operator is compiled, and a lab for each worker of the
- * run, which its test files share, is started here and stopped at the end. With
- * `ANTIPODE_E2E_LAB=attach` the tests use the lab that `npm run lab -- up` left
- * running and leave it running, which saves a developer its start on every run.
+ * Global setup of an e2e run. It builds the operator and starts one lab per worker, which that worker's test files
+ * share, and stops the labs at the end. With `ANTIPODE_E2E_LAB=attach`, the tests use the lab that
+ * `npm run lab -- up` started and leave it running, which saves the startup time on every run.
  */
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
@@ -15,7 +14,7 @@ import type { Lab } from '../../hack/lab/types.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** Folders of the labs, for attachLab: one for each worker. */
+    /** The lab directories to pass to attachLab, one for each worker. */
     labDirectories: readonly string[];
   }
 }

@@ -1,4 +1,4 @@
-/** Two teams, each with rights in its own namespace of the objective cluster only, and a region whose owner says who may do what. */
+/** Tests `spec.access` of regions with two teams, each with RBAC permissions in only its own namespace. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -17,7 +17,7 @@ import {
   untilScenario,
 } from '../support/antipode.ts';
 
-/** In the objective cluster the namespaces of the teams, in the regions those of their applications. */
+/** Each name is the team's namespace in the objective cluster, and its application's namespace in the regions. */
 const TEAMS = ['access-shop', 'access-pay'] as const;
 const [SHOP, PAY] = TEAMS;
 let lab: Lab;
@@ -33,7 +33,7 @@ beforeAll(async () => {
     stringData: { key: `of ${namespace}` },
   });
   await apply(lab.source, [...TEAMS.map(aNamespace), ...TEAMS.map(secret)]);
-  await apply(lab.objective, [...TEAMS.map(aNamespace), ...TEAMS.flatMap(rightsIn)]);
+  await apply(lab.objective, [...TEAMS.map(aNamespace), ...TEAMS.flatMap(rbacIn)]);
   await declareRegions(TEAMS);
   for (const team of TEAMS) {
     await applyAs(team, aScenario(lab, { namespace: team, name: 'own', namespaces: [team] }));
@@ -47,7 +47,7 @@ afterAll(async () => {
     await cluster.kubectl(['delete', 'namespace', ...TEAMS, '--ignore-not-found', '--wait=false']);
 });
 
-/** Each of the teams may do in its namespace what it likes, but for hooks and patches. */
+/** Allows each team everything in its own namespace, except hooks and patches. */
 async function declareRegions(teams: readonly string[]): Promise<void> {
   const access = teams.map((team) => ({ scenariosIn: [team], namespaces: [team], into: [team] }));
   const restricted = [lab.source, lab.recovery].map((cluster) => {
@@ -57,8 +57,8 @@ async function declareRegions(teams: readonly string[]): Promise<void> {
   await apply(lab.objective, restricted);
 }
 
-/** A developer of the team, who may write scenarios and executions there and nothing else. */
-const rightsIn = (namespace: string): readonly Fields[] => [
+/** RBAC permissions for a team's developer, who may manage only scenarios and executions in that namespace. */
+const rbacIn = (namespace: string): readonly Fields[] => [
   {
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'Role',
@@ -80,7 +80,7 @@ const applyAs = (team: string, object: Fields): Promise<string> =>
   });
 
 const accepted = async (namespace: string, name: string): Promise<SeenCondition> =>
-  waitFor({ what: `the verdict on ${namespace}/${name}`, seconds: 60 }, async () => {
+  waitFor({ what: `the Accepted condition of ${namespace}/${name}`, seconds: 60 }, async () => {
     const text = await lab.objective.kubectl(['-n', namespace, 'get', 'drs', name, '-o', 'json']);
     const { status }: { status?: Fields } = JSON.parse(text);
     return status === undefined ? undefined : conditionIn(status, 'Accepted');
@@ -94,7 +94,7 @@ describe('a team', () => {
       { replication: { transforms: [{ name: 'away', namespaces: [{ from: SHOP, to: PAY }] }] } },
     ],
     [
-      'patch objects by transforms',
+      'patch objects with transforms',
       {
         replication: {
           transforms: [
@@ -125,25 +125,28 @@ describe('a team', () => {
         },
       },
     ],
-  ])('may not %s, and is told which rule is missing', async (what, { namespaces = [SHOP], replication }) => {
-    const name = what.replaceAll(/[^a-z]+/g, '-').slice(0, 40);
-    const spec = replication === undefined ? {} : { replication };
-    await applyAs(SHOP, aScenario(lab, { namespace: SHOP, name, namespaces, spec }));
+  ])(
+    'may not %s, and the message names the missing rule',
+    async (what, { namespaces = [SHOP], replication }) => {
+      const name = what.replaceAll(/[^a-z]+/g, '-').slice(0, 40);
+      const spec = replication === undefined ? {} : { replication };
+      await applyAs(SHOP, aScenario(lab, { namespace: SHOP, name, namespaces, spec }));
 
-    const { status, reason, message } = await accepted(SHOP, name);
+      const { status, reason, message } = await accepted(SHOP, name);
 
-    expect({ status, reason }).toEqual({ status: 'False', reason: 'AccessDenied' });
-    expect(message).toContain(`does not let scenarios of ${SHOP} ${what}`);
-    await lab.objective.kubectl(['-n', SHOP, 'delete', 'drs', name]);
-  });
+      expect({ status, reason }).toEqual({ status: 'False', reason: 'AccessDenied' });
+      expect(message).toContain(`does not allow scenarios in ${SHOP} to ${what}`);
+      await lab.objective.kubectl(['-n', SHOP, 'delete', 'drs', name]);
+    },
+  );
 
-  test('may not open its own way in', async () => {
+  test('may not change the access rules of a region', async () => {
     const patch = JSON.stringify({ spec: { access: null } });
     const attempt = ['patch', 'rh', lab.source.name, '--type=merge', '-p', patch, `--as=dev-of-${SHOP}`];
     await expect(lab.objective.kubectl(attempt)).rejects.toThrow(/forbidden/i);
   });
 
-  test('cannot have a point of another restored', async () => {
+  test("cannot restore another team's recovery point", async () => {
     const point = await lab.objective.kubectl([
       '-n',
       PAY,
@@ -158,7 +161,7 @@ describe('a team', () => {
   });
 });
 
-test('what the owner of a region takes back is neither captured nor restored any more', async () => {
+test("a scenario is neither captured nor restored after the region's owner revokes its access", async () => {
   await declareRegions([PAY]);
 
   const status = await untilScenario(
@@ -173,7 +176,7 @@ test('what the owner of a region takes back is neither captured nor restored any
   expect(await refusalOf('now', {})).toMatchObject({ rule: 'AccessDenied' });
 });
 
-/** The condition Admitted of an execution that is refused. */
+/** Creates an execution, waits until it is refused, and returns the reason and message of its Admitted condition. */
 async function refusalOf(
   name: string,
   spec: Fields,

@@ -1,18 +1,20 @@
 /**
- * The command line as people have it, installed from the packed file into a folder of its own, against a real
- * objective cluster and source, with the operator publishing the graph.
+ * Tests the CLI as users install it, from the npm tarball into its own directory. It runs against a real objective
+ * cluster and source region, with the operator running.
  */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { dump } from 'js-yaml';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
+import { REPORT_KEY_SECRET } from '../../../src/controllers/dr-execution/report-key.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,
@@ -54,7 +56,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** It has no dependencies, so no registry is asked. */
+/** The package has no dependencies, so the installation needs no registry. */
 async function installPackage(): Promise<void> {
   const run = promisify(execFile);
   await run('npm', ['pack', '--pack-destination', directory], { cwd: ROOT });
@@ -63,7 +65,7 @@ async function installPackage(): Promise<void> {
   await run('npm', ['install', '--offline', '--no-audit', '--no-fund', packed], { cwd: directory });
 }
 
-/** Path of a command that the package brings. */
+/** Returns the path of one of the package's executables. */
 const installed = (name: string): string => join(directory, 'node_modules', '.bin', name);
 
 interface Ended {
@@ -73,11 +75,14 @@ interface Ended {
 }
 
 function cli(...args: readonly string[]): Promise<Ended> {
-  // An installation is looked at whole.
+  // `doctor` checks the whole installation, so it takes no namespace.
   const namespace = args[0] === 'doctor' ? [] : ['-n', NAMESPACE];
-  const options = ['--kubeconfig', join(directory, 'admin.kubeconfig'), ...namespace];
+  return runInstalled([...args, '--kubeconfig', join(directory, 'admin.kubeconfig'), ...namespace]);
+}
+
+function runInstalled(args: readonly string[]): Promise<Ended> {
   return new Promise((resolve) => {
-    execFile(installed('antipode'), [...args, ...options], (error, stdout, stderr) => {
+    execFile(installed('antipode'), args, (error, stdout, stderr) => {
       resolve({ code: typeof error?.code === 'number' ? error.code : 0, stdout, stderr });
     });
   });
@@ -89,7 +94,7 @@ async function planOf(spec: Fields, ...args: readonly string[]): Promise<Ended> 
   return cli('plan', '-f', file, ...args);
 }
 
-/** Everything of the objective's and the source's namespaces that a command could have changed. */
+/** Lists the generations of the objects in the objective cluster and the source that a command could have changed. */
 async function resourceVersions(): Promise<string> {
   const format = [
     '-o',
@@ -101,15 +106,15 @@ async function resourceVersions(): Promise<string> {
 }
 
 describe('antipode status, points and doctor', () => {
-  test('say how it stands, what there is to recover from, and whether the installation is well', async () => {
+  test('show the scenarios, the recovery points and the health of the installation', async () => {
     const status = await cli('status', '-o', 'json');
     const points = await cli('points', 'shop');
     const doctor = await cli('doctor');
 
     expect(JSON.parse(status.stdout)).toMatchObject({ scenarios: [{ name: 'shop' }] });
     expect(points).toMatchObject({ code: 0, stdout: expect.stringContaining(`${NAMESPACE}-shop-`) });
-    expect(doctor.stdout).toMatch(/^ok +operator: e2e leads$/m);
-    expect(doctor.stdout).toMatch(/^ok +clocks: ours and that of the API server agree$/m);
+    expect(doctor.stdout).toMatch(/^ok +operator: e2e is the leader$/m);
+    expect(doctor.stdout).toMatch(/^ok +clocks: the local clock matches that of the API server$/m);
     expect(doctor.stdout).toMatch(/^ok +definitions: /m);
   });
 });
@@ -120,22 +125,22 @@ describe('antipode graph', () => {
       { what: 'the published graph', seconds: 120 },
       async () => {
         const ended = await cli('graph', 'shop');
-        // What would be missing is known once the recovery region was asked.
+        // The missing dependencies are known only after the recovery region has been checked.
         return ended.code === 0 && ended.stderr !== '' ? ended : undefined;
       },
     );
 
     expect(code).toBe(0);
-    // The scenario protects the front only: what it calls in the other namespace is said, not copied.
+    // The scenario protects only the front end, so its references to the other namespace are reported as notes.
     expect(stderr).toMatch(
-      /^note: Service\/cli-shop-data\/db: Deployment.apps\/cli-shop\/cart refers to it .*cli-shop-data is not protected/m,
+      /^note: Service\/cli-shop-data\/db: referenced by Deployment.apps\/cli-shop\/cart .*cli-shop-data is not protected/m,
     );
-    expect(stdout).toContain('needs Namespace/cli-shop (wave 1), being in it');
+    expect(stdout).toContain('needs Namespace/cli-shop (wave 1), its namespace');
     expect(stdout).toMatch(/Deployment\/cli-shop\/\S+ spec\.templ\S+ \(\S+\)/);
     for (const value of shop.secretValues) expect(stdout).not.toContain(value);
   });
 
-  test('belongs to its scenario, and is not written again while nothing changes', async () => {
+  test('is owned by its scenario, and is not rewritten while nothing changes', async () => {
     const read = ['-n', NAMESPACE, 'get', 'configmap', 'antipode-graph-shop', '-o'];
     const version = () => lab.objective.kubectl([...read, 'jsonpath={.metadata.resourceVersion}']);
     const before = await version();
@@ -155,7 +160,7 @@ describe('antipode graph', () => {
     );
   });
 
-  test('exits with 1 and says what to do for a scenario that is not there', async () => {
+  test('exits with 1 and reports a scenario that does not exist', async () => {
     expect(await cli('graph', 'nothing')).toMatchObject({
       code: 1,
       stdout: '',
@@ -164,7 +169,7 @@ describe('antipode graph', () => {
   });
 });
 
-test('as the plugin that kubectl runs for `kubectl dr` it is called so in its help', async () => {
+test('the help calls the program `kubectl dr` when it runs as a kubectl plugin', async () => {
   const { stdout } = await promisify(execFile)(installed('kubectl-dr'), ['graph', '--help']);
 
   expect(stdout).toContain('Usage: kubectl dr graph');
@@ -182,18 +187,48 @@ describe('antipode plan', () => {
     expect(await resourceVersions()).toBe(before);
   });
 
-  test('passes on what the API server has against a spec', async () => {
+  test('reports why the API server rejects a spec', async () => {
     const { code, stderr } = await planOf({ recovery: { region: lab.source.name } });
 
     expect(code).toBe(1);
     expect(stderr).toContain('a region cannot recover itself');
   });
 
-  test('says that it does not know the objects when the kubeconfigs may not be read', async () => {
+  test('reports that the effect on objects is unknown when the region kubeconfigs cannot be read', async () => {
     const { code, stdout, stderr } = await planOf({}, '--operator-namespace', 'somewhere-else');
 
     expect(code).toBe(0);
     expect(stdout).toContain('resources.namespaces  + cli-shop-data');
     expect(stderr).toContain('the source cannot be read from here');
+  });
+});
+
+describe('antipode report', () => {
+  test("--download saves a report that verifies with the operator's public key", async () => {
+    // A Failback is refused in the primary region, so it gets a signed report without changing either region.
+    const name = 'needless-failback';
+    await apply(lab.objective, [
+      {
+        apiVersion: 'antipode.dev/v1alpha1',
+        kind: 'DRExecution',
+        metadata: { namespace: NAMESPACE, name },
+        spec: { scenario: KEY.name, kind: 'Failback' },
+      },
+    ]);
+    const isWritten = '--for=jsonpath={.status.evidence.state}=Written';
+    await lab.objective.kubectl(['-n', NAMESPACE, 'wait', `drx/${name}`, isWritten, '--timeout=120s']);
+    const getSecret = ['-n', OPERATOR_NAMESPACE, 'get', 'secret', REPORT_KEY_SECRET];
+    const publicKey = await lab.objective.kubectl([...getSecret, '-o', 'jsonpath={.data.public\\.pem}']);
+    const keyFile = join(directory, 'public.pem');
+    await writeFile(keyFile, Buffer.from(publicKey, 'base64'));
+    const reportFile = join(directory, `${name}.json`);
+
+    const downloaded = await cli('report', name, '--download', directory);
+    const verified = await runInstalled(['report', 'verify', reportFile, '--key', keyFile]);
+
+    expect(downloaded).toMatchObject({ code: 0, stdout: expect.stringContaining(`Saved ${reportFile}`) });
+    expect(await readFile(join(directory, `${name}.html`), 'utf8')).toContain(name);
+    expect(verified).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Genuine: /m) });
+    expect(verified.stdout).toContain(`${NAMESPACE}/${name}`);
   });
 });

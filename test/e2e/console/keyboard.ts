@@ -12,5 +12,5 @@ export async function tabTo(wanted: Locator): Promise<void> {
     await page.keyboard.press('Tab');
     if ((await focused.count()) > 0) return;
   }
-  throw new Error(`Tab does not lead to ${String(wanted)}`);
+  throw new Error(`the Tab key never reaches ${String(wanted)}`);
 }

@@ -35,7 +35,7 @@ export async function openConsole(browser: Browser, kubeconfig: string): Promise
   try {
     const printed = once(createInterface({ input: program.stdout }), 'line');
     const [address] = await Promise.race([printed, ended.then(() => [])]);
-    if (typeof address !== 'string') throw new Error('antipode console has ended without an address');
+    if (typeof address !== 'string') throw new Error('antipode console exited without printing its URL');
     const { page, browserErrors } = await openPage(browser, address, { ...SIZES[0], theme: 'light' });
     return { page, browserErrors, close: () => page.context().close().then(end) };
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Names are announced in the objective cluster, published by the real external-dns, and asked of the real server. */
+/** Tests DNS records that are published through the real external-dns and queried on a real authoritative server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -17,7 +17,7 @@ import { connect } from '../connect.ts';
 import { getLab } from '../lab.ts';
 
 const never = new AbortController().signal;
-// A lab may outlive a run: what an earlier one announced is left alone.
+// A lab may outlive a run, so unique names avoid the records of earlier runs.
 const RUN = Date.now().toString(36);
 const NAMESPACE = `dns-${RUN}`;
 const OTHER_NAMESPACE = `dns-other-${RUN}`;
@@ -68,14 +68,14 @@ async function published(record: DnsRecord, side: Side): Promise<string> {
 
 const kubectl = (...args: string[]) => lab.objective.kubectl(['-n', NAMESPACE, ...args]);
 
-describe('a name', () => {
-  test('is answered with the recovery address by the authoritative server after a switch', async () => {
+describe('a DNS record', () => {
+  test('resolves to the recovery address on the authoritative server after a switch', async () => {
     const record = recordOf('switch');
     expect(await published(record, 'source')).toContain('192.0.2.1');
     expect(await published(record, 'recovery')).toContain('198.51.100.1');
   });
 
-  test('is announced in both annotation prefixes, and again only when it differs', async () => {
+  test('is published with both annotation prefixes, and is not rewritten if unchanged', async () => {
     const record = recordOf('prefixes', ['198.51.100.2', '198.51.100.1']);
     await announce(record, 'recovery');
     const read = async () =>
@@ -94,7 +94,7 @@ describe('a name', () => {
     expect(second.metadata.resourceVersion).toBe(first.metadata.resourceVersion);
   });
 
-  test('is announced again after somebody changed the announcement', async () => {
+  test('is published again after its Service was modified', async () => {
     const record = recordOf('drift');
     await announce(record, 'recovery');
     const name = serviceName(record.hostname);
@@ -110,25 +110,25 @@ describe('a name', () => {
     expect(await kubectl('get', 'service', name, '-o', `jsonpath=${path}`)).toBe('198.51.100.1');
   });
 
-  test('that another external-dns holds does not move, and it is said who holds it', async () => {
+  test('that another external-dns owns is not switched, and the explanation names the owner', async () => {
     const record = recordOf('held');
     await lab.dns.seedForeignRecord(record.hostname, '203.0.113.7', 'region-a');
     const result = await announce(record, 'recovery');
     if (result.kind !== 'announced') throw new Error(result.message);
-    const claims = await waitFor({ what: 'the claim to be served', seconds: 60 }, async () => {
+    const claims = await waitFor({ what: 'the TXT ownership record to be served', seconds: 60 }, async () => {
       const found = await dns.claims(record.hostname, { authoritativeServers: [lab.dns.server] }, never);
       return found.length > 0 ? found : undefined;
     });
 
     expect(explainUnswitchedRecord(claims, result.resource, 'addresses')).toContain(
-      'held by external-dns owner "region-a"',
+      'belongs to external-dns owner "region-a"',
     );
     expect(classifyAnswers(result.desired, await ask(record.hostname)).message).toContain(
-      'answers 203.0.113.7 instead of',
+      'returns 203.0.113.7 instead of',
     );
   });
 
-  test('is not announced over a Service that Antipode did not make', async () => {
+  test('is not published over a Service that Antipode did not create', async () => {
     const record = recordOf('foreign');
     const name = serviceName(record.hostname);
     await kubectl('create', 'service', 'externalname', name, '--external-name=example.com');
@@ -137,21 +137,21 @@ describe('a name', () => {
 
     expect(await announce(record, 'recovery')).toMatchObject({
       kind: 'refused',
-      message: expect.stringContaining('was not made by Antipode'),
+      message: expect.stringContaining('was not created by Antipode'),
     });
     expect(await read()).toBe(before);
   });
 
-  test('is not announced by two scenarios, which would answer with the addresses of both', async () => {
+  test('is not published by two scenarios, because it would resolve to the addresses of both', async () => {
     const record = recordOf('twice');
     await announce(record, 'source');
     expect(await announce(record, 'recovery', OTHER_NAMESPACE)).toMatchObject({
       kind: 'refused',
-      message: expect.stringContaining(`announced by scenario ${NAMESPACE}.shop already`),
+      message: expect.stringContaining(`is already published by scenario ${NAMESPACE}.shop (`),
     });
   });
 
-  test('does not turn from addresses into an alias', async () => {
+  test('cannot change from an A record to a CNAME', async () => {
     await announce(recordOf('types'), 'source');
     expect(await announce(recordOf('types', ['lb.example.com']), 'recovery')).toMatchObject({
       kind: 'refused',
@@ -159,7 +159,7 @@ describe('a name', () => {
     });
   });
 
-  test('waits for the load balancer whose address it is to have', async () => {
+  test('waits for the load balancer that provides its address', async () => {
     const balancer = { namespace: NAMESPACE, name: 'no-such-balancer' };
     const record = { ...recordOf('balancer'), recovery: { service: balancer } };
     expect(await announce(record, 'recovery')).toMatchObject({
@@ -170,17 +170,17 @@ describe('a name', () => {
 });
 
 describe('an authoritative server', () => {
-  test('says that a name does not exist', async () => {
+  test('reports that a name does not exist', async () => {
     const [view] = await ask(`nothing-here.${lab.dns.zone}`);
     expect(view?.reply).toEqual({ kind: 'nxdomain' });
   });
 
-  test('that nothing listens for is silent rather than an error', async () => {
+  test('that is not listening is reported as `silent` instead of throwing', async () => {
     const [view] = await dns.ask(`any.${lab.dns.zone}`, ['127.0.0.1:1'], never);
     expect(view?.reply.kind).toBe('silent');
   });
 
-  test('that will not speak of a zone is unable', async () => {
+  test('that does not serve the zone is reported as `unable`', async () => {
     const [view] = await ask('example.org');
     expect(view?.reply.kind).toBe('unable');
   });

@@ -1,4 +1,4 @@
-/** A test of an application with a database: its report tells of the data of the claim, which is gone by then. */
+/** Tests that the report of a DR test describes the restored volume data, although cleanup has deleted the PVC. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { aClaim, applyTo, untilBound } from '../../../hack/harness/csi-claims.ts';
@@ -38,7 +38,7 @@ const untilEnded = (name: string): Promise<DRExecutionStatus> =>
     return status.finishedAt === undefined ? undefined : status;
   });
 
-test('the data of a claim was there, and it is said how old it was', async () => {
+test('the report shows that a PVC had data, and how old the data was', async () => {
   const namespace = await world.namespace();
   const labels = { app: 'db' };
   const containers = [{ name: 'db', image: 'db', volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
@@ -69,7 +69,7 @@ test('the data of a claim was there, and it is said how old it was', async () =>
     {
       claim: expect.stringMatching(/^PersistentVolumeClaim\/drill-.*\/db$/),
       state: 'HasData',
-      message: expect.stringContaining('it has its data as of'),
+      message: expect.stringContaining('restored with data as of'),
       lost: expect.stringMatching(/^\d+m?s$/),
     },
   ]);

@@ -1,6 +1,6 @@
 /**
- * A recovery point is tested beside what is at work: restored, asked, removed. The shop's own
- * objects and names are the same before and after, and its RPO holds all the while.
+ * Tests DR tests: a recovery point is restored next to production, checked and removed. The shop's own objects are
+ * the same before and after, and its RPO is met throughout.
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -28,8 +28,8 @@ let lab: Lab;
 let antipode: Antipode;
 let shop: Shop;
 let web: Server;
-/** What the restored application was asked. */
-const asked: string[] = [];
+/** The requests that the restored application received. */
+const requests: string[] = [];
 
 const checks = [
   { name: 'the shop answers', http: { service: 'tested/web', path: '/healthz' }, timeout: '5s' },
@@ -81,7 +81,7 @@ const hasEnded = ({ finishedAt }: DRExecutionStatus): boolean => finishedAt !== 
 const messageOf = ({ steps = [] }: DRExecutionStatus, id: string) =>
   steps.find((step) => step.id === id)?.message;
 
-/** What of the shop and of its tests is there, without what changes by itself: what earlier tests have left may go meanwhile. */
+/** Returns the stable fields of the shop's and its DR tests' objects. Leftovers of earlier tests may disappear. */
 async function objectsIn(cluster: LabCluster): Promise<readonly string[]> {
   const kinds =
     'namespaces,deployments,statefulsets,services,configmaps,secrets,ingresses,persistentvolumes,clusterroles';
@@ -97,17 +97,17 @@ async function objectsIn(cluster: LabCluster): Promise<readonly string[]> {
     .toSorted();
 }
 
-const drills = (cluster: LabCluster) =>
+const drTestNamespaces = (cluster: LabCluster) =>
   cluster.kubectl(['get', 'namespaces', '-l', 'antipode.dev/drill', '-o', 'name']);
 const untilNothingIsLeft = () =>
-  waitFor({ what: 'nothing of a test to be left', seconds: 60 }, async () =>
-    (await drills(lab.recovery)) === '' ? true : undefined,
+  waitFor({ what: 'the DR test namespaces to be deleted', seconds: 60 }, async () =>
+    (await drTestNamespaces(lab.recovery)) === '' ? true : undefined,
   );
 
 function listen(): Promise<Server> {
   const server = createServer((request, response) => {
     const { method, url, headers } = request;
-    asked.push(`${method} ${url} ${String(headers['x-test'] ?? '')}`.trim());
+    requests.push(`${method} ${url} ${String(headers['x-test'] ?? '')}`.trim());
     response.statusCode = method === 'POST' ? 201 : 200;
     response.end(method === 'POST' ? '{"id": 7}' : 'ok');
   });
@@ -146,7 +146,7 @@ afterAll(async () => {
   await new Promise((resolve) => web?.close(resolve));
 });
 
-it('before the first recovery point a test is refused at once, with the reason', async () => {
+it('a DR test before the first recovery point is refused immediately, with the reason', async () => {
   await apply(lab.objective, [
     aScenario(lab, { namespace: NAMESPACE, name: 'new', namespaces: ['not-there-yet'] }),
   ]);
@@ -171,29 +171,29 @@ it('before the first recovery point a test is refused at once, with the reason',
   });
 });
 
-describe('a test', () => {
-  it('restores the shop, sees that nothing gets out, asks what its owner wants to know, and leaves nothing', async () => {
+describe('a DR test', () => {
+  it('restores the shop, verifies its isolation, runs the checks, and cleans up', async () => {
     await untilScenario(lab, antipode, key, 'protected', isProtected);
     const before = await Promise.all([lab.source, lab.recovery].map(objectsIn));
     await begin('audit');
     const found = await until('audit', hasEnded);
 
     expect(found).toMatchObject({ phase: 'Succeeded', message: expect.stringContaining('3 checks passed') });
-    expect(messageOf(found, 'prepare')).toContain('nothing gets out');
-    expect(messageOf(found, 'check/the shop answers')).toBe('GET /healthz answered 200: ok');
+    expect(messageOf(found, 'prepare')).toContain('their isolation is verified');
+    expect(messageOf(found, 'check/the shop answers')).toBe('GET /healthz returned 200: ok');
     expect(found.report?.criticalPath?.at(-1)?.id).toMatch(/^restore\//);
     expect(found.report?.network?.map(({ to, latency }) => [to, latency])).toEqual(
       [lab.source, lab.recovery].map(({ name }) => [`the API server of ${name}`, expect.any(String)]),
     );
-    expect(asked.toSorted()).toEqual(['GET /healthz', 'POST /orders?test=1 yes']);
-    expect(await drills(lab.recovery)).toBe('');
+    expect(requests.toSorted()).toEqual(['GET /healthz', 'POST /orders?test=1 yes']);
+    expect(await drTestNamespaces(lab.recovery)).toBe('');
     expect(await Promise.all([lab.source, lab.recovery].map(objectsIn))).toEqual(before);
     const seen = await untilScenario(lab, antipode, key, 'proven', ({ proven }) => proven !== undefined);
     expect(seen).toMatchObject({ activeRegion: lab.source.name, proven: { execution: 'audit' } });
     expect(isProtected(seen)).toBe(true);
   });
 
-  it('ends the same way when the operator is killed in the middle of it', async () => {
+  it('succeeds when the operator is killed during each kind of step', async () => {
     await begin('killed');
     for (const kind of ['Prepare', 'Restore', 'Check', 'Cleanup'] as const) {
       await until(
@@ -204,29 +204,32 @@ describe('a test', () => {
       await antipode.killAndRestart();
     }
     expect(await until('killed', hasEnded)).toMatchObject({ phase: 'Succeeded' });
-    expect(await drills(lab.recovery)).toBe('');
+    expect(await drTestNamespaces(lab.recovery)).toBe('');
   });
 
-  it('that finds the application broken says why, while protection goes on', async () => {
+  it('reports why a broken application failed, and the scenario stays protected', async () => {
     web.closeAllConnections();
     await new Promise((resolve) => web.close(resolve));
     await begin('broken');
     const found = await until('broken', hasEnded);
 
-    expect(found).toMatchObject({ phase: 'Failed', message: expect.stringContaining('is not proven') });
+    expect(found).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringMatching(/The DR test of \S+ failed/),
+    });
     expect(found.message).toContain('check/the shop answers');
-    expect(await drills(lab.recovery)).toBe('');
+    expect(await drTestNamespaces(lab.recovery)).toBe('');
     const seen = await untilScenario(
       lab,
       antipode,
       key,
-      'not proven',
+      'Proven is False',
       (one) => conditionIn(one, 'Proven')?.status === 'False',
     );
     expect(isProtected(seen)).toBe(true);
   });
 
-  it('does not begin where the network lets the application out', async () => {
+  it('restores nothing if the network does not isolate the application', async () => {
     const annotate = (value: string) =>
       lab.recovery.kubectl(['annotate', '--overwrite', 'namespace', 'kube-system', value]);
     await annotate('lab.antipode.dev/policies=ignored');
@@ -241,7 +244,7 @@ describe('a test', () => {
     await untilNothingIsLeft();
   });
 
-  it('gives way to a failover, which does not wait for it', async () => {
+  it('is aborted by a failover, which does not wait for it', async () => {
     await begin('interrupted');
     await until('interrupted', ({ steps = [] }) =>
       steps.some(({ kind, phase }) => kind === 'Restore' && phase === 'Running'),
@@ -250,7 +253,7 @@ describe('a test', () => {
 
     expect(await until('interrupted', hasEnded)).toMatchObject({
       phase: 'Failed',
-      message: expect.stringContaining('moved by DRExecution failover'),
+      message: expect.stringContaining('DRExecution failover is moving the application'),
     });
     expect(await until('failover', hasEnded)).toMatchObject({ phase: 'Succeeded' });
     await untilNothingIsLeft();

@@ -1,4 +1,4 @@
-/** A small application: a database that must be ready first, a web server that uses its Secret, a cache that needs nothing. */
+/** A small application: a database, a web server that depends on it and uses its Secret, and an independent cache. */
 import type { KubeObject } from '../../../src/api/object.ts';
 
 const deployment = (namespace: string, name: string, spec: object): KubeObject => ({

@@ -1,7 +1,6 @@
 /**
- * A scenario with a verified recovery point, ready to be executed, on the lab's
- * real clusters and with the operator's own parts: only the loop that would call
- * the reconciler is the test's, so that a test can kill it wherever it likes.
+ * Sets up a scenario with a verified recovery point on the lab's real clusters, with the operator's own components.
+ * The test replaces only the loop that calls the reconciler, so it can kill the reconciler at any point.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,9 +38,9 @@ export interface Bench {
   readonly source: Cluster;
   readonly recovery: Cluster;
   readonly objective: Cluster;
-  /** Namespace of the application, and of the scenario and executions; not used by any other run. */
+  /** The namespace of the application, the scenario and its executions. It is unique to this run. */
   readonly namespace: string;
-  /** Directory of its recovery points. */
+  /** The directory of the scenario's recovery points. */
   readonly store: string;
   readonly deps: ExecutionDeps;
   /** Events recorded, as `reason: message`. */
@@ -53,7 +52,7 @@ export interface Bench {
 
 interface SetUp {
   readonly stepTimeout?: string;
-  /** Of the application's namespace. */
+  /** Hooks to run in the application's namespace. */
   readonly hooks?: readonly object[];
 }
 
@@ -83,7 +82,7 @@ const specFor = (namespace: string, store: string, lab: Lab, { stepTimeout = '2m
     },
   });
 
-/** @param objects of the application, in the source; capturing waits for none of them */
+/** @param objects the application's objects in the source. The capture does not wait for them to be ready */
 export async function setUp(
   lab: Lab,
   name: string,
@@ -164,9 +163,9 @@ export async function setUp(
     events,
     execute: async (executionName) => {
       const metadata = { name: executionName, namespace };
-      const wish = { scenario: 'shop', kind: 'Failover', reason: 'test' };
+      const executionSpec = { scenario: 'shop', kind: 'Failover', reason: 'test' };
       await objective.apply(
-        { apiVersion: API_VERSION, kind: 'DRExecution', metadata, spec: wish },
+        { apiVersion: API_VERSION, kind: 'DRExecution', metadata, spec: executionSpec },
         { fieldManager: 'test' },
         never,
       );
@@ -174,7 +173,7 @@ export async function setUp(
     },
     status: async (key) => drExecutionStatus.parse((await objective.get(type, key, never))?.['status'] ?? {}),
     close: async () => {
-      // Left there, it would be protected by the operator that a later test starts.
+      // Otherwise the operator of a later test would protect this scenario.
       await lab.objective.kubectl(['-n', namespace, 'delete', 'drx,drs', '--all']);
       await Promise.all([source, recovery, objective].map((cluster) => cluster.close()));
       await rm(store, { recursive: true });
@@ -182,13 +181,13 @@ export async function setUp(
   };
 }
 
-/** Calls one reconciler, as the loop would, until it is done. */
+/** Calls one reconciler repeatedly, as the controller loop would, until it is done. */
 export async function drive(bench: Bench, key: Key, limit = seconds(300)): Promise<DRExecutionStatus> {
   const reconcile = drExecutionReconciler(bench.deps);
   return until(bench, key, limit, () => reconcile(key, never));
 }
 
-/** Calls `pass` until it says that nothing is left to do. */
+/** Calls `pass` until it reports that it is done. */
 export async function until(
   bench: Bench,
   key: Key,
@@ -200,7 +199,8 @@ export async function until(
     const next = await pass();
     const status = await bench.status(key);
     if (next.kind === 'done') return status;
-    if (performance.now() > deadline) throw new Error(`not done in time: ${JSON.stringify(status, null, 1)}`);
+    if (performance.now() > deadline)
+      throw new Error(`the execution timed out: ${JSON.stringify(status, null, 1)}`);
     await systemClock.sleep(next.delay, never);
   }
 }

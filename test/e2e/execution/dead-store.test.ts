@@ -1,4 +1,4 @@
-/** The bucket is lost with the source region: said before, said while it lasts, and no reason to give up. */
+/** Tests a bucket that fails with the source region: the failover reports it and waits instead of giving up. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -34,7 +34,7 @@ afterAll(async () => {
   await bench?.close();
 });
 
-/** The same points in the bucket, and an operator that has them only there. */
+/** Copies the recovery points to the bucket, and returns a bench that reads them only from there. */
 async function inBucket({ deps, store }: Bench): Promise<Bench> {
   const [from, to] = [directoryStore(store), bucketStore(server, BUCKET)];
   for (const key of await from.list('', never))
@@ -43,7 +43,7 @@ async function inBucket({ deps, store }: Bench): Promise<Bench> {
   return { ...bench, deps: { ...deps, engine: () => engine } };
 }
 
-test('case 23, the object store is in the dead region: the failover says which server does not answer, touches nothing, and goes on when it does', async () => {
+test('case 23, the object store is in the failed region: the failover names the unreachable server, changes nothing, and continues when it returns', async () => {
   const operator = await inBucket(bench);
   await Promise.all([lab.source.kill(), server.kill()]);
   const key = await operator.execute('failover');

@@ -1,4 +1,4 @@
-/** Executions on real clusters: to the end, through crashes, and into obstacles. */
+/** Tests executions on real clusters: success, operator crashes, and conflicts. */
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { drExecutionKind, type StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
@@ -31,7 +31,7 @@ const stepOf = (steps: readonly StepStatus[] | undefined, id: string): StepStatu
 };
 const inRecovery = (namespace: string, ...args: string[]) => lab.recovery.kubectl(['-n', namespace, ...args]);
 
-/** Everything the end of a recovery promises, whatever happened on the way. */
+/** Asserts everything that a completed recovery guarantees, whatever happened during it. */
 async function expectRecovered(from: Bench, status: Awaited<ReturnType<Bench['status']>>): Promise<void> {
   const { namespace } = from;
   expect(status).toMatchObject({ phase: 'Succeeded' });
@@ -47,11 +47,11 @@ async function expectRecovered(from: Bench, status: Awaited<ReturnType<Bench['st
   const available = 'jsonpath={.items[*].status.availableReplicas}';
   expect(await inRecovery(namespace, 'get', 'deployments', '-o', available)).toBe('2 2 2');
   const name = stepOf(status.steps, `dns/${namespace}.${lab.dns.zone}`);
-  expect(name.message).toContain('answers 198.51.100.1');
+  expect(name.message).toContain('resolves to 198.51.100.1');
   expect(status.report?.warnings.join(' ')).toContain('NOT been fenced');
 }
 
-test('an execution restores in order, switches the name and reports what it cost', async () => {
+test('an execution restores in order, switches DNS and reports the data loss', async () => {
   bench = await setUp(lab, 'whole', application);
   const key = await bench.execute('failover-1');
   const status = await drive(bench, key);
@@ -61,14 +61,14 @@ test('an execution restores in order, switches the name and reports what it cost
   expect(bench.events.map((event) => event.split(':')[0])).toEqual(['ExecutionStarted', 'Recovered']);
 });
 
-test('an execution goes on to its end when the operator is killed at every step, before and after its effect', async () => {
+test('an execution completes when the operator is killed at every step, before and after its effect', async () => {
   bench = await setUp(lab, 'killed', application);
   const key = await bench.execute('failover-1');
   const { deps } = bench;
   let calls = 0;
   const killed = new Error('killed');
-  // Every pass is a new process. Two of three are killed: at the first look at the lease, before any
-  // effect, or at the last one, after the effects and before their outcome is published.
+  // Every pass is a new process, and two out of three are killed: at the first leadership check, before any
+  // effect, or at the last one, after the effects but before their outcome is published.
   const pass = async () => {
     calls += 1;
     const effects = { left: [0, Number.POSITIVE_INFINITY, 1][calls % 3] ?? 0 };
@@ -84,7 +84,7 @@ test('an execution goes on to its end when the operator is killed at every step,
   expect(calls).toBeGreaterThan(10);
 });
 
-test('an object that is not ours stays as it is and stops what needs it, and nothing else', async () => {
+test('an object that Antipode did not create is left untouched, and blocks only its dependents', async () => {
   bench = await setUp(lab, 'foreign', application);
   const { namespace } = bench;
   await lab.recovery.kubectl(['create', 'namespace', namespace]);
@@ -102,7 +102,7 @@ test('an object that is not ours stays as it is and stops what needs it, and not
   );
 });
 
-test('another execution does what the first one could not', async () => {
+test('a second execution completes what the first could not', async () => {
   bench = await setUp(lab, 'rest', application);
   const { namespace } = bench;
   await lab.recovery.kubectl(['create', 'namespace', namespace]);
@@ -113,7 +113,7 @@ test('another execution does what the first one could not', async () => {
   await expectRecovered(bench, await drive(bench, await bench.execute('second')));
 });
 
-test('a full recovery region is waited for with the obstacle shown, then given up on, and independent units are kept', async () => {
+test('a step that exceeds a quota times out and reports the quota, and independent units are kept', async () => {
   bench = await setUp(lab, 'quota', application, { stepTimeout: '30s' });
   const { namespace } = bench;
   await lab.recovery.kubectl(['create', 'namespace', namespace]);
@@ -129,7 +129,7 @@ test('a full recovery region is waited for with the obstacle shown, then given u
   expect(bench.events.some((event) => event.startsWith('StepFailed'))).toBe(true);
 });
 
-test('a second execution is refused while one runs, and both may not start at the same moment', async () => {
+test('of two executions that start at the same time, one runs and the other is refused', async () => {
   bench = await setUp(lab, 'twice', application);
   const keys = [await bench.execute('one'), await bench.execute('two')];
   const reconcile = drExecutionReconciler(bench.deps);
@@ -142,7 +142,7 @@ test('a second execution is refused while one runs, and both may not start at th
   expect(refused[0]?.message).toContain('OneExecutionAtATime');
 });
 
-test('a journal that was written meanwhile is not overwritten by who read it before', async () => {
+test('a stale write does not overwrite a newer journal', async () => {
   bench = await setUp(lab, 'stale', application);
   const key = await bench.execute('failover-1');
   const reconcile = drExecutionReconciler(bench.deps);
@@ -156,7 +156,7 @@ test('a journal that was written meanwhile is not overwritten by who read it bef
   expect(await bench.status(key)).toMatchObject({ phase: 'Running' });
 });
 
-test('a scenario that has failed over is not restored over again', async () => {
+test('a scenario that has already failed over is not restored again', async () => {
   bench = await setUp(lab, 'again', application);
   const { objective, namespace } = bench;
   const type = { ...resourceOf(drExecutionKind), resource: 'drscenarios', kind: 'DRScenario' };

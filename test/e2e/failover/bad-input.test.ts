@@ -1,4 +1,4 @@
-/** What users and the world get wrong: each time a plain message, and nothing that was protected is lost. */
+/** Tests user errors and broken environments: each is reported clearly, and nothing that was protected is lost. */
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -42,7 +42,7 @@ const until = (name: string, what: string, accept: (status: Fields) => boolean, 
 const declare = (name: string, namespaces: readonly string[], spec: Fields = {}) =>
   apply(lab.objective, [aScenario(lab, { namespace: NAMESPACE, name, namespaces, spec })]);
 
-/** A namespace with one ConfigMap in the source, protected by a scenario of the same name. */
+/** Creates a namespace with one ConfigMap in the source, and protects it with a scenario of the same name. */
 async function protectedNamespace(name: string, spec: Fields = {}): Promise<Fields> {
   await apply(lab.source, [aNamespace(name), aConfigMap(name, 'settings')]);
   await declare(name, [name], spec);
@@ -62,9 +62,9 @@ function execute(scenario: string) {
 
 const ended = (scenario: string) => untilExecuted(lab.objective, { namespace: NAMESPACE, scenario }, 180);
 
-/** The message of the first step that is running and blocked. */
+/** Waits for a step message that contains `part`, and returns it. */
 const stepMessage = (scenario: string, part: string) =>
-  waitFor({ what: `a step of ${scenario} to say "${part}"`, seconds: 120 }, async () => {
+  waitFor({ what: `a step of ${scenario} to report "${part}"`, seconds: 120 }, async () => {
     const [execution] = await executionsOf(lab.objective, { namespace: NAMESPACE, scenario });
     return execution?.status.steps
       ?.map(({ message }) => message ?? '')
@@ -72,11 +72,11 @@ const stepMessage = (scenario: string, part: string) =>
   });
 
 describe('a scenario', () => {
-  it('that names an unknown region is not accepted, with the known ones and the remedy', async () => {
+  it('with an unknown region is rejected, and the message lists the known regions and the fix', async () => {
     await declare('unknown-region', ['default'], { recovery: { region: 'atlantis' } });
     const status = await until(
       'unknown-region',
-      'judged',
+      'evaluated',
       (seen) => conditionIn(seen, 'Accepted') !== undefined,
     );
     expect(conditionIn(status, 'Accepted')).toMatchObject({
@@ -86,7 +86,7 @@ describe('a scenario', () => {
     });
   });
 
-  it('that is edited badly keeps what was accepted, and goes on protecting', async () => {
+  it('keeps its accepted spec and stays protected after an invalid edit', async () => {
     const before = await protectedNamespace('bad-edit');
     await declare('bad-edit', ['bad-edit'], { recovery: { region: 'atlantis' } });
     const rejected = await until(
@@ -94,7 +94,7 @@ describe('a scenario', () => {
       'rejected',
       (seen) => conditionIn(seen, 'Accepted')?.status === 'False',
     );
-    expect(conditionIn(rejected, 'Accepted')?.message).toContain('generation 1 stays in force');
+    expect(conditionIn(rejected, 'Accepted')?.message).toContain('generation 1 remains in effect');
     expect(rejected['acceptedSpec']).toEqual(before['acceptedSpec']);
     await apply(lab.source, [aConfigMap('bad-edit', 'settings', { a: 'changed' })]);
     await until(
@@ -104,7 +104,7 @@ describe('a scenario', () => {
     );
   });
 
-  it('whose new edge names nothing keeps what was accepted, goes on protecting, and takes it when there is what it names', async () => {
+  it('keeps its accepted spec while a new edge names a missing object, and accepts the edge once the object exists', async () => {
     const name = 'bad-edge-edit';
     const before = await protectedNamespace(name);
     const edges = [{ before: `ConfigMap/${name}/settings`, after: `ConfigMap/${name}/late` }];
@@ -112,7 +112,7 @@ describe('a scenario', () => {
     const verdicts: unknown[] = [];
     const isRefused = (seen: Fields) => conditionIn(seen, 'Accepted')?.reason === 'UnknownDependency';
     const rejected = await until(name, 'rejected', isRefused);
-    expect(conditionIn(rejected, 'Accepted')?.message).toContain('generation 1 stays in force');
+    expect(conditionIn(rejected, 'Accepted')?.message).toContain('generation 1 remains in effect');
     await apply(lab.source, [aConfigMap(name, 'settings', { a: 'changed' })]);
     const after = await until(name, 'captured again', (seen) => {
       verdicts.push(conditionIn(seen, 'Accepted')?.status);
@@ -125,23 +125,27 @@ describe('a scenario', () => {
     expect(at(taken, 'acceptedSpec', 'dependencies', 'edges')).toEqual(edges);
   });
 
-  it('whose edge names what has been deleted in the source goes on without it, and says so', async () => {
+  it('ignores an edge whose object was deleted in the source, with a warning', async () => {
     const name = 'gone-edge';
     await apply(lab.source, [aNamespace(name), aConfigMap(name, 'settings'), aConfigMap(name, 'early')]);
     const edges = [{ before: `ConfigMap/${name}/early`, after: `ConfigMap/${name}/settings` }];
     await declare(name, [name], { dependencies: { edges } });
     const before = await until(name, 'Protected', ({ phase }) => phase === 'Protected');
     await lab.source.kubectl(['-n', name, 'delete', 'configmap', 'early']);
-    const after = await until(name, 'captured without it', (seen) => pointOf(seen) !== pointOf(before));
+    const after = await until(
+      name,
+      'captured without the deleted object',
+      (seen) => pointOf(seen) !== pointOf(before),
+    );
     expect(JSON.stringify(at(after, 'graph', 'warnings'))).toContain(`ConfigMap/${name}/early`);
     expect(conditionIn(after, 'Accepted')?.status).toBe('True');
   });
 
-  it('whose namespace is missing in the source says which', async () => {
+  it('reports which of its namespaces is missing in the source', async () => {
     await declare('no-namespace', ['never-made']);
     const status = await until(
       'no-namespace',
-      'judged',
+      'evaluated',
       (seen) => conditionIn(seen, 'Replicated')?.status === 'False',
     );
     expect(conditionIn(status, 'Replicated')).toMatchObject({
@@ -150,13 +154,13 @@ describe('a scenario', () => {
     });
   });
 
-  it('whose edge names nothing says which edge', async () => {
+  it('reports which edge names an unknown object', async () => {
     await apply(lab.source, [aNamespace('bad-edge'), aConfigMap('bad-edge', 'settings')]);
     const edges = [{ before: 'ConfigMap/bad-edge/settings', after: 'Deployment/bad-edge/typo' }];
     await declare('bad-edge', ['bad-edge'], { dependencies: { edges } });
     const status = await until(
       'bad-edge',
-      'judged',
+      'evaluated',
       (seen) => conditionIn(seen, 'Accepted')?.status === 'False',
     );
     expect(conditionIn(status, 'Accepted')).toMatchObject({
@@ -167,9 +171,9 @@ describe('a scenario', () => {
 });
 
 describe('a store', () => {
-  it('that is not a directory fails the capture with its path and the remedy, and earlier points stay', async () => {
+  it('that is not a directory fails the capture with its path, and the last recovery point is kept', async () => {
     const path = join(antipode.storeDir, '..', 'own-store');
-    // A link, which can be replaced at once: between two steps a capture would make the directory anew.
+    // A symlink can be replaced atomically. Otherwise a capture could recreate the directory in between.
     const [directory, file, link] = [`${path}-directory`, `${path}-file`, `${path}-link`];
     await mkdir(directory);
     await writeFile(file, 'in the way');
@@ -196,7 +200,7 @@ describe('a store', () => {
 });
 
 describe('a failover', () => {
-  it('into a namespace with a foreign object of the same name touches nothing and names it', async () => {
+  it('reports an existing object that Antipode did not create, and leaves it untouched', async () => {
     await protectedNamespace('foreign');
     await apply(lab.recovery, [aNamespace('foreign'), aConfigMap('foreign', 'settings', { mine: 'yes' })]);
     await execute('foreign');
@@ -209,7 +213,7 @@ describe('a failover', () => {
     expect(kept.data).toEqual({ mine: 'yes' });
   });
 
-  it('into a full recovery cluster names the quota, waits, and goes on when there is room', async () => {
+  it('reports an exhausted quota, waits, and continues once the quota is raised', async () => {
     await protectedNamespace('full');
     const quota = { namespace: 'full', name: 'tight', resource: 'configmaps' } as const;
     await namespaceWithQuota(lab.recovery, { ...quota, most: 1 });
@@ -251,7 +255,7 @@ describe('a failover', () => {
     });
   });
 
-  it('while the source is alive says that it was not fenced', async () => {
+  it('warns that a source that is still running was not fenced', async () => {
     await protectedNamespace('unfenced');
     await execute('unfenced');
     const { status } = await ended('unfenced');
@@ -259,7 +263,7 @@ describe('a failover', () => {
     expect(status.report?.warnings.join('\n')).toContain('NOT been fenced');
   });
 
-  it('of a name that another external-dns owner holds fails at DNS and names the owner', async () => {
+  it('fails at the DNS step if another external-dns owns the record, and names that owner', async () => {
     const hostname = 'held.dr.test';
     await lab.dns.seedForeignRecord(hostname, '127.9.9.9', 'somebody-else');
     await protectedNamespace('held', {

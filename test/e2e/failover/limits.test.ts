@@ -1,4 +1,4 @@
-/** A region with more scenarios than may fail over by themselves: who is first, who waits, and how a person goes past. */
+/** Tests the limits on automatic failovers: the order of the queue, and how a manual failover bypasses it. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { executionsOf, untilExecuted } from '../../../hack/harness/executions.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -16,7 +16,7 @@ import {
 } from '../support/antipode.ts';
 
 const namespace = 'limits-dr';
-/** The least important first, by name and by age. */
+/** In ascending priority, so that ordering by name or by age would give the wrong result. */
 const SCENARIOS = ['blog', 'crm', 'pay'];
 let lab: Lab;
 let antipode: Antipode;
@@ -48,14 +48,14 @@ afterAll(async () => {
 
 const kubectl = (...args: string[]) => lab.objective.kubectl(['-n', namespace, ...args]);
 
-const untilBlogSays = (words: string) =>
-  waitFor({ what: `the failover of blog to say "${words}"`, seconds: 120 }, async () =>
+const untilBlogReports = (words: string) =>
+  waitFor({ what: `the failover of blog to report "${words}"`, seconds: 120 }, async () =>
     (await executionsOf(lab.objective, { namespace, scenario: 'blog' })).find(
       ({ status }) => status.message?.includes(words) === true,
     ),
   );
 
-it('fails over by priority, holds the rest over a restart, and lets a person go past', async () => {
+it('fails over by priority, keeps the queue across a restart, and lets a manual failover bypass it', async () => {
   await lab.source.kill();
   const pay = await untilExecuted(lab.objective, { namespace, scenario: 'pay' }, 180);
   const crm = await untilExecuted(lab.objective, { namespace, scenario: 'crm' }, 180);
@@ -63,9 +63,9 @@ it('fails over by priority, holds the rest over a restart, and lets a person go 
   expect(Date.parse(crm.status.startedAt ?? '')).toBeGreaterThan(Date.parse(pay.status.startedAt ?? ''));
 
   await antipode.killAndRestart();
-  // Only the new operator can say this priority.
+  // Only the restarted operator can report this priority.
   await kubectl('patch', 'drs', 'blog', '--type=merge', '-p', '{"spec":{"priority":7}}');
-  const blog = await untilBlogSays('in place 1 with priority 7');
+  const blog = await untilBlogReports('queued at position 1 with priority 7');
   expect(conditionIn(blog.status, 'Admitted')?.reason).toBe('FailoversPerHour');
 
   await apply(lab.objective, [

@@ -1,4 +1,4 @@
-/** The operator is killed at every step of a failover, as `kill -9` does, and each time another goes on. */
+/** Kills the operator with SIGKILL at every step of a failover. Each time, the restarted operator must resume it. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -58,7 +58,7 @@ afterAll(async () => {
 });
 
 describe('an operator that is killed at every step', () => {
-  it('resumes each time, repeats no effect and reports the whole', { timeout: 900_000 }, async () => {
+  it('resumes each time, repeats no effect and completes every step', { timeout: 900_000 }, async () => {
     const journals = await followJournals();
     await apply(lab.objective, [
       {
@@ -89,18 +89,18 @@ describe('an operator that is killed at every step', () => {
     });
     expect(ended.phase).toBe('Succeeded');
     expect(ended.steps.filter(({ phase }) => phase !== 'Succeeded')).toEqual([]);
-    expect(repeated, 'steps that were done again after they had ended').toEqual([]);
+    expect(repeated, 'steps that ran again after they had finished').toEqual([]);
     expect(
       ended.steps.map(({ id }) => id).filter((id) => !killedAt.has(id)),
-      'steps at which it was not killed',
+      'steps during which the operator was not killed',
     ).toEqual([]);
     await expectAppliedOnce();
   });
 });
 
 /**
- * Every journal that is published from now on, in order: a step lasts less than a look at it takes, and a test
- * that stands still for a moment is not to miss one.
+ * Collects every published journal from now on, in order. Polling would miss steps, because a step can finish faster
+ * than one poll, or while the test is stalled.
  */
 async function followJournals(): Promise<DRExecutionStatus[]> {
   const journals: DRExecutionStatus[] = [];
@@ -108,14 +108,14 @@ async function followJournals(): Promise<DRExecutionStatus[]> {
   const onChange = ({ name }: { readonly name: string }): void => {
     journals.push(drExecutionStatus.parse(informer.get({ namespace, name })?.['status'] ?? {}));
   };
-  // Ends when its cluster is closed.
+  // The informer stops when the client is closed.
   const { signal } = new AbortController();
   const informer = objective.informer(resourceOf(drExecutionKind), { namespace, onChange }, signal);
   await informer.synced(signal);
   return journals;
 }
 
-/** A workload that had been replaced or changed again would be of a later generation and have more than one ReplicaSet. */
+/** A workload that was applied again with changes would have a later generation and more than one ReplicaSet. */
 async function expectAppliedOnce(): Promise<void> {
   for (const namespace of shop.namespaces) {
     const list: { items: KubeObject[] } = JSON.parse(

@@ -1,4 +1,4 @@
-/** The promise as a whole: a shop is protected, its region is really killed, and it comes back elsewhere. */
+/** Tests a full region loss: a shop is protected, its region is killed, and it recovers in the other region. */
 
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
@@ -68,14 +68,16 @@ beforeAll(async () => {
     }),
   ]);
   await untilScenario(lab, antipode, { ...KEY, name: KEY.scenario }, 'Protected', isProtected);
-  await waitFor({ what: `${HOSTNAME} to answer with the source`, seconds: 120 }, async () =>
+  await waitFor({ what: `${HOSTNAME} to resolve to the source`, seconds: 120 }, async () =>
     (await askAuthority(lab.dns.server, HOSTNAME))?.[0]?.startsWith('127.1.') === true ? true : undefined,
   );
   killedAtWall = Date.now();
   await lab.source.kill();
-  // It is away when the region is lost, and there when the next thing is to be told.
-  const isMissed = waitFor({ what: 'the receiver to be missed', seconds: FAILED_FOR + 180 }, async () =>
-    (await antipode.log()).includes('receiver hook is not told') ? true : undefined,
+  // The receiver is down when the region fails, and starts after the first failed delivery.
+  const isMissed = waitFor(
+    { what: 'a failed delivery to the receiver', seconds: FAILED_FOR + 180 },
+    async () =>
+      (await antipode.log()).includes('cannot deliver notifications to receiver hook:') ? true : undefined,
   );
   const executed = untilExecuted(lab.objective, KEY, FAILED_FOR + 180).catch(async (error: unknown) => {
     console.log(
@@ -95,7 +97,7 @@ afterAll(async () => {
 });
 
 describe('a region that is killed', () => {
-  it('is really dead: nothing listens on its API server any more', async () => {
+  it('is really down: its API server refuses connections', async () => {
     const { server } = JSON.parse(
       await lab.recovery.kubectl([
         '--kubeconfig',
@@ -137,7 +139,7 @@ describe('a region that is killed', () => {
     recordTiming('failover: achieved RPO', Number(report?.achievedRpoMillis));
   });
 
-  it('answers with the address of the recovery region', async () => {
+  it('has its DNS record switched to the recovery region', async () => {
     const [front] = shop.namespaces;
     const service: { status: { loadBalancer: { ingress: { ip: string }[] } } } = JSON.parse(
       await lab.recovery.kubectl(['-n', front, 'get', 'service', 'web', '-o', 'json']),
@@ -147,7 +149,7 @@ describe('a region that is killed', () => {
     expect(await askAuthority(lab.dns.server, HOSTNAME)).toEqual([fresh]);
   });
 
-  it('starts nothing before what it depends on was ready', () => {
+  it('starts no step before its dependencies are ready', () => {
     const steps = new Map((execution.status.steps ?? []).map((step) => [step.id, step]));
     let compared = 0;
     for (const step of steps.values()) {
@@ -163,7 +165,7 @@ describe('a region that is killed', () => {
     expect(orders?.needs).toContain(`restore/StatefulSet.apps/${shop.namespaces[1]}/db`);
   });
 
-  it('says plainly that the data in volumes was not restored', () => {
+  it('warns that the volume data was not restored', () => {
     expect(execution.status.report?.warnings.join('\n')).toContain(
       `PersistentVolumeClaim/${shop.namespaces[1]}/data-db-0`,
     );
@@ -182,7 +184,7 @@ describe('a region that is killed', () => {
   });
 });
 
-describe('what was recovered', () => {
+describe('the recovered application', () => {
   let after: ReadonlyMap<string, KubeObject>;
   beforeAll(async () => {
     after = await objectsOf(lab.recovery, shop.namespaces);
@@ -194,7 +196,7 @@ describe('what was recovered', () => {
     for (const [key, { data, type }] of secrets) expect(after.get(key), key).toMatchObject({ data, type });
   });
 
-  it('has everything but what controllers and clusters make themselves and what had run to its end', () => {
+  it('has every object except generated ones and completed Jobs', () => {
     const missing = [...before.keys()].filter(
       (key) =>
         !after.has(key) &&
@@ -203,7 +205,7 @@ describe('what was recovered', () => {
     expect(missing).toEqual([`Job/${shop.namespaces[0]}/migrate`]);
   });
 
-  it('has no orphan ReplicaSet and exactly the Pods that its workloads ask for', async () => {
+  it('has no orphaned ReplicaSet and exactly the Pods that its workloads specify', async () => {
     const replicaSets = [...after].filter(([key]) => key.startsWith('ReplicaSet/'));
     expect(replicaSets.length).toBe(6);
     for (const [key, set] of replicaSets) {
@@ -216,7 +218,7 @@ describe('what was recovered', () => {
     expect(pods.length).toBe(15);
   });
 
-  it('replays nothing that the source server had set', () => {
+  it('has none of the fields that the source API server assigned', () => {
     const copies = [...before].flatMap(([key, source]) => {
       const copy = after.get(key);
       return copy === undefined ? [] : [{ key, source, copy }];
@@ -238,11 +240,11 @@ describe('what was recovered', () => {
   });
 });
 
-describe('what the operator tells', () => {
-  it('reaches a receiver that was away when the region was lost, in order, once and signed', async () => {
+describe('the operator', () => {
+  it('notifies a receiver that was down when the region failed: in order, once and signed', async () => {
     const story = ['region.failed', 'failover.started', 'failover.names-moved', 'failover.ended'];
     const types = story.map((type) => `dev.antipode.${type}.v1`);
-    await waitFor({ what: 'the end of the failover to be told', seconds: 60 }, async () =>
+    await waitFor({ what: 'the failover.ended notification', seconds: 60 }, async () =>
       receiver.events.some(({ type }) => type === types.at(-1)) ? true : undefined,
     );
 
@@ -251,7 +253,7 @@ describe('what the operator tells', () => {
     expect(receiver.events.filter(({ isSigned }) => !isSigned)).toEqual([]);
   });
 
-  it('exports the objectives and what was achieved', async () => {
+  it('exports the objectives and the achieved values', async () => {
     const metrics = await antipode.operator().metrics();
     const scenario = `${KEY.namespace}/${KEY.scenario}`;
     for (const line of [
@@ -282,7 +284,7 @@ describe('what the operator tells', () => {
     }
   });
 
-  it('tells the story in Events', async () => {
+  it('records an Event for each stage', async () => {
     const events = await lab.objective.kubectl([
       '-n',
       KEY.namespace,
@@ -299,7 +301,7 @@ describe('what the operator tells', () => {
 const specOf = (object: KubeObject | undefined): Record<string, unknown> =>
   (object?.['spec'] ?? {}) as Record<string, unknown>;
 
-/** Everything in the namespaces, by `Kind/namespace/name`, Events and Leases apart. */
+/** Returns all objects in the namespaces by `Kind/namespace/name`, except Events and Leases. */
 async function objectsOf(
   cluster: LabCluster,
   namespaces: readonly string[],

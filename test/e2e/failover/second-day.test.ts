@@ -1,4 +1,4 @@
-/** What comes after: a failover that ended half done, and a scenario of which only the store still knows. */
+/** Tests the aftermath of failures: a partly completed failover, and scenarios that were deleted and recreated. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { askAuthority } from '../../../hack/harness/dns.ts';
 import { type ExecutionSight, untilExecuted } from '../../../hack/harness/executions.ts';
@@ -37,7 +37,7 @@ const isProtected = ({ phase }: Fields): boolean => phase === 'Protected';
 const until = (name: string, what: string, accept: (status: Fields) => boolean, seconds?: number) =>
   untilScenario(lab, antipode, { namespace: NAMESPACE, name }, what, accept, seconds);
 
-/** A scenario of a namespace of its own name with one ConfigMap. */
+/** Creates a scenario that protects the namespace of the same name. */
 async function declare(name: string, spec: Fields = {}): Promise<void> {
   await apply(lab.objective, [aScenario(lab, { namespace: NAMESPACE, name, namespaces: [name], spec })]);
 }
@@ -81,17 +81,17 @@ const dnsOf = (name: string): Fields => ({
   authoritativeServers: [lab.dns.server],
 });
 const answerOf = (name: string) => askAuthority(lab.dns.server, hostnameOf(name));
-const answering = (name: string, address: string) =>
-  waitFor({ what: `${hostnameOf(name)} to answer ${address}`, seconds: 120 }, async () => {
+const untilResolves = (name: string, address: string) =>
+  waitFor({ what: `${hostnameOf(name)} to resolve to ${address}`, seconds: 120 }, async () => {
     const answer = await answerOf(name);
     return answer?.includes(address) === true ? answer : undefined;
   });
-const isAway = (seen: Fields): boolean => conditionIn(seen, 'DNSReady')?.reason === 'NamesElsewhere';
+const isDnsDiverted = (seen: Fields): boolean => conditionIn(seen, 'DNSReady')?.reason === 'NamesElsewhere';
 
-describe('a failover that has moved the names and failed after that', () => {
+describe('a failover that failed after switching DNS', () => {
   const name = 'half-done';
 
-  it('leaves them where they are, also after a restart, and says how to go on and how to go back', async () => {
+  it('leaves DNS unchanged, even after a restart, and explains how to finish or go back', async () => {
     const hooks = [
       {
         name: 'reindex',
@@ -102,57 +102,65 @@ describe('a failover that has moved the names and failed after that', () => {
       },
     ];
     await protect(name, {
-      // Of every step: those before the hook must have had the time to succeed.
+      // This applies to every step, so it must be long enough for the steps before the hook.
       failover: { stepTimeout: '20s' },
       replication: { hooks },
       dns: dnsOf(name),
     });
-    await answering(name, SOURCE);
+    await untilResolves(name, SOURCE);
 
     const { status } = await failOver(name);
 
     expect(status.phase).toBe('Failed');
     expect(await inRecovery(name)).toBe('green');
-    await answering(name, RECOVERY);
-    await until(name, 'told that names are elsewhere', isAway);
+    await untilResolves(name, RECOVERY);
+    await until(name, 'DNSReady reports NamesElsewhere', isDnsDiverted);
     await antipode.killAndRestart();
     await apply(lab.source, [{ ...aNamespace(name), metadata: { name, labels: { changed: 'yes' } } }]);
-    const held = await until(name, 'held', (seen) => conditionIn(seen, 'Protected')?.status === 'False');
+    const held = await until(
+      name,
+      'not protected',
+      (seen) => conditionIn(seen, 'Protected')?.status === 'False',
+    );
     expect(conditionIn(held, 'DNSReady')?.message).toMatch(/create another DRExecution.*annotate service/);
     expect(await answerOf(name)).toEqual([RECOVERY]);
   });
 
-  it('gives them back to the source when a person says so, and protects it again', async () => {
-    const seen = await until(name, 'judged', (status) => conditionIn(status, 'DNSReady') !== undefined);
+  it('switches DNS back and protects the source again when the user runs the suggested command', async () => {
+    const seen = await until(
+      name,
+      'has a DNSReady condition',
+      (status) => conditionIn(status, 'DNSReady') !== undefined,
+    );
     const command = /kubectl (-n \S+ annotate service -l \S+ --overwrite \S+)/.exec(
       conditionIn(seen, 'DNSReady')?.message ?? '',
     )?.[1];
     await lab.objective.kubectl((command ?? '').replace(/[.,]$/, '').split(' '));
 
-    expect(await answering(name, SOURCE)).toEqual([SOURCE]);
+    expect(await untilResolves(name, SOURCE)).toEqual([SOURCE]);
     await until(name, 'Protected again', isProtected);
   });
 });
 
-describe('a scenario that was made anew after a failover', () => {
-  it('touches no name, and says that they are elsewhere', async () => {
+describe('a scenario that was recreated after a failover', () => {
+  it('leaves DNS unchanged, and reports that the records point to the other region', async () => {
     const name = 'made-anew-after';
     await protect(name, { dns: dnsOf(name) });
-    await answering(name, SOURCE);
+    await untilResolves(name, SOURCE);
     expect((await failOver(name)).status.phase).toBe('Succeeded');
-    await answering(name, RECOVERY);
+    await untilResolves(name, RECOVERY);
 
     await lab.objective.kubectl(['-n', NAMESPACE, 'delete', 'drs', name]);
     await declare(name, { dns: dnsOf(name) });
 
-    const seen = await until(name, 'told that names are elsewhere', isAway);
-    expect(conditionIn(seen, 'DNSReady')?.message).toContain('exchange source and recovery');
+    const seen = await until(name, 'DNSReady reports NamesElsewhere', isDnsDiverted);
+    expect(conditionIn(seen, 'DNSReady')?.message).toContain('swap source and recovery');
     expect(await answerOf(name)).toEqual([RECOVERY]);
   });
 });
 
-describe('a scenario that was made anew while its source is down, with nothing left but its store,', () => {
-  it('is recovered from what its store has, with a warning that nobody has compared it', async () => {
+describe('a scenario that was recreated from its store alone while its source is down', () => {
+  it('is recovered from the store, with a warning that the recovery point is unverified', async () => {
     const name = 'made-anew';
     await protect(name);
     await lab.objective.kubectl(['-n', NAMESPACE, 'delete', 'drs', name]);
@@ -164,12 +172,18 @@ describe('a scenario that was made anew while its source is down, with nothing l
     });
 
     await declare(name);
-    const listed = await until(name, 'told of its points', (seen) => seen['recoveryPoints'] !== undefined);
+    const listed = await until(
+      name,
+      'lists its recovery points',
+      (seen) => seen['recoveryPoints'] !== undefined,
+    );
     expect(conditionIn(listed, 'Protected')?.status).toBe('False');
     const { status } = await failOver(name);
 
     expect(status.phase).toBe('Succeeded');
     expect(await inRecovery(name)).toBe('green');
-    expect(status.report?.warnings).toContainEqual(expect.stringMatching(/read back whole.*NOT compared/));
+    expect(status.report?.warnings).toContainEqual(
+      expect.stringMatching(/was read completely.*has not verified it against the source/),
+    );
   });
 });

@@ -1,4 +1,4 @@
-/** A database that is slow to become ready: what depends on it waits, whatever else there is does not. */
+/** Tests a database that is slow to become ready: its dependents wait, and everything else is restored. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilExecuted } from '../../../hack/harness/executions.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
@@ -17,7 +17,7 @@ import {
 } from '../support/antipode.ts';
 
 const KEY = { namespace: 'slow-dr', scenario: 'shop' };
-/** The database asks for a node with this label; for now only the source has one. */
+/** The database needs a node with this label. At first only the source has one. */
 const DISK = 'test.example.com/disk';
 let lab: Lab;
 let antipode: Antipode;
@@ -83,7 +83,7 @@ const phaseOf = ({ steps = [] }: DRExecutionStatus, id: string) =>
   steps.find((step) => step.id === id)?.phase;
 
 describe('a database that is slow to become ready', () => {
-  it('holds up what depends on it and nothing else, and a person may hold that up longer', async () => {
+  it('delays only its dependents, which a pause can delay further', async () => {
     const [front, data] = shop.namespaces;
     await apply(lab.objective, [
       {
@@ -93,9 +93,9 @@ describe('a database that is slow to become ready', () => {
         spec: { scenario: KEY.scenario, kind: 'Failover' },
       },
     ]);
-    // What does not need the database is recovered to its end while the database is still waited for.
+    // Units that do not depend on the database are fully recovered while it is still not ready.
     await waitFor(
-      { what: 'the queue and redis to be ready, and the database to be there', seconds: 180 },
+      { what: 'the queue and redis to be ready, and the database to exist', seconds: 180 },
       async () => {
         if (!(await namesIn(data)).includes('statefulset.apps/db')) return undefined;
         await lab.recovery.kubectl(['-n', data, 'rollout', 'status', 'deployment/redis', '--timeout=1s']);
@@ -103,10 +103,10 @@ describe('a database that is slow to become ready', () => {
       },
     );
     const early = await namesIn(front);
-    // The shop's common ConfigMap names the database's host, so all five services wait for it, orders by name as well.
+    // The shared ConfigMap names the database host, so all five services wait. `orders` also has an explicit edge.
     expect(early).not.toContain('deployment.apps/orders');
 
-    // People may want to look at the database before anything writes to it.
+    // An administrator may want to inspect the database before anything writes to it.
     await control({ paused: true });
     await label(lab.recovery, `${DISK}=fast`);
     const held = await waitFor({ what: 'the database to be restored', seconds: 180 }, async () => {

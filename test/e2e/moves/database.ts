@@ -1,4 +1,4 @@
-/** The smallest application with data: the Deployment `db`, which mounts the claim `db`. */
+/** A minimal stateful application: the Deployment `db`, which mounts the PVC `db`. */
 
 import { readRows, startWriter } from '../../../hack/harness/writer.ts';
 import type { Fields } from '../../../src/api/fields.ts';
@@ -12,7 +12,7 @@ export function aDatabase(namespace: string): Fields {
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { namespace, name: 'db' }, spec };
 }
 
-/** Adds a few rows to a volume. @returns how many it has then */
+/** Adds a few rows to a volume. @returns the total number of rows */
 export async function addRows(path: string): Promise<number> {
   const writer = await startWriter(path, { rowsPerSecond: 200 });
   await writer.reached(5);

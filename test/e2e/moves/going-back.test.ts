@@ -1,4 +1,4 @@
-/** Moves that do not go as planned, of an application that shares its namespace with others. */
+/** Tests rollbacks and interrupted moves of an application that shares its namespace with other workloads. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
@@ -20,8 +20,8 @@ const NAMESPACE = 'shared-place';
 const KEY = { namespace: 'shared-place-dr', name: 'mine' };
 const MINE = { team: 'mine' };
 const IS_RESTORED = "'antipode.dev/scenario' in object.metadata.labels";
-const PATIENT = { timeout: 90_000, interval: 400 };
-/** Of the application, for LimitRanges in its namespace. */
+const POLLING = { timeout: 90_000, interval: 400 };
+/** The application's admission webhook for LimitRanges in its namespace. */
 const WEBHOOK = {
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'ValidatingWebhookConfiguration',
@@ -43,10 +43,11 @@ let scenario: Scenario;
 
 const home = (...args: string[]) => lab.source.kubectl(['-n', NAMESPACE, ...args]);
 const expectApps = (cluster: LabCluster, apps: readonly string[]) =>
-  vi.waitFor(async () => expect(await appsIn(cluster, NAMESPACE)).toEqual(apps), PATIENT);
+  vi.waitFor(async () => expect(await appsIn(cluster, NAMESPACE)).toEqual(apps), POLLING);
 const failurePolicyIn = (cluster: LabCluster) =>
   cluster.kubectl(['get', WEBHOOK.kind, NAMESPACE, '-o', 'jsonpath={.webhooks[0].failurePolicy}']);
-const waitsForNames = ({ message = '' }: DRExecutionStatus) => message.includes('all is done but the names');
+const awaitsDnsCutover = ({ message = '' }: DRExecutionStatus) =>
+  message.includes('only the DNS cutover remains');
 
 function declare() {
   const records = [
@@ -58,7 +59,7 @@ function declare() {
   ];
   const spec = {
     resources: { namespaces: [NAMESPACE], labelSelector: { matchLabels: MINE } },
-    // Its Pod finds no node, so that it is at work all the time.
+    // The Job's Pod cannot be scheduled, so the Job never finishes.
     dependencies: {
       readiness: [
         { name: 'long', match: "object.kind == 'Job'", ready: 'true' },
@@ -115,7 +116,7 @@ afterAll(async () => {
     await cluster.kubectl(['delete', WEBHOOK.kind, NAMESPACE, '--ignore-not-found']);
 });
 
-test('a Switchover of which something fails goes back by itself, and Pods of others never notice', async () => {
+test('a failed Switchover rolls back automatically, without affecting the Pods of other workloads', async () => {
   const otherPod = async () =>
     (await objectsIn(lab.source, 'pods', [NAMESPACE])).find(
       ({ metadata }) => metadata.labels?.['app'] === 'web-other',
@@ -126,7 +127,7 @@ test('a Switchover of which something fails goes back by itself, and Pods of oth
 
   expect([phase, message]).toEqual([
     'Failed',
-    expect.stringMatching(/^went back: eu-west is open again.*broken/),
+    expect.stringMatching(/^rolled back: eu-west is unfenced.*broken/),
   ]);
   await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
   expect(await appsIn(lab.recovery, NAMESPACE)).toEqual([]);
@@ -136,9 +137,9 @@ test('a Switchover of which something fails goes back by itself, and Pods of oth
   await scenario.untilProtectedIn(lab.source);
 });
 
-test('a closed region lets Pods of others start, and none of the scenario', async () => {
+test('a fenced region admits the Pods of other workloads, but none of the scenario', async () => {
   await scenario.start('held', { kind: 'Switchover' });
-  await scenario.untilExecution('held', waitsForNames);
+  await scenario.untilExecution('held', awaitsDnsCutover);
 
   await home('scale', 'deployment/web-other', '--replicas=2');
 
@@ -148,18 +149,18 @@ test('a closed region lets Pods of others start, and none of the scenario', asyn
   await home('scale', 'deployment/web-other', '--replicas=1');
 });
 
-test('a scenario that is deleted in the middle of a move goes back first, and says what it left closed', async () => {
+test('a scenario that is deleted during a move rolls back first, and reports the region that remains fenced', async () => {
   await scenario.kubectl('delete', 'drs', KEY.name, '--timeout=180s');
 
-  expect((await scenario.untilExecution('held')).message).toMatch(/^went back/);
+  expect((await scenario.untilExecution('held')).message).toMatch(/^rolled back/);
   await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
   expect(await appsIn(lab.recovery, NAMESPACE)).toEqual([]);
   await expect
-    .poll(() => scenario.kubectl('get', 'events', '--field-selector=reason=GatesLeft'), PATIENT)
-    .toContain('left closed: eu-north;');
+    .poll(() => scenario.kubectl('get', 'events', '--field-selector=reason=GatesLeft'), POLLING)
+    .toContain('regions that remain fenced: eu-north;');
 });
 
-test('a scenario that is made anew from Git learns from the gates where it runs', async () => {
+test('a scenario that is recreated from Git finds its active region from the fences', async () => {
   await declare();
   await scenario.untilProtectedIn(lab.source);
   expect(
@@ -174,9 +175,12 @@ test('a scenario that is made anew from Git learns from the gates where it runs'
   await expectApps(lab.recovery, ['bare', 'job', 'web']);
 });
 
-test('a home that somebody has opened by hand is not closed again, and a person says where it runs', async () => {
+test('a primary region that was unfenced manually is not fenced again until the user chooses the active region', async () => {
   await lab.source.kubectl(removalCommand(KEY).split(' ').slice(1));
-  await scenario.until('in doubt', (status) => conditionIn(status, 'Fenced')?.reason === 'PersonDecides');
+  await scenario.until(
+    'awaits a decision',
+    (status) => conditionIn(status, 'Fenced')?.reason === 'PersonDecides',
+  );
 
   await scenario.kubectl('annotate', 'drs', KEY.name, `${RUNS_IN_ANNOTATION}=${lab.source.name}@100`);
 

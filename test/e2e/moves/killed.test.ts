@@ -1,7 +1,7 @@
 /**
- * Each kind of execution, killed after each of its writes (mortal.ts), on one Deployment with one claim and one
- * name. Between executions the real operator runs. A repeated effect would show as a second Pod, claim or
- * Deployment, or as a gate that was changed once too often.
+ * Runs each kind of execution and kills the reconciler after each of its writes. The application is one Deployment
+ * with one PVC and one DNS record. The real operator runs between executions. A repeated effect would show as a second
+ * Pod, PVC or Deployment, or as an extra change to a fence.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
@@ -33,12 +33,12 @@ const KEY = { namespace: 'mortal-dr', name: 'db' };
 const HOSTNAME = 'mortal.dr.test';
 const [AT_HOME, AWAY] = ['192.0.2.1', '198.51.100.1'];
 const DEPLOYMENTS = { ...PODS, group: 'apps', resource: 'deployments', kind: 'Deployment' };
-const PATIENTLY = { timeout: 60_000, interval: 200 };
+const POLLING = { timeout: 60_000, interval: 200 };
 const MOVE_NAMES = { control: { moveNames: true } };
 const watching = new AbortController();
 const { signal } = watching;
-/** By uid, all that the application has ever had. */
-const born = new Map<string | undefined, string>();
+/** Every object that the application has ever had, by UID. */
+const created = new Map<string | undefined, string>();
 let lab: Lab;
 let csi: LabCsi;
 let antipode: Antipode;
@@ -53,18 +53,18 @@ async function writeIn(cluster: LabCluster): Promise<void> {
   rows = await addRows(await volumeIn(cluster));
 }
 
-async function noteBirths(cluster: Cluster): Promise<void> {
+async function recordCreations(cluster: Cluster): Promise<void> {
   for (const type of [PODS, PVCS, DEPLOYMENTS]) {
     const transform = (object: KubeObject) => {
       const { namespace = '', name, uid } = object.metadata;
-      if (namespace.endsWith(APP) && name.startsWith('db')) born.set(uid, `${cluster.name} ${type.kind}`);
+      if (namespace.endsWith(APP) && name.startsWith('db')) created.set(uid, `${cluster.name} ${type.kind}`);
       return object;
     };
     await cluster.informer(type, { transform }, signal).synced(signal);
   }
 }
 
-const gateGenerations = () =>
+const fenceGenerations = () =>
   Promise.all(
     world.regions.map(
       async (one) =>
@@ -72,19 +72,19 @@ const gateGenerations = () =>
     ),
   );
 
-interface Course {
+interface KillOptions {
   readonly cancelWhen?: (status: DRExecutionStatus) => boolean;
-  /** The last copy begins anew after each death and is the same in every move: one move shows it. */
+  /** The final capture restarts after each kill and is the same in every move, so only one test kills it. */
   readonly sparing?: 'capture';
 }
 
-async function executeDying(name: string, spec: Fields, { cancelWhen, sparing }: Course = {}) {
+async function executeWithKills(name: string, spec: Fields, { cancelWhen, sparing }: KillOptions = {}) {
   const key = { ...KEY, name };
   const type = resourceOf(drExecutionKind);
   const status = async () =>
     drExecutionStatus.parse((await world.objective.get(type, key, signal))?.['status'] ?? {});
   await antipode.operator().kill();
-  const [known, before] = [born.size, await gateGenerations()];
+  const [known, before] = [created.size, await fenceGenerations()];
   await scenario.start(name, spec);
   const hasEnded = async () => {
     const now = await status();
@@ -92,29 +92,27 @@ async function executeDying(name: string, spec: Fields, { cancelWhen, sparing }:
       await world.objective.mergePatch(type, key, { spec: { control: { cancelled: true } } }, signal);
     return now.finishedAt !== undefined;
   };
-  const deaths = await driveDying(world, key, hasEnded, sparing);
-  const [home, away] = (await gateGenerations()).map((after, index) => after - (before[index] ?? 0));
+  const kills = await driveDying(world, key, hasEnded, sparing);
+  const [home, away] = (await fenceGenerations()).map((after, index) => after - (before[index] ?? 0));
   return {
     message: (await status()).message,
-    deaths: deaths.join('\n'),
-    gateChanges: { home, away },
-    births: () => [...born.values()].slice(known).toSorted(),
+    kills: kills.join('\n'),
+    fenceChanges: { home, away },
+    creations: () => [...created.values()].slice(known).toSorted(),
   };
 }
 
 async function expectOnlyIn(active: LabCluster): Promise<void> {
   const isHome = active === lab.source;
-  await expect.poll(() => appsIn(active, APP), PATIENTLY).toEqual(['db']);
+  await expect.poll(() => appsIn(active, APP), POLLING).toEqual(['db']);
   await antipode.killAndRestart();
   await expect
-    .poll(() => scenario.kubectl('get', 'drx', '-o', 'jsonpath={.items[*].metadata.finalizers}'), PATIENTLY)
+    .poll(() => scenario.kubectl('get', 'drx', '-o', 'jsonpath={.items[*].metadata.finalizers}'), POLLING)
     .toBe('');
   await scenario.untilProtectedIn(active);
   expect(await appsIn(isHome ? lab.recovery : lab.source, APP)).toEqual([]);
   expect(await readRows(await volumeIn(active))).toMatchObject({ rows, corrupt: [] });
-  await expect
-    .poll(() => askAuthority(lab.dns.server, HOSTNAME), PATIENTLY)
-    .toEqual([isHome ? AT_HOME : AWAY]);
+  await expect.poll(() => askAuthority(lab.dns.server, HOSTNAME), POLLING).toEqual([isHome ? AT_HOME : AWAY]);
 }
 
 beforeAll(async () => {
@@ -122,7 +120,7 @@ beforeAll(async () => {
   csi = await ensureCsi(lab, { backend: 'shared' });
   await apply(lab.source, [aNamespace(APP), aClaim({ namespace: APP, name: 'db' }), aDatabase(APP)]);
   antipode = await installOn(lab, BOTH_WAYS);
-  // A verdict that came of a busy machine would stand for as long as the operator is away.
+  // A false Failed verdict, caused by a busy machine, would persist while the operator is down.
   const patient = JSON.stringify({ spec: { failure: { for: '10m' } } });
   await lab.objective.kubectl([
     'patch',
@@ -137,7 +135,7 @@ beforeAll(async () => {
   const regions = [await connect(lab.source), await connect(lab.recovery)];
   world = { objective: await connect(lab.objective), regions, storeDir: antipode.storeDir };
   await lab.source.kubectl(['-n', APP, 'rollout', 'status', 'deployment/db', '--timeout=120s']);
-  await Promise.all([writeIn(lab.source), ...regions.map(noteBirths)]);
+  await Promise.all([writeIn(lab.source), ...regions.map(recordCreations)]);
   const dns = {
     records: [{ hostname: HOSTNAME, source: { addresses: [AT_HOME] }, recovery: { addresses: [AWAY] } }],
     authoritativeServers: [lab.dns.server],
@@ -160,87 +158,87 @@ afterAll(async () => {
 
 const ALL_AWAY = ['eu-north Deployment', 'eu-north PersistentVolumeClaim', 'eu-north Pod'];
 
-test('a Test makes everything once, and removes it', async () => {
-  const { message, deaths, births } = await executeDying('audit', { kind: 'Test' });
+test('a DR test creates each object once, and removes it', async () => {
+  const { message, kills, creations } = await executeWithKills('audit', { kind: 'Test' });
 
   expect(message).toMatch('can be recovered in eu-north');
-  expect(deaths).toMatch('remove Namespace in eu-north');
-  await expect.poll(births, PATIENTLY).toEqual(ALL_AWAY);
+  expect(kills).toMatch('remove Namespace in eu-north');
+  await expect.poll(creations, POLLING).toEqual(ALL_AWAY);
   expect(await lab.recovery.kubectl(['get', 'namespaces', '-o', 'name'])).not.toMatch(APP);
 });
 
-test('a Restore puts back once what was deleted', async () => {
+test('a Restore recreates a deleted object once', async () => {
   await lab.source.kubectl(['-n', APP, 'delete', 'deployment/db']);
 
   const objects = [`Deployment/${APP}/db`];
-  const { message, deaths, births } = await executeDying('undo', { kind: 'Restore', objects });
+  const { message, kills, creations } = await executeWithKills('undo', { kind: 'Restore', objects });
 
-  expect(message).toMatch('put back in eu-west');
-  expect(deaths).toMatch('Deployment in eu-west');
-  await expect.poll(births, PATIENTLY).toEqual(['eu-west Deployment', 'eu-west Pod']);
+  expect(message).toMatch('restored objects in eu-west');
+  expect(kills).toMatch('Deployment in eu-west');
+  await expect.poll(creations, POLLING).toEqual(['eu-west Deployment', 'eu-west Pod']);
 });
 
-test('a Switchover that is cancelled when all is ready goes back, with every row', async () => {
+test('a Switchover that is cancelled before the DNS cutover rolls back with every row', async () => {
   await writeIn(lab.source);
 
-  const { message, deaths, gateChanges, births } = await executeDying(
+  const { message, kills, fenceChanges, creations } = await executeWithKills(
     'second-thoughts',
     { kind: 'Switchover' },
     {
-      cancelWhen: (status) => status.message?.startsWith('all is done but the names') === true,
+      cancelWhen: (status) => status.message?.startsWith('only the DNS cutover remains') === true,
       sparing: 'capture',
     },
   );
 
-  expect(message).toMatch('went back: eu-west is open again');
-  expect(deaths).toMatch('replace ValidatingAdmissionPolicy in eu-west at journal Running reopen');
+  expect(message).toMatch('rolled back: eu-west is unfenced');
+  expect(kills).toMatch('replace ValidatingAdmissionPolicy in eu-west at journal Running reopen');
   await expectOnlyIn(lab.source);
-  expect(gateChanges).toEqual({ home: 2, away: 2 });
-  expect(births()).toEqual([...ALL_AWAY, 'eu-west Pod']);
+  expect(fenceChanges).toEqual({ home: 2, away: 2 });
+  expect(creations()).toEqual([...ALL_AWAY, 'eu-west Pod']);
 });
 
-test('a Switchover brings every row, and starts the application once', async () => {
+test('a Switchover transfers every row, and starts the application once', async () => {
   await writeIn(lab.source);
 
-  const { message, deaths, gateChanges, births } = await executeDying('storm', {
+  const { message, kills, fenceChanges, creations } = await executeWithKills('storm', {
     kind: 'Switchover',
     ...MOVE_NAMES,
   });
 
   expect(message).toMatch('moved to eu-north: lost nothing');
-  expect(deaths).toMatch('antipode/points/');
+  expect(kills).toMatch('antipode/points/');
   await expectOnlyIn(lab.recovery);
-  expect(gateChanges).toEqual({ home: 1, away: 2 });
-  expect(births()).toEqual(['eu-north PersistentVolumeClaim', 'eu-north Pod']);
+  expect(fenceChanges).toEqual({ home: 1, away: 2 });
+  expect(creations()).toEqual(['eu-north PersistentVolumeClaim', 'eu-north Pod']);
 });
 
-test('a Failback brings every row home, and keeps the volume that was there', async () => {
+test('a Failback transfers every row to the primary region, and keeps the previous volume', async () => {
   const former = { path: await volumeIn(lab.source), rows };
   await writeIn(lab.recovery);
 
-  const { message, deaths, gateChanges, births } = await executeDying(
+  const { message, kills, fenceChanges, creations } = await executeWithKills(
     'home',
     { kind: 'Failback', ...MOVE_NAMES },
     { sparing: 'capture' },
   );
 
   expect(message).toMatch('moved to eu-west: lost nothing');
-  expect(deaths).toMatch('remove PersistentVolumeClaim in eu-west');
+  expect(kills).toMatch('remove PersistentVolumeClaim in eu-west');
   await expectOnlyIn(lab.source);
-  expect(gateChanges).toEqual({ home: 2, away: 1 });
-  expect(births()).toEqual(['eu-west PersistentVolumeClaim', 'eu-west Pod']);
+  expect(fenceChanges).toEqual({ home: 2, away: 1 });
+  expect(creations()).toEqual(['eu-west PersistentVolumeClaim', 'eu-west Pod']);
   expect((await readRows(former.path)).rows).toBe(former.rows);
 });
 
-test('a Failover into a closed region opens it, and starts the application once', async () => {
-  const { message, deaths, gateChanges, births } = await executeDying('lost', {
+test('a Failover into a fenced region unfences it, and starts the application once', async () => {
+  const { message, kills, fenceChanges, creations } = await executeWithKills('lost', {
     kind: 'Failover',
     ...MOVE_NAMES,
   });
 
   expect(message).toMatch('recovered in eu-north');
-  expect(deaths).toMatch('replace ValidatingAdmissionPolicy in eu-north at journal Running open');
+  expect(kills).toMatch('replace ValidatingAdmissionPolicy in eu-north at journal Running open');
   await expectOnlyIn(lab.recovery);
-  expect(gateChanges).toEqual({ home: 0, away: 2 });
-  expect(births()).toEqual(['eu-north PersistentVolumeClaim', 'eu-north Pod']);
+  expect(fenceChanges).toEqual({ home: 0, away: 2 });
+  expect(creations()).toEqual(['eu-north PersistentVolumeClaim', 'eu-north Pod']);
 });

@@ -1,6 +1,6 @@
 /**
- * The reconciler of executions as a process that dies: right after each write to a cluster or the store that
- * none before it has made, and before it hears the answer. The next one has nothing of it but what it wrote.
+ * Runs the execution reconciler as a process that is killed after each new write to a cluster or the store, before it
+ * receives the response. The next process starts with no state except what was written.
  */
 import { arrayAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -33,16 +33,16 @@ type Write = <T>(what: string, write: () => Promise<T>) => Promise<T>;
 const ignore = (): void => undefined;
 
 /**
- * Names of points and snapshots differ from try to try, so writes are told apart by their kind of object
- * and by the state of the journal: that is enough for an application with one object of each kind.
- * @param isFarEnough asked between passes
- * @param sparing id of a step in which none dies. Default: there is none
- * @returns the writes after which a process has died
+ * Point and snapshot names differ between attempts, so a write is identified by the kind of object and the state of
+ * the journal. That is enough for an application with one object of each kind.
+ * @param isFinished checked between passes; the run ends when it returns true
+ * @param sparing the ID of a step in which no process is killed
+ * @returns the writes after which a process was killed
  */
 export async function driveDying(
   world: Surroundings,
   key: Key,
-  isFarEnough: () => Promise<boolean>,
+  isFinished: () => Promise<boolean>,
   sparing?: string,
 ): Promise<readonly string[]> {
   const deadline = AbortSignal.timeout(seconds(300));
@@ -68,19 +68,19 @@ export async function driveDying(
     const reconcile = drExecutionReconciler(depsOf(world, write, life.signal, objectiveUid));
     try {
       while (!deadline.aborted) {
-        if (await isFarEnough()) return [...fatal];
+        if (await isFinished()) return [...fatal];
         const next = await reconcile(key, life.signal);
         if (next.kind !== 'done') await clock.sleep(next.delay, life.signal);
       }
     } catch (error) {
-      // As the operator's loop does, a pass that a busy API server has failed is made again.
+      // Retry a pass that failed on a busy API server, as the operator's loop does.
       if (error instanceof KubeError) cause = error;
       else if (error !== life.signal.reason) throw error;
     } finally {
       life.abort();
     }
   }
-  throw new Error(`${key.name} gets no further:\n${[...fatal].join('\n')}`, { cause });
+  throw new Error(`${key.name} is stuck after these kills:\n${[...fatal].join('\n')}`, { cause });
 }
 
 const JOURNAL = 'journal';
@@ -92,7 +92,7 @@ function journalIn(execution: KubeObject): string {
   return [JOURNAL, textAt(execution, 'status', 'phase'), ...running].join(' ');
 }
 
-function mortalCluster(cluster: Cluster, write: Write): Cluster {
+function killableCluster(cluster: Cluster, write: Write): Cluster {
   const of = (verb: string, { kind }: { readonly kind: string }) => `${verb} ${kind} in ${cluster.name}`;
   return {
     ...cluster,
@@ -111,7 +111,7 @@ function mortalCluster(cluster: Cluster, write: Write): Cluster {
   };
 }
 
-function mortalStore(store: Store, write: Write): Store {
+function killableStore(store: Store, write: Write): Store {
   const of = (verb: string, key: string) => `${verb} ${key.replaceAll(/-\d[\w-]*/g, '')}`;
   return {
     ...store,
@@ -128,9 +128,9 @@ function depsOf(
   lifetime: AbortSignal,
   objectiveUid: string | undefined,
 ): ExecutionDeps {
-  const objective = mortalCluster(world.objective, write);
-  const regions = world.regions.map((cluster) => mortalCluster(cluster, write));
-  const store = mortalStore(directoryStore(world.storeDir), write);
+  const objective = killableCluster(world.objective, write);
+  const regions = world.regions.map((cluster) => killableCluster(cluster, write));
+  const store = killableStore(directoryStore(world.storeDir), write);
   const engine = nativeEngine({ store, clock, log: quiet, objective: objectiveUid });
   const region: ExecutionDeps['clusters']['region'] = (name) => {
     const cluster = regions.find((one) => one.name === name);

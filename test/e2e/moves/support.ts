@@ -1,4 +1,4 @@
-/** One scenario on a lab where Antipode may close both regions, as a user drives and sees it. */
+/** Helpers to drive and observe one scenario as a user would, in a lab where Antipode may fence both regions. */
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, textAt } from '../../../src/api/fields.ts';
@@ -50,7 +50,7 @@ export function scenarioOn(
     start,
     untilExecution,
     execute: (name: string, spec: Fields) => start(name, spec).then(() => untilExecution(name)),
-    /** And ready for a move. */
+    /** Waits until the scenario is protected in the region and ready for a move. */
     untilProtectedIn: ({ name }: LabCluster) =>
       until(
         `protected in ${name}`,
@@ -76,7 +76,7 @@ export async function objectsIn(
   return lists.flatMap((text) => (JSON.parse(text) as { items: KubeObject[] }).items);
 }
 
-/** The label `app` of each Pod that has not ended. */
+/** Returns the `app` label of each Pod that has not terminated. */
 export async function appsIn(cluster: LabCluster, ...namespaces: string[]): Promise<readonly string[]> {
   const pods = await objectsIn(cluster, 'pods', namespaces);
   const live = pods.filter((pod) => !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? ''));
@@ -93,7 +93,7 @@ export function aDeployment(namespace: string, name: string, labels: Fields = {}
   };
 }
 
-/** Later tests find no gate, and none of these namespaces at work. */
+/** Removes all fences and deletes the namespaces in both regions, so that later tests are not affected. */
 export async function removeFromRegions(lab: Lab, namespaces: readonly string[]): Promise<void> {
   for (const cluster of [lab.source, lab.recovery]) {
     await cluster.start();

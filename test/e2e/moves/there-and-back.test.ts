@@ -1,4 +1,4 @@
-/** The demo's shop with its data: lost and failed over, brought home, then there and back on purpose. */
+/** Tests the demo shop with its data: a Failover, a Failback, and then a planned round trip. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ let antipode: Antipode;
 let scenario: Scenario;
 let atStart: object;
 let apps: readonly string[];
-/** The volume of the database as the lost region left it. */
+/** The database's volume as it was when the source region failed. */
 let lost: { readonly path: string; readonly rows: number };
 
 const atHome = async () =>
@@ -79,7 +79,7 @@ async function expectMoved(command: 'switchover' | 'failback', from: LabCluster,
 beforeAll(async () => {
   lab = await getLab();
   await apply(lab.recovery, [aNamespace(FRONT_AWAY), aDeployment(FRONT_AWAY, 'neighbour')]);
-  // With a namesake elsewhere, the account of the database passes for one that a platform puts everywhere.
+  // With a ServiceAccount of the same name elsewhere, the database's looks like one that a platform adds everywhere.
   await apply(lab.source, [
     aNamespace(OTHER),
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace: OTHER, name: 'db' } },
@@ -127,7 +127,7 @@ afterAll(async () => {
   await removeFromRegions(lab, [FRONT, DATA, FRONT_AWAY, OTHER]);
 });
 
-test('a lost region that comes back is closed, what it wrote last is listed, and copying turns round', async () => {
+test('a failed region is fenced when it returns, its unreplicated changes are listed, and replication is reversed', async () => {
   const path = await volumeIn(lab.source);
   lost = { path, rows: await addRows(path) };
   await lab.source.kubectl([
@@ -154,7 +154,7 @@ test('a lost region that comes back is closed, what it wrote last is listed, and
   expect(divergence?.claims).toContain(`PersistentVolumeClaim/${DATA}/data-db-0`);
   expect(await readFile(join(antipode.storeDir, divergence?.file ?? ''), 'utf8')).toContain('never copied');
   const reviewed = await scenario.until(
-    'reviewed',
+    'checked for feasibility',
     (status) => conditionIn(status, 'Feasible')?.status !== 'Unknown',
   );
   expect(reviewed.feasibility?.findings?.filter(({ reason }) => reason === 'RecoveryRefuses') ?? []).toEqual(
@@ -162,13 +162,13 @@ test('a lost region that comes back is closed, what it wrote last is listed, and
   );
 });
 
-test('a second Failover does not bring it back by mistake', async () => {
+test('a second Failover does not move the application back by mistake', async () => {
   expect((await scenario.execute('lost-again', { kind: 'Failover' })).message).toMatch(
     /AlreadyFailedOver.*Failback/,
   );
 });
 
-test('a Failback brings home every row, and keeps the volume with what was never copied', async () => {
+test('a Failback transfers every row, and keeps the volume with the unreplicated data', async () => {
   await away('set', 'image', 'deployment/cart', '*=cart:next');
   await away('create', 'configmap', 'born-away');
   await away('delete', 'promotion', 'autumn');
@@ -179,7 +179,7 @@ test('a Failback brings home every row, and keeps the volume with what was never
   expect((await readRows(lost.path)).rows).toBe(lost.rows);
 });
 
-test('there and back once more, all is as at the start but for what users have changed', async () => {
+test('after another round trip, only the changes made by users differ from the start', async () => {
   await expectMoved('switchover', lab.source, lab.recovery);
   expect(await away('get', 'deployment/cart', '-o', 'jsonpath={.spec.replicas} {..image}')).toBe(
     '1 cart:next',
@@ -194,7 +194,7 @@ test('there and back once more, all is as at the start but for what users have c
   expect(await appsIn(lab.source, FRONT, DATA)).toEqual(apps);
 });
 
-test('an execution that Git applies anew does not run again', async () => {
+test('an execution that is applied again from Git does not run again', async () => {
   await scenario.kubectl('delete', 'drx', 'lost');
   expect((await scenario.execute('lost', { kind: 'Failover' })).message).toMatch('AlreadyRun');
 });

@@ -1,6 +1,6 @@
 /**
- * Never two writers once the gate could be reached: moves of every kind, while regions are cut off and
- * operators crash or are deposed. `SEED=7 ROUNDS=20` tries another, longer history.
+ * Tests that two regions never both write once the old one can be fenced. It runs moves while regions are cut off and
+ * operators crash or lose their lease. Set `SEED=7 ROUNDS=20` for a different, longer sequence.
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -48,16 +48,16 @@ afterAll(async () => {
   await removeFromRegions(lab, [NAMESPACE]);
 });
 
-/** From the first row of the region that takes over to the last of the other; negative when they took turns. */
+/** The time from the new region's first row to the old region's last row. It is negative if they did not overlap. */
 function overlapOf(rows: readonly Row[], left: string): number {
   const first = rows.find(({ region }) => region !== left);
   const last = rows.findLast(({ region }) => region === left);
-  if (first === undefined || last === undefined) throw new Error('one of the regions has written nothing');
+  if (first === undefined || last === undefined) throw new Error('one of the regions wrote no rows');
   return last.from - first.to;
 }
 
 test.for(rounds.map((round, index) => ({ ...round, name: `move-${index}` })))(
-  'both write only for as long as is reported when the operator $trouble after $afterSteps steps of a move (region lost: $isLost)',
+  'the regions overlap no longer than reported when the operator $trouble after $afterSteps steps of a move (region lost: $isLost)',
   async ({ name, isLost, trouble, afterSteps }) => {
     const left = active;
     active = left === lab.source ? lab.recovery : lab.source;

@@ -1,4 +1,4 @@
-/** There and back with the engine Velero, whose servers in both regions make backups and restore them. */
+/** Tests Switchover and Failback with the Velero engine, with a Velero server in each region. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
@@ -49,19 +49,22 @@ afterAll(async () => {
 test.each([
   ['Switchover', 'source', 'recovery'],
   ['Failback', 'recovery', 'source'],
-] as const)('a %s brings along the rows and objects that no backup had before it', async (kind, from, to) => {
-  const name = kind.toLowerCase();
-  await scenario.untilProtectedIn(lab[from]);
-  const rows = await addRows(await csi[from].volumePath(NAMESPACE, CLAIM.name));
-  await lab[from].kubectl(['-n', NAMESPACE, 'create', 'configmap', name]);
+] as const)(
+  'a %s transfers the rows and objects that were added after the last backup',
+  async (kind, from, to) => {
+    const name = kind.toLowerCase();
+    await scenario.untilProtectedIn(lab[from]);
+    const rows = await addRows(await csi[from].volumePath(NAMESPACE, CLAIM.name));
+    await lab[from].kubectl(['-n', NAMESPACE, 'create', 'configmap', name]);
 
-  const { message } = await scenario.execute(name, { kind });
+    const { message } = await scenario.execute(name, { kind });
 
-  expect(message).toMatch(`moved to ${lab[to].name}: lost nothing,`);
-  expect(await readRows(await csi[to].volumePath(NAMESPACE, CLAIM.name))).toMatchObject({
-    rows,
-    corrupt: [],
-  });
-  expect(await lab[to].kubectl(['-n', NAMESPACE, 'get', 'configmap', '-o', 'name'])).toContain(name);
-  expect([await appsIn(lab[from], NAMESPACE), await appsIn(lab[to], NAMESPACE)]).toEqual([[], ['db']]);
-});
+    expect(message).toMatch(`moved to ${lab[to].name}: lost nothing,`);
+    expect(await readRows(await csi[to].volumePath(NAMESPACE, CLAIM.name))).toMatchObject({
+      rows,
+      corrupt: [],
+    });
+    expect(await lab[to].kubectl(['-n', NAMESPACE, 'get', 'configmap', '-o', 'name'])).toContain(name);
+    expect([await appsIn(lab[from], NAMESPACE), await appsIn(lab[to], NAMESPACE)]).toEqual([[], ['db']]);
+  },
+);

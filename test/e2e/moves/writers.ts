@@ -1,4 +1,4 @@
-/** A writer for each Pod: it appends a row, by the test's clock, for as long as its region's API server has the Pod. */
+/** Simulates writes: appends timestamped rows for a region while its API server has a live Pod of the application. */
 import { readFile } from 'node:fs/promises';
 import { setInterval } from 'node:timers/promises';
 import type { LabCluster } from '../../../hack/lab/types.ts';
@@ -7,12 +7,12 @@ import { connect } from '../connect.ts';
 
 export interface Row {
   readonly region: string;
-  /** Milliseconds since 1970: it was written between these. */
+  /** The row was written between `from` and `to`, in milliseconds since the Unix epoch. */
   readonly from: number;
   readonly to: number;
 }
 
-/** They ask past the operator's link, so a region that Antipode cannot reach writes on. */
+/** The writers bypass the operator's link, so a region that Antipode cannot reach keeps writing. */
 export async function startWriters(regions: readonly LabCluster[], namespace: string) {
   const rows: Row[] = [];
   const stop = new AbortController();

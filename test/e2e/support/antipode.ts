@@ -1,4 +1,4 @@
-/** Antipode installed on the run's lab, with its regions declared: what the failover tests start from. */
+/** Installs Antipode in the lab and registers its regions. Most failover tests start from here. */
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,22 +13,25 @@ import type { Fields } from '../../../src/api/fields.ts';
 import { LEASE_NAME } from '../../../src/kube/lease-lock.ts';
 
 export interface Antipode {
-  /** The one that runs now. */
+  /** Returns the running operator process. */
   operator(): Operator;
-  /** Kills it as `kill -9` does and starts another in its place. */
+  /** Kills the operator with SIGKILL and starts a new one. */
   killAndRestart(): Promise<void>;
-  /** Freezes it and gives its lease to another. @returns what wakes it: it believes that it leads until it finds out, and ends */
+  /**
+   * Suspends the operator and gives its lease to a new one.
+   * @returns a function that resumes the old operator, which acts as the leader until it notices the loss and exits
+   */
   depose(): Promise<() => Promise<void>>;
   readonly storeDir: string;
   log(): Promise<string>;
-  /** Stops the operator and deletes what was declared; the clusters stay. */
+  /** Stops the operator and deletes Antipode's custom resources. The clusters keep running. */
   remove(): Promise<void>;
 }
 
-/** How fast a lost region is judged Failed in the tests, in seconds. */
+/** The `failure.for` of the regions: the seconds until an unreachable region is marked Failed. */
 export const FAILED_FOR = 5;
 
-/** @param flags of the operator */
+/** @param flags additional command-line flags for the operator */
 export async function installOn(
   lab: Lab,
   options: InstallOptions = {},
@@ -68,7 +71,7 @@ export async function installOn(
       operator = await start();
       return async () => {
         process.kill(pid, 'SIGCONT');
-        await waitFor({ what: 'the deposed operator to end', seconds: 120 }, async () =>
+        await waitFor({ what: 'the deposed operator to exit', seconds: 120 }, async () =>
           existsSync(`/proc/${pid}`) ? undefined : true,
         );
       };
@@ -78,7 +81,7 @@ export async function installOn(
     async remove() {
       await Promise.all([operator.stop(), ...deposed.map((one) => one.kill())]);
       if (deposed.length > 0) await removeLease();
-      await letGo(lab.objective, 'drx,drs');
+      await removeFinalizers(lab.objective, 'drx,drs');
       await lab.objective.kubectl(['delete', 'drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
       await forgetPoints(lab.objective);
@@ -87,13 +90,13 @@ export async function installOn(
   };
 }
 
-/** Without an operator nobody lets go of them, and their stores go with the test. */
+/** Deletes all RecoveryPoints without the operator, by removing their finalizers. The stored data is not touched. */
 export async function forgetPoints(objective: LabCluster): Promise<void> {
-  await letGo(objective, 'recoverypoints');
+  await removeFinalizers(objective, 'recoverypoints');
   await objective.kubectl(['delete', 'recoverypoints', '-A', '--all']);
 }
 
-async function letGo(objective: LabCluster, kinds: string): Promise<void> {
+async function removeFinalizers(objective: LabCluster, kinds: string): Promise<void> {
   const { items }: { items: { metadata: Fields }[] } = JSON.parse(
     await objective.kubectl(['get', kinds, '-A', '-o', 'json']),
   );
@@ -125,7 +128,7 @@ export interface ScenarioOptions {
   readonly namespace: string;
   readonly name: string;
   readonly namespaces: readonly string[];
-  /** Merged over a spec with an RPO of 20 s. */
+  /** Overrides fields of the default spec, which has an RPO of 20 s. */
   readonly spec?: Fields;
 }
 
@@ -150,7 +153,7 @@ export const aNamespace = (name: string): Fields => ({
   metadata: { name },
 });
 
-/** Applies objects as one list; asked again while a kind among them is not served yet. */
+/** Applies the objects as one list. Retries on failure, because one of their kinds may not be served yet. */
 export function apply(cluster: LabCluster, items: readonly unknown[]): Promise<string> {
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   const args = ['apply', '--server-side', '--force-conflicts', '-f', '-'];
@@ -159,7 +162,7 @@ export function apply(cluster: LabCluster, items: readonly unknown[]): Promise<s
   );
 }
 
-/** The status of a scenario, once `accept` says yes of it. Prints it and the operator's log when it never does. */
+/** Waits until `accept` returns true for a scenario's status. On timeout, prints the scenario and the operator's log. */
 export async function untilScenario(
   lab: Lab,
   antipode: Pick<Antipode, 'log'>,
@@ -181,7 +184,7 @@ export async function untilScenario(
   }
 }
 
-/** Whether a recovery point holds the RPO; the data of the shop's claims is in none, which the phase minds. */
+/** Whether a recovery point meets the RPO. The phase is stricter: it also needs the shop's volume data replicated. */
 export const isProtected = (status: Fields): boolean => conditionIn(status, 'Protected')?.status === 'True';
 
 export interface SeenCondition {

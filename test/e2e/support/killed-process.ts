@@ -1,36 +1,35 @@
 /**
- * A process that is killed at one of its writes to API servers, the n-th of all
- * of them. That write was sent and only its answer is lost, or it was never
- * sent; nothing that comes after it, to a cluster or to a store, gets anywhere.
- * What was under way beside it may act, and nobody learns of it, as it would be.
+ * Simulates a process that is killed at its n-th write to any API server. Either the write was never sent, or it was
+ * sent and its response is lost. No later call reaches a cluster or a store. As in a real crash, concurrent calls may
+ * still take effect, but the process never sees their results.
  */
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { KilledError } from '../store/support.ts';
 
 /**
- * Whether the last write reached its server. What a death before the next write leaves is what one after the last
- * leaves: a test that kills at each write in turn needs one of them only.
+ * Whether the last write reached its server. A kill before one write leaves the same state as a kill after the previous
+ * one, so a test that kills at every write needs only one of the two.
  */
 export type Moment = 'never sent' | 'answer lost';
 
 export interface Process {
-  /** The cluster as this process has it. */
+  /** Wraps a cluster client for use by this process. */
   cluster(real: Cluster): Cluster;
   store(real: Store): Store;
-  /** What it began to write, in this order, e.g. `create Secret/shop/db`. */
+  /** The writes that the process started, in order, e.g. `create Secret/shop/db`. */
   readonly writes: readonly string[];
   readonly isKilled: () => boolean;
 }
 
-/** @param n 1 is the first write; more than it does: it lives */
+/** @param n the write to kill at, counted from 1. If the process makes fewer writes, it survives */
 export function killedAtWrite(n: number, moment: Moment): Process {
   const writes: string[] = [];
   let isKilled = false;
   const living = async <T>(work: () => Promise<T>): Promise<T> => {
     if (isKilled) throw new KilledError();
     const [answer] = await Promise.allSettled([work()]);
-    // Whatever it was, an answer or a refusal: it is never seen.
+    // A killed process sees neither the result nor the error.
     if (isKilled) throw new KilledError();
     if (answer.status === 'rejected') throw answer.reason;
     return answer.value;
@@ -64,20 +63,20 @@ export function killedAtWrite(n: number, moment: Moment): Process {
 }
 
 /**
- * Lets a process work to its end or its death.
- * @throws what it failed with of itself; an error when it swallowed its death
+ * Waits until a process finishes or is killed.
+ * @throws the error of a process that failed for another reason, or an error if it swallowed the KilledError
  */
 export async function untilKilled(process: Process, work: Promise<unknown>): Promise<void> {
   const [outcome] = await Promise.allSettled([work]);
   if (outcome.status === 'rejected' && !(outcome.reason instanceof KilledError)) throw outcome.reason;
   if (outcome.status === 'fulfilled' && process.isKilled())
-    throw new Error(`it went on after ${process.writes.at(-1)}`);
+    throw new Error(`the process continued after it was killed at ${process.writes.at(-1)}`);
 }
 
 /**
- * Kills a process at each of its writes in turn.
- * @param killAt answers the n-th write, that its process was killed at; undefined when it lived
- * @returns the writes in their order
+ * Kills a process at each of its writes, one run per write.
+ * @param killAt runs the process and returns the n-th write, at which it was killed, or undefined if it survived
+ * @returns the writes in order
  */
 export async function killAtEachWrite(
   killAt: (n: number) => Promise<string | undefined>,

@@ -1,16 +1,16 @@
-/** A namespace with a ResourceQuota that knows what is in it. */
+/** Creates a namespace with a ResourceQuota whose usage is up to date. */
 import type { LabCluster } from '../../../hack/lab/types.ts';
 
 export interface QuotaWish {
   readonly namespace: string;
   readonly name: string;
-  /** How it counts. */
+  /** The quota's key for counting ConfigMaps. */
   readonly resource: 'configmaps' | 'count/configmaps';
-  /** At least one: the ConfigMap that every namespace gets. */
+  /** The limit. It must be at least 1, because every namespace gets the ConfigMap kube-root-ca.crt. */
   readonly most: number;
 }
 
-/** To be applied again to make room. */
+/** Apply it again with a higher limit to make room. */
 export const aQuota = ({ namespace, name, resource, most }: QuotaWish): object => ({
   apiVersion: 'v1',
   kind: 'ResourceQuota',
@@ -19,32 +19,32 @@ export const aQuota = ({ namespace, name, resource, most }: QuotaWish): object =
 });
 
 /**
- * Makes both, and waits until the one ConfigMap is counted. It must be there before the quota is: one that
- * comes while the quota is made may be seen neither by its admission nor by its controller, which then looks
- * again after minutes.
- * @throws LabCommandError when it is never counted
+ * Creates the namespace and the quota, and waits until kube-root-ca.crt is counted. That ConfigMap must exist first:
+ * if it is created at the same time as the quota, both admission and the quota controller can miss it, and the
+ * controller resyncs only after minutes.
+ * @throws LabCommandError if it is never counted
  */
-export async function namespaceWithQuota(cluster: LabCluster, wish: QuotaWish): Promise<void> {
-  const { namespace, name, resource } = wish;
+export async function namespaceWithQuota(cluster: LabCluster, options: QuotaWish): Promise<void> {
+  const { namespace, name, resource } = options;
   await cluster.kubectl(['create', 'namespace', namespace]);
   await until(cluster, namespace, 'configmap/kube-root-ca.crt', 'create');
-  await applyQuota(cluster, wish);
+  await applyQuota(cluster, options);
   await until(cluster, namespace, `resourcequota/${name}`, `jsonpath={.status.used.${resource}}=1`);
 }
 
 /**
- * Gives a quota that is there other room, and waits until that is admitted by: admission goes by the status that
- * the quota's controller writes.
- * @throws LabCommandError when it never is
+ * Changes the limit of an existing quota and waits until it is enforced. Admission uses the status that the quota
+ * controller writes.
+ * @throws LabCommandError if the status is never updated
  */
-export async function changeQuota(cluster: LabCluster, wish: QuotaWish): Promise<void> {
-  const { namespace, name, resource, most } = wish;
-  await applyQuota(cluster, wish);
+export async function changeQuota(cluster: LabCluster, options: QuotaWish): Promise<void> {
+  const { namespace, name, resource, most } = options;
+  await applyQuota(cluster, options);
   await until(cluster, namespace, `resourcequota/${name}`, `jsonpath={.status.hard.${resource}}=${most}`);
 }
 
-const applyQuota = (cluster: LabCluster, wish: QuotaWish): Promise<string> =>
-  cluster.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(aQuota(wish)) });
+const applyQuota = (cluster: LabCluster, options: QuotaWish): Promise<string> =>
+  cluster.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(aQuota(options)) });
 
 const until = (cluster: LabCluster, namespace: string, what: string, condition: string): Promise<string> =>
   cluster.kubectl(['-n', namespace, 'wait', what, `--for=${condition}`, '--timeout=180s']);

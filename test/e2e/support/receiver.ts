@@ -1,4 +1,4 @@
-/** A receiver of webhooks, as its owner would write one: it checks each signature by itself, and keeps what it is told. */
+/** A webhook receiver like one that a user would write. It verifies signatures independently and records each event. */
 import { createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -15,21 +15,23 @@ export interface WebhookReceiver {
   close(): Promise<void>;
 }
 
-/** @param key random bytes, of which the operator has `whsec_` and their base64 */
+/** @param key the raw signing key. The operator gets it as `whsec_` followed by its base64 encoding */
 export async function receiveOn(port: number, key: Buffer): Promise<WebhookReceiver> {
   const events: ReceivedEvent[] = [];
   const server = createServer((request, response) => {
     text(request)
       .then((body) => {
         const { id, type, data } = JSON.parse(body);
-        const [told, at, signature] = ['id', 'timestamp', 'signature'].map((name) =>
+        const [webhookId, timestamp, signature] = ['id', 'timestamp', 'signature'].map((name) =>
           String(request.headers[`webhook-${name}`]),
         );
-        const wanted = createHmac('sha256', key).update(`${told}.${at}.${body}`).digest('base64');
+        const expected = createHmac('sha256', key)
+          .update(`${webhookId}.${timestamp}.${body}`)
+          .digest('base64');
         events.push({
           id,
           type,
-          isSigned: told === id && signature === `v1,${wanted}`,
+          isSigned: webhookId === id && signature === `v1,${expected}`,
           summary: data.summary,
         });
         response.writeHead(204).end();
@@ -40,7 +42,7 @@ export async function receiveOn(port: number, key: Buffer): Promise<WebhookRecei
   return { events, close: () => new Promise((resolve) => server.close(() => resolve())) };
 }
 
-/** A Secret with the key, and the right of the operator to read it, as docs/configure/notifications.md has it. */
+/** The signing key Secret and the operator's RBAC permission to read it, as in docs/configure/notifications.md. */
 export function signingKey(namespace: string, name: string, key: Buffer): readonly object[] {
   const metadata = { name, namespace };
   const rbac = 'rbac.authorization.k8s.io';
