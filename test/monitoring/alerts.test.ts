@@ -1,4 +1,4 @@
-/** Each file in `alerts` is a test of its own for promtool, which says what it expected and got. */
+/** Runs each file in `alerts` as a promtool unit test. On failure, promtool prints the expected and actual alerts. */
 import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

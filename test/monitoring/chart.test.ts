@@ -1,4 +1,4 @@
-/** The chart ships the alerts and the dashboard as Prometheus and Grafana take them. */
+/** The chart ships the alerts and the dashboard in the formats that Prometheus and Grafana expect. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { load, loadAll } from 'js-yaml';
@@ -13,18 +13,18 @@ async function rendered(kind: string, values: readonly string[]): Promise<unknow
   return manifests.find((manifest) => textAt(manifest, 'kind') === kind);
 }
 
-test('neither is installed unless it is asked for', async () => {
+test('neither alerts nor the dashboard are installed by default', async () => {
   expect(await rendered('PrometheusRule', [])).toBeUndefined();
   expect(await rendered('ConfigMap', [])).toBeUndefined();
 });
 
-test('the PrometheusRule has the rules of the file, and labels to be selected by', async () => {
+test('the PrometheusRule has the rules from alerts.yaml and the configured labels', async () => {
   const rule = await rendered('PrometheusRule', ['prometheusRule.enabled=true', 'prometheusRule.labels.a=b']);
 
   expect(rule).toMatchObject({ metadata: { labels: { a: 'b' } }, spec: load(file('alerts.yaml')) });
 });
 
-test('alerts link to the runbooks where they are said to be', async () => {
+test('alerts link to the configured runbook location', async () => {
   const place = 'prometheusRule.runbooks=https://wiki.example.com/dr/';
   const rule = await rendered('PrometheusRule', ['prometheusRule.enabled=true', place]);
 
@@ -35,7 +35,7 @@ test('alerts link to the runbooks where they are said to be', async () => {
   expect(links.filter((link) => !link.startsWith('https://wiki.example.com/dr/A'))).toEqual([]);
 });
 
-test('the sidecar of Grafana finds the dashboard, whatever label it looks for', async () => {
+test('the dashboard ConfigMap has the default or configured label for the Grafana sidecar', async () => {
   const usual = await rendered('ConfigMap', ['dashboard.enabled=true']);
   const other = await rendered('ConfigMap', [
     'dashboard.enabled=true',

@@ -1,4 +1,4 @@
-/** Every query of the dashboard, and every rule, on a real Prometheus that has scraped a real /metrics. */
+/** Runs every dashboard query and every rule on a real Prometheus that scrapes a real /metrics endpoint. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { sampleMetrics } from '../support/metrics/sample-metrics.ts';
 import { type Prometheus, startPrometheus } from './prometheus.ts';
 
 const FILES = join(import.meta.dirname, '../../charts/antipode/files');
-/** What Grafana puts in for its variables. */
+/** The values that Grafana would substitute for its variables. */
 const VARIABLES = { $scenario: '.*', $__rate_interval: '10s' };
 
 const panelSchema = z.object({
@@ -31,7 +31,7 @@ let operator: RunningServer;
 let prometheus: Prometheus;
 beforeAll(async () => {
   const metrics = sampleMetrics(manualClock());
-  // Counters grow from scrape to scrape, or there were no rates to show.
+  // Counters must increase between scrapes, or rate queries would have no data.
   const render = () => {
     metrics.work();
     return metrics.render();
@@ -52,7 +52,7 @@ afterAll(async () => {
   await operator.close();
 });
 
-test('every panel asks for something', () => {
+test('every panel has a query', () => {
   expect(shown.length).toBeGreaterThan(15);
   expect(shown.filter(({ targets }) => targets.length === 0)).toEqual([]);
 });
@@ -64,7 +64,7 @@ test.each(queries)('the panel "$title" has data for its query $refId', async ({ 
   expect(values.every(Number.isFinite), `${expr}: ${values.join(', ')}`).toBe(true);
 });
 
-test('every rule is evaluated without an error, and what an alert says has no gaps', async () => {
+test('every rule is evaluated without an error, and no alert annotation has a missing value', async () => {
   await expect
     .poll(async () => (await prometheus.rules()).filter(({ health }) => health !== 'ok'), { timeout: 30_000 })
     .toEqual([]);

@@ -1,4 +1,4 @@
-/** A real Prometheus on loopback that scrapes one operator and has the rules of the chart. */
+/** Runs a real Prometheus on loopback that scrapes one operator and loads the chart's rules. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,9 +10,9 @@ import { holdPort, LOOPBACK } from '../../hack/lab/processes/ports.ts';
 const READY_MS = 60_000;
 
 export interface Prometheus {
-  /** The series that the query gives now. @throws Error with what Prometheus has against the query */
+  /** Runs an instant query. @throws Error with Prometheus's message if the query fails */
   query(expression: string): Promise<readonly Series[]>;
-  /** As it has evaluated them, alerts that fire included. */
+  /** Returns the evaluated rules with their active alerts. */
   rules(): Promise<readonly Rule[]>;
   stop(): Promise<void>;
 }
@@ -38,13 +38,13 @@ const answered = z.object({ data: z.unknown(), error: z.string().optional() });
 export interface Scraping {
   /** `HOST:PORT` of the operator. */
   readonly target: string;
-  /** Absolute. */
+  /** The absolute path of the rule file. */
   readonly rules: string;
-  /** Of scrapes and rules, e.g. `1s`. */
+  /** The scrape and evaluation interval, e.g. `1s`. */
   readonly interval: string;
 }
 
-/** Resolves when it answers. */
+/** Resolves when Prometheus is ready. */
 export async function startPrometheus(scraping: Scraping): Promise<Prometheus> {
   const path = await addOnPrograms(['tether', 'prometheus'], console.log);
   const directory = mkdtempSync(join(tmpdir(), 'antipode-prometheus-'));
@@ -64,12 +64,12 @@ export async function startPrometheus(scraping: Scraping): Promise<Prometheus> {
     directory,
   });
   const url = `http://${LOOPBACK}:${held.port}`;
-  const ask = (route: string, body?: URLSearchParams) => answerOf(`${url}/api/v1/${route}`, body);
+  const request = (route: string, body?: URLSearchParams) => answerOf(`${url}/api/v1/${route}`, body);
   await server.until('to be ready', READY_MS, async () => (await fetch(`${url}/-/ready`)).ok || undefined);
   return {
     query: async (expression) =>
-      queried.parse(await ask('query', new URLSearchParams({ query: expression }))).result,
-    rules: async () => ruled.parse(await ask('rules')).groups.flatMap((group) => group.rules),
+      queried.parse(await request('query', new URLSearchParams({ query: expression }))).result,
+    rules: async () => ruled.parse(await request('rules')).groups.flatMap((group) => group.rules),
     stop: async () => {
       await launcher.killAll();
       rmSync(directory, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-/** What the API server itself accepts, fills in, refuses and shows of Antipode's kinds. */
+/** Tests how a real API server validates, defaults and prints Antipode's custom resources. */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -24,7 +24,7 @@ beforeAll(async () => {
   await objective.kubectl(['apply', '-f', '-'], { input: JSON.stringify(namespace) });
 });
 
-/** An operator that a later test starts would take them for its own. */
+/** Removes the objects, because an operator started by a later test would reconcile them. */
 afterAll(async () => {
   await objective.kubectl(['delete', 'rh', 'shown', '--ignore-not-found']);
   await objective.kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found']);
@@ -35,7 +35,7 @@ async function admitted(manifest: Manifest): Promise<unknown> {
   return JSON.parse(await objective.kubectl(args, { input: JSON.stringify(manifest) }));
 }
 
-describe('The generator', () => {
+describe('The CRD generator', () => {
   it('finds the committed CRDs up to date', async () => {
     const tsx = path.join(ROOT, 'node_modules/.bin/tsx');
     const checked = promisify(execFile)(tsx, ['hack/generate-crds.ts', '--check'], { cwd: ROOT });
@@ -45,19 +45,19 @@ describe('The generator', () => {
 });
 
 describe('The API server accepts', () => {
-  it('the smallest scenario, and fills in what the schema says', async () => {
+  it('a minimal scenario, and applies the schema defaults', async () => {
     const object = await admitted(scenario());
 
     expect(at(object, 'spec')).toEqual(drScenarioSpec.parse(scenario().spec));
   });
 
-  it('the smallest region, and fills in what the schema says', async () => {
+  it('a minimal region, and applies the schema defaults', async () => {
     const object = await admitted(region());
 
     expect(at(object, 'spec')).toEqual(regionHealthSpec.parse(region().spec));
   });
 
-  it('the smallest execution, and fills in what the schema says', async () => {
+  it('a minimal execution, and applies the schema defaults', async () => {
     const object = await admitted(execution());
 
     expect(at(object, 'spec')).toEqual({
@@ -85,16 +85,16 @@ describe('The API server accepts', () => {
         },
       },
     ],
-    ['automatic failover with a loss budget', { failover: { mode: 'Automatic', maxDataLoss: '1h30m' } }],
+    ['automatic failover with maxDataLoss', { failover: { mode: 'Automatic', maxDataLoss: '1h30m' } }],
   ])('a scenario with %s', async (_what, spec) => {
     await expect(admitted(scenario(spec))).resolves.toBeDefined();
   });
 
-  it.each([1, 3, '1%', '100%'])('failure of %s of the zones', async (zones) => {
+  it.each([1, 3, '1%', '100%'])('a failure threshold of %s zones', async (zones) => {
     await expect(admitted(region({ failure: { zones } }))).resolves.toBeDefined();
   });
 
-  it('and prunes an unknown field, which kubectl warns of', async () => {
+  it('an unknown field and prunes it, unless validation is strict', async () => {
     const manifest = scenario({ surprise: true });
     const args = ['apply', '--dry-run=server', '--validate=warn', '-o', 'json', '-f', '-'];
 
@@ -107,7 +107,7 @@ describe('The API server accepts', () => {
   });
 });
 
-describe('The API server refuses', () => {
+describe('The API server rejects', () => {
   const refusals = [...scenarioRefusals, ...dnsRefusals, ...regionRefusals, ...executionRefusals];
 
   it.each(refusals.map((refusal) => [refusal.what, refusal] as const))(
@@ -120,7 +120,7 @@ describe('The API server refuses', () => {
     },
   );
 
-  it('changing an execution, but for what people ask of it', async () => {
+  it('changes to an execution, except to spec.control', async () => {
     await objective.kubectl(['apply', '-f', '-'], {
       input: JSON.stringify(execution({}, 'fixed', NAMESPACE)),
     });
@@ -130,8 +130,8 @@ describe('The API server refuses', () => {
     expect(await refusalOf(objective, ['apply', '-f', '-'], changed)).toContain(
       'spec: Invalid value: an execution cannot be changed: create another DRExecution instead',
     );
-    const steered = execution({ control: { paused: true, cancelled: true } }, 'fixed', NAMESPACE);
-    await objective.kubectl(['apply', '-f', '-'], { input: JSON.stringify(steered) });
+    const cancelled = execution({ control: { paused: true, cancelled: true } }, 'fixed', NAMESPACE);
+    await objective.kubectl(['apply', '-f', '-'], { input: JSON.stringify(cancelled) });
     const revived = execution({ control: { cancelled: false } }, 'fixed', NAMESPACE);
     expect(await refusalOf(objective, ['apply', '-f', '-'], revived)).toContain('stays cancelled');
   });
@@ -161,13 +161,13 @@ describe.each([
     );
   });
 
-  it('keeps every field as it was written', async () => {
+  it('preserves every field', async () => {
     const text = await objective.kubectl(['get', shortName, 'shown', ...scope, '-o', 'json']);
 
     expect(at(JSON.parse(text), 'status')).toEqual(status);
   });
 
-  it('shows in the columns', async () => {
+  it('appears in the printer columns', async () => {
     const text = await objective.kubectl(['get', shortName, 'shown', ...scope]);
 
     expect(text.replaceAll(/ +/g, ' ').trim()).toMatch(columnsOf(shortName));

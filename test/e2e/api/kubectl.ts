@@ -1,4 +1,4 @@
-/** kubectl as the tests of the API use it. */
+/** kubectl helpers for the API tests. */
 
 import path from 'node:path';
 import { untilEstablished } from '../../../hack/harness/definitions.ts';
@@ -16,7 +16,7 @@ export async function applyCrds(cluster: LabCluster): Promise<void> {
 }
 
 /**
- * What kubectl says when it is refused.
+ * Returns kubectl's error output for a manifest that must be rejected.
  * @throws Error when the manifest was accepted
  */
 export async function refusalOf(
@@ -31,5 +31,5 @@ export async function refusalOf(
     if (error instanceof LabCommandError) return error.stderr;
     throw error;
   }
-  throw new Error(`expected a refusal, but: ${output}`);
+  throw new Error(`expected a rejection, but kubectl printed: ${output}`);
 }

@@ -1,4 +1,4 @@
-/** Manifests for tests of admission: the smallest that are accepted, and variations of their spec. */
+/** Minimal valid manifests for the admission tests, with optional spec overrides. */
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 
 export interface Manifest {
@@ -10,7 +10,7 @@ export interface Manifest {
 
 type Spec = Readonly<Record<string, unknown>>;
 
-/** The smallest scenario, with fields of its spec replaced or added; one given as undefined is left out. */
+/** Builds a minimal scenario. Fields in `spec` override the defaults, and an undefined field is omitted. */
 export function scenario(spec: Spec = {}, name = 'shop', namespace = 'default'): Manifest {
   return {
     apiVersion: API_VERSION,
@@ -44,7 +44,7 @@ export function execution(spec: Spec = {}, name = 'shop-1', namespace = 'default
   };
 }
 
-/** A DNS record of a scenario from addresses of its two sides. */
+/** Builds a spec with one DNS record that has the given source and recovery addresses. */
 export function dnsOf(source: readonly string[], recovery: readonly string[]): Spec {
   return {
     dns: {

@@ -1,8 +1,8 @@
-/** Bad input of every sort that admission can tell, each with the field and the words its refusal must hold. */
+/** Invalid manifests, each with the field and the text that the API server's error must contain. */
 import { dnsOf, execution, type Manifest, region, scenario } from './manifests.ts';
 
 export interface Refusal {
-  /** Continues "The API server refuses …". */
+  /** Completes the test title "The API server rejects …". */
   readonly what: string;
   readonly manifest: Manifest;
   readonly field: string;
@@ -47,21 +47,21 @@ const oneKind = 'source and recovery must be of one kind, both IP addresses or b
 
 export const scenarioRefusals: readonly Refusal[] = [
   refusal(
-    'a receiver that is nothing',
+    'a receiver without a webhook or Alertmanager',
     scenario({ notify: [{ name: 'pager' }] }),
     'spec.notify[0]',
     'set exactly one of webhook and alertmanager',
   ),
   refusal(
-    'an Alertmanager that is to wait',
+    'an Alertmanager receiver with order AfterNames',
     scenario({
       notify: [{ name: 'pager', alertmanager: { url: 'http://alerts.example.com' }, order: 'AfterNames' }],
     }),
     'spec.notify[0]',
-    'order AfterNames is for webhooks',
+    'order AfterNames is only allowed for webhooks',
   ),
   refusal(
-    'a receiver with a password in its address',
+    'a receiver with a password in its URL',
     scenario({ notify: [{ name: 'pager', webhook: { url: 'https://a:b@hooks.example.com' } }] }),
     'spec.notify[0].webhook.url',
     'must be an http or https URL without user and password',
@@ -85,7 +85,12 @@ export const scenarioRefusals: readonly Refusal[] = [
   refusal('a negative RPO', objectives('-5m', '10m'), 'spec.objectives.rpo', aDuration),
   refusal('an RPO without a unit', objectives('300', '10m'), 'spec.objectives.rpo', aDuration),
   refusal('an RTO in words', objectives('5m', '10 minutes'), 'spec.objectives.rto', aDuration),
-  refusal('an RTO in an order that is not read', objectives('5m', '10s1h'), 'spec.objectives.rto', aDuration),
+  refusal(
+    'an RTO with its units in the wrong order',
+    objectives('5m', '10s1h'),
+    'spec.objectives.rto',
+    aDuration,
+  ),
   refusal('an empty RPO', objectives('', '10m'), 'spec.objectives.rpo', 'at least 2 chars long'),
   refusal(
     'no namespaces',
@@ -106,7 +111,7 @@ export const scenarioRefusals: readonly Refusal[] = [
     'a kind is in both includeKinds and excludeKinds: remove it from one of them',
   ),
   refusal(
-    'a kind that cannot be one',
+    'a malformed kind',
     resources({ includeKinds: ['apps/Deployment'] }),
     'spec.resources.includeKinds[0]',
     'must be a kind such as Deployment',
@@ -127,7 +132,7 @@ export const scenarioRefusals: readonly Refusal[] = [
     'an edge from an object to itself',
     edges([db, db]),
     'spec.dependencies.edges[0]',
-    'before and after name the same object: nothing can wait for itself',
+    'before and after name the same object: an object cannot depend on itself',
   ),
   refusal(
     'the same edge twice',
@@ -142,19 +147,19 @@ export const scenarioRefusals: readonly Refusal[] = [
     'two edges contradict each other: A before B and B before A; remove one of them',
   ),
   refusal(
-    'an edge to something that is no object',
+    'an edge with a malformed object reference',
     edges([db, 'the web shop']),
     'spec.dependencies.edges[0].after',
     'must name an object as Kind/namespace/name',
   ),
   refusal(
-    'a rule that says in two ways what is needed',
+    'a rule with both needs.object and needs.match',
     rules({ name: 'queue-first', match: 'true', needs: { object: "'Secret/shop/a'", match: 'true' } }),
     'spec.dependencies.rules[0].needs',
     'needs must have exactly one of object and match',
   ),
   refusal(
-    'two rules of the same name',
+    'two rules with the same name',
     rules(
       { name: 'queue-first', match: 'true', needs: { match: 'true' } },
       { name: 'queue-first', match: 'false', needs: { match: 'true' } },
@@ -163,13 +168,13 @@ export const scenarioRefusals: readonly Refusal[] = [
     'Duplicate value',
   ),
   refusal(
-    'a rule of readiness that does not say when',
+    'a readiness rule without a ready expression',
     readiness({ name: 'db', match: 'true' }),
     'spec.dependencies.readiness[0].ready',
     'Required value',
   ),
   refusal(
-    'an expression that no rule needs to have',
+    'an expression that is too long',
     readiness({ name: 'db', match: 'true', ready: 'x'.repeat(1025) }),
     'spec.dependencies.readiness[0].ready',
     'Too long',
@@ -181,7 +186,7 @@ export const scenarioRefusals: readonly Refusal[] = [
     'supported values: "native"',
   ),
   refusal(
-    'Velero without the bucket it keeps its backups in',
+    'the Velero engine without a bucket',
     scenario({ replication: { engine: 'velero' } }),
     'spec.replication',
     'engine velero needs store.s3',
@@ -193,7 +198,7 @@ export const scenarioRefusals: readonly Refusal[] = [
     'must be an absolute path',
   ),
   refusal(
-    'keeping more points than can be listed',
+    'retaining more points than the status can list',
     scenario({ replication: { keep: 50, retention: { hourly: 24, daily: 31 } } }),
     'spec.replication',
     'more than 100 points together',
@@ -211,7 +216,7 @@ export const scenarioRefusals: readonly Refusal[] = [
     'supported values: "Manual", "Automatic"',
   ),
   refusal(
-    'a loss budget that is not a time',
+    'a maxDataLoss that is not a duration',
     scenario({ failover: { maxDataLoss: 'none' } }),
     'spec.failover.maxDataLoss',
     aDuration,
@@ -223,10 +228,10 @@ export const scenarioRefusals: readonly Refusal[] = [
     'must be 1s or longer',
   ),
   refusal(
-    'a name too long to derive others from',
+    'a name that is too long to derive other names from',
     scenario({}, 'a'.repeat(53)),
     'metadata.name must be 52 characters or shorter',
-    'names of executions and recovery points are made from it',
+    'execution and recovery point names are derived from it',
   ),
 ];
 
@@ -262,7 +267,7 @@ export const dnsRefusals: readonly Refusal[] = [
     oneKind,
   ),
   refusal(
-    'an IPv6 address without a successor',
+    'an IPv6 address in the source region only',
     scenario(dnsOf(['192.0.2.1', '2001:db8::1'], ['192.0.2.2'])),
     'spec.dns.records[0]',
     'source and recovery must have the same IP families',
@@ -274,13 +279,13 @@ export const dnsRefusals: readonly Refusal[] = [
     'set exactly one of addresses and service',
   ),
   refusal(
-    'a record that points nowhere',
+    'a record without a target',
     record({ recovery: {} }),
     'spec.dns.records[0].recovery',
     'set exactly one of addresses and service',
   ),
   refusal(
-    'a host name that is not full',
+    'a host name that is not fully qualified',
     record({ hostname: 'shop' }),
     'spec.dns.records[0].hostname',
     'must be a full DNS name in lower case',
@@ -293,7 +298,7 @@ export const dnsRefusals: readonly Refusal[] = [
     serverRemedy,
   ),
   refusal(
-    'a DNS server with an impossible port',
+    'a DNS server with an invalid port',
     server('192.0.2.53:70000'),
     'spec.dns.authoritativeServers[0]',
     serverRemedy,
@@ -310,52 +315,62 @@ const quorumOfFour = (required: number) =>
   region({ quorum: { required, observers: ['a', 'b', 'c'].map((name) => ({ name, secretName: name })) } });
 
 export const regionRefusals: readonly Refusal[] = [
-  refusal('a quorum of half', quorumOfFour(2), 'spec.quorum', 'required must be more than half'),
-  refusal('a quorum of more than all', quorumOfFour(5), 'spec.quorum', 'lower it, or add observers'),
+  refusal(
+    'a quorum of only half the voters',
+    quorumOfFour(2),
+    'spec.quorum',
+    'required must be more than half',
+  ),
+  refusal(
+    'a quorum larger than the number of voters',
+    quorumOfFour(5),
+    'spec.quorum',
+    'lower it, or add observers',
+  ),
   refusal('a region without a cluster', region({ clusterRef: undefined }), 'spec.clusterRef', 'Required'),
   refusal(
-    'a probe that asks nothing',
+    'a probe with neither http nor tcp',
     probes({ name: 'web' }),
     'spec.probes[0]',
     'set exactly one of http and tcp',
   ),
   refusal(
-    'a probe that asks two ways',
+    'a probe with both http and tcp',
     probes({ name: 'web', http: { url: 'http://web.example' }, tcp: { host: 'web.example', port: 80 } }),
     'spec.probes[0]',
     'set exactly one of http and tcp',
   ),
   refusal(
-    'a probe of another protocol',
+    'a probe URL with an unsupported scheme',
     probes({ name: 'web', http: { url: 'ftp://web.example' } }),
     'spec.probes[0].http.url',
     'must be an http or https URL',
   ),
   refusal(
-    'a probe whose URL holds a password',
+    'a probe whose URL contains a password',
     probes({ name: 'web', http: { url: 'https://me:secret@web.example/' } }),
     'spec.probes[0].http.url',
     'without user and password',
   ),
   refusal(
-    'a probe of an impossible port',
+    'a probe with an invalid port',
     probes({ name: 'web', tcp: { host: 'web.example', port: 0 } }),
     'spec.probes[0].tcp.port',
     'greater than or equal to 1',
   ),
   refusal(
-    'two probes of one name',
+    'two probes with the same name',
     probes({ name: 'web', tcp: { host: 'a', port: 80 } }, { name: 'web', tcp: { host: 'b', port: 80 } }),
     'spec.probes[1]',
     'Duplicate value',
   ),
-  refusal('failure of zero zones', failure({ zones: 0 }), 'spec.failure.zones', zonesRemedy),
-  refusal('failure of a negative number of zones', failure({ zones: -1 }), 'spec.failure.zones', zonesRemedy),
-  refusal('failure of 0% of the zones', failure({ zones: '0%' }), 'spec.failure.zones', zonesRemedy),
-  refusal('failure of 101% of the zones', failure({ zones: '101%' }), 'spec.failure.zones', zonesRemedy),
+  refusal('a threshold of zero zones', failure({ zones: 0 }), 'spec.failure.zones', zonesRemedy),
+  refusal('a negative zone threshold', failure({ zones: -1 }), 'spec.failure.zones', zonesRemedy),
+  refusal('a zone threshold of 0%', failure({ zones: '0%' }), 'spec.failure.zones', zonesRemedy),
+  refusal('a zone threshold of 101%', failure({ zones: '101%' }), 'spec.failure.zones', zonesRemedy),
   refusal('a number of zones in quotes', failure({ zones: '2' }), 'spec.failure.zones', zonesRemedy),
   refusal(
-    'a share of nodes without a percent sign',
+    'minReadyNodes without a percent sign',
     failure({ minReadyNodes: '50' }),
     'spec.failure.minReadyNodes',
     'must be a percentage from 0% to 100%',
@@ -373,24 +388,29 @@ export const regionRefusals: readonly Refusal[] = [
     'must be 1ms or longer',
   ),
   refusal(
-    'a probe timeout that would hold up every observation',
+    'a probe timeout that would delay every observation',
     region({ probeTimeout: '31s' }),
     'spec.probeTimeout',
     'must be 30s or shorter',
   ),
-  refusal('a failure time in words', failure({ for: 'a while' }), 'spec.failure.for', aDuration),
+  refusal('a failure.for that is not a duration', failure({ for: 'a while' }), 'spec.failure.for', aDuration),
 ];
 
 export const executionRefusals: readonly Refusal[] = [
   refusal(
-    'an unknown operation',
+    'an unknown execution kind',
     execution({ kind: 'Explode' }),
     'spec.kind',
     'supported values: "Failover"',
   ),
-  refusal('an execution of nothing', execution({ scenario: undefined }), 'spec.scenario', 'Required value'),
   refusal(
-    'a scenario by an impossible name',
+    'an execution without a scenario',
+    execution({ scenario: undefined }),
+    'spec.scenario',
+    'Required value',
+  ),
+  refusal(
+    'an invalid scenario name',
     execution({ scenario: 'The Shop' }),
     'spec.scenario',
     'must be a name of lower-case letters, digits',

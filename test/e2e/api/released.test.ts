@@ -1,4 +1,4 @@
-/** Objects that an earlier version has left in the objective cluster outlive an upgrade of the definitions as they are. */
+/** Objects written by an earlier release remain valid, unchanged, under the current CRDs. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -25,7 +25,7 @@ describe.each(RELEASED_OBJECT_FILES)('%s/%s', async (version, file) => {
   const objects = await releasedObjects(version, file);
 
   it.each(objects.map((object) => [object.kind, object.metadata.name, object] as const))(
-    'has a %s %s that the API server takes with its status unchanged',
+    'has a %s %s that the API server accepts with its status unchanged',
     async (_kind, _name, object) => {
       const { apiVersion, kind, spec, status } = object;
       const name = `${version}-${file.split('-', 1)[0]}-${object.metadata.name}`;

@@ -1,11 +1,11 @@
-/** What the statuses of several kinds have, with every field set. */
+/** Status fragments that several kinds share, with every field set. */
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 
 import type { Departure, MovePlan, Placement, Side } from '../../../src/api/v1alpha1/placement.ts';
 
-/** Nothing of it optional. */
+/** Makes every field required, recursively. */
 export type Whole<T> = T extends readonly (infer Item)[]
   ? Whole<Item>[]
   : T extends object
@@ -75,7 +75,7 @@ const side = (region: string): Whole<Side> => ({
   members: ['Deployment/shop/web'],
   tooMany: true,
 });
-const ofMove: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed'>> = {
+const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed'>> = {
   epoch: 3,
   departure: {
     recoveryPoint: point.name,
@@ -90,7 +90,7 @@ const ofMove: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed'>> = {
 };
 
 export const placement: Whole<Placement> = {
-  ...ofMove,
+  ...moveFields,
   state: 'Whole',
   execution: 'go',
   startedAt: time,
@@ -100,7 +100,7 @@ export const placement: Whole<Placement> = {
   settled: true,
 };
 export const move: Whole<MovePlan> = {
-  ...ofMove,
+  ...moveFields,
   from: side('eu-west'),
   to: side('eu-north'),
   planned: true,

@@ -1,4 +1,4 @@
-/** A status of each kind with every field set: what the API server gives back must equal it. */
+/** A status for each kind with every field set. The API server must return it unchanged. */
 
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
@@ -6,7 +6,7 @@ import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health
 import { dnsOf, scenario } from './manifests.ts';
 import { condition, move, placement, point, store, time, transforms, type Whole } from './status-parts.ts';
 
-/** The accepted spec is compared as it is; its own optional fields are the business of other tests. */
+/** The optional fields of `acceptedSpec` are not required here, because other tests cover them. */
 export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   Pick<DRScenarioStatus, 'acceptedSpec'> = {
   observedGeneration: 1,

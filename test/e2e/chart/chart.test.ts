@@ -1,4 +1,4 @@
-/** The Helm chart on real API servers: it renders, is let in, and gives each account what it needs and no more. */
+/** The Helm chart renders, is admitted by real API servers, and grants each ServiceAccount least privilege. */
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 
 describe('helm', () => {
-  it('finds nothing to complain about', async () => {
+  it('lints the chart without findings', async () => {
     await expect(helm(['lint', '--strict', CHART])).resolves.toContain('0 chart(s) failed');
   });
 
@@ -38,15 +38,15 @@ describe('helm', () => {
     ['an unknown part', 'part=everything', 'part'],
     ['an unknown value', 'replica=2', 'replica'],
     ['a log level that does not exist', 'logLevel=loud', 'logLevel'],
-    ['several replicas that share no store', 'replicas=2', 'existingClaim'],
+    ['several replicas without a shared store', 'replicas=2', 'existingClaim'],
     ['a negative number of replicas', 'replicas=-1', 'replicas'],
     ['a port out of range', 'service.port=70000', 'port'],
-    ['a namespace that cannot be one', 'scenarioNamespaces={Shop}', 'scenarioNamespaces'],
-    ['reading every custom group, which would be writing', 'source.customGroups={*}', 'customGroups'],
+    ['an invalid namespace name', 'scenarioNamespaces={Shop}', 'scenarioNamespaces'],
+    ['a wildcard custom group, which would grant write access', 'source.customGroups={*}', 'customGroups'],
     ['a receiver without an address', 'notify[0].name=pager', 'notify'],
-    ['a negative limit of failovers', 'failovers.atOnce=-1', 'atOnce'],
-    ['a size that is none', 'store.sizeLimit=large', 'sizeLimit'],
-  ])('refuses %s', async (_what, value, field) => {
+    ['a negative failover limit', 'failovers.atOnce=-1', 'atOnce'],
+    ['an invalid size', 'store.sizeLimit=large', 'sizeLimit'],
+  ])('rejects %s', async (_what, value, field) => {
     await expect(render([value])).rejects.toThrow(field);
   });
 
@@ -58,19 +58,19 @@ describe('helm', () => {
     expect(await render(['crds.install=false'])).not.toContain('CustomResourceDefinition');
   });
 
-  it('passes limits of failovers on, also 0, and none where an older release has left no values', async () => {
+  it('passes failover limits as flags, including 0, and omits them if reused values have none', async () => {
     const limits = ['failovers.atOnce=0', 'failovers.perHour=20'];
     expect(await render(limits)).toMatch(/--failovers-at-once=0\s+- --failovers-per-hour=20/);
     expect(await render(['failovers=null'])).not.toContain('--failovers');
   });
 
-  it('writes a ServiceMonitor only when asked', async () => {
+  it('renders a ServiceMonitor only when enabled', async () => {
     expect(await render([])).not.toContain('ServiceMonitor');
     expect(await render(['serviceMonitor.enabled=true'])).toContain('kind: ServiceMonitor');
   });
 });
 
-describe('The operator, installed,', () => {
+describe('The installed operator', () => {
   let removable: string;
 
   beforeAll(async () => {
@@ -80,17 +80,17 @@ describe('The operator, installed,', () => {
 
   afterAll(() => uninstall(lab.objective, removable));
 
-  it('is let into a namespace for restricted Pods only', async () => {
+  it('is admitted under the restricted Pod Security Standard', async () => {
     const wait = ['wait', `deployment/${OPERATOR}`, '--for=condition=Available', '--timeout=120s'];
 
     await expect(lab.objective.kubectl([...wait, '-n', RELEASE])).resolves.toContain('condition met');
   });
 
-  it('may do what it needs in the objective cluster, and no more', async () => {
+  it('has the permissions it needs in the objective cluster, and no more', async () => {
     await expectPermissions(lab.objective, OPERATOR, operatorPermissions);
   });
 
-  it('lets nobody say that somebody else has asked for an execution', async () => {
+  it('rejects an execution whose requestedBy names another user', async () => {
     const attempt = (requestedBy: string) => {
       const spec = { scenario: 'shop', kind: 'Test', requestedBy };
       const execution = { apiVersion: API_VERSION, kind: 'DRExecution', metadata: { name: 'asked' }, spec };
@@ -101,14 +101,14 @@ describe('The operator, installed,', () => {
         .catch((error: unknown) => String(error));
     };
 
-    // A policy is in force a moment after it was made.
+    // An admission policy takes effect shortly after it is created.
     await expect
       .poll(() => attempt('grace'), { timeout: 60_000 })
       .toContain('spec.requestedBy must be ada, who asks for this, or be left out');
     expect(await attempt('ada')).toContain('created (server dry run)');
   });
 
-  it('may write Services and ConfigMaps in the namespaces of scenarios only, when these are listed', async () => {
+  it('may write Services and ConfigMaps only in scenarioNamespaces, if that is set', async () => {
     const values = ['crds.install=false', 'scenarioNamespaces={default}'];
     await remove(lab.objective, removable);
     removable = await render(values);
@@ -132,7 +132,7 @@ describe('The operator, installed,', () => {
   });
 });
 
-describe('The account for a source region', () => {
+describe('The ServiceAccount for a source region', () => {
   let manifests: string;
 
   beforeAll(async () => {
@@ -142,16 +142,16 @@ describe('The account for a source region', () => {
 
   afterAll(() => uninstall(lab.source, manifests));
 
-  it('may read what is copied, and write nothing, not even through a proxy', async () => {
+  it('may read the replicated resources and cannot write, even through a proxy', async () => {
     await expectPermissions(lab.source, REGION, sourcePermissions);
   });
 
-  it('answers kubectl auth can-i accordingly', async () => {
+  it('gets the same answers from kubectl auth can-i', async () => {
     expect(await canI(lab.source, REGION, ['list', 'nodes'])).toBe('yes');
     expect(await canI(lab.source, REGION, ['delete', 'pods', '-n', 'default'])).toBe('no');
   });
 
-  it('may run programs in Pods when hooks are enabled, and no more', async () => {
+  it('may exec into Pods when hooks are enabled, and no more', async () => {
     const enabled = await render(['part=source', 'hooks.enabled=true']);
     await lab.source.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], { input: enabled });
 
@@ -163,20 +163,25 @@ describe('The account for a source region', () => {
     await expectPermissions(lab.source, REGION, sourcePermissions);
   });
 
-  it('has a kubeconfig after the commands that the notes show', async () => {
+  it('gets a working kubeconfig from the commands in the release notes', async () => {
     const directory = await mkdtemp(path.join(tmpdir(), 'antipode-chart-'));
     const commands = shownCommands(await notes(['part=source']));
 
     await runShown(lab.source, commands, directory);
-    const made = path.join(directory, 'eu-west.kubeconfig');
-    const whoami = await promisify(execFile)(await kubectlPath(), ['--kubeconfig', made, 'auth', 'whoami']);
+    const kubeconfig = path.join(directory, 'eu-west.kubeconfig');
+    const whoami = await promisify(execFile)(await kubectlPath(), [
+      '--kubeconfig',
+      kubeconfig,
+      'auth',
+      'whoami',
+    ]);
     await rm(directory, { recursive: true });
 
     expect(whoami.stdout).toContain(`system:serviceaccount:${RELEASE}:${REGION}`);
   });
 });
 
-describe('The account for a recovery region', () => {
+describe('The ServiceAccount for a recovery region', () => {
   let manifests: string;
 
   beforeAll(async () => {
@@ -186,17 +191,17 @@ describe('The account for a recovery region', () => {
 
   afterAll(() => uninstall(lab.recovery, manifests));
 
-  it('may read and create what is restored, roles included, and delete nothing but snapshots', async () => {
+  it('may read and create restored resources, including roles, and delete only snapshots', async () => {
     await expectPermissions(lab.recovery, REGION, recoveryPermissions);
   });
 
-  it('gets a token that does not expire, when asked', async () => {
+  it('gets a token that does not expire with token.create', async () => {
     const get = ['get', 'secret', REGION, '-n', RELEASE, '-o', 'jsonpath={.data.token}'];
 
     await expect.poll(() => lab.recovery.kubectl(get), { timeout: 120_000 }).not.toBe('');
   });
 
-  it('removes no namespaces but those of tests, and asks Services in no others', async () => {
+  it('may delete namespaces and proxy to Services only for DR tests', async () => {
     const values = ['part=recovery', 'recovery.tests=true'];
     await lab.recovery.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
       input: await render(values),
@@ -207,20 +212,20 @@ describe('The account for a recovery region', () => {
     const as = [`--as=system:serviceaccount:${RELEASE}:${REGION}`];
     const attempt = (...args: readonly string[]) =>
       lab.recovery.kubectl([...args, ...as]).catch((error: unknown) => String(error));
-    const ask = (namespace: string) =>
+    const proxyToService = (namespace: string) =>
       attempt('get', '--raw', `/api/v1/namespaces/${namespace}/services/web/proxy/`);
 
-    // A policy is in force a moment after it was made.
+    // An admission policy takes effect shortly after it is created.
     await expect
       .poll(() => attempt('delete', 'namespace', 'at-work', '--dry-run=server'), { timeout: 60_000 })
       .toContain('removes no namespaces but those that its tests have made');
-    expect(await ask('at-work')).toContain('in the namespaces of its tests only');
-    expect(await ask('of-a-test')).toContain('not found');
+    expect(await proxyToService('at-work')).toContain('in the namespaces of its tests only');
+    expect(await proxyToService('of-a-test')).toContain('not found');
     expect(await attempt('delete', 'namespace', 'of-a-test', '--wait=false')).toContain('deleted');
     await lab.recovery.kubectl(['delete', 'namespace', 'at-work', '--wait=false']);
   });
 
-  it('is kept from exec, proxies and tokens when the custom groups are listed', async () => {
+  it('cannot exec, proxy or create tokens when the custom groups are listed', async () => {
     await lab.recovery.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
       input: await render(['part=recovery', 'recovery.customGroups={shop.example.com}']),
     });
@@ -229,7 +234,7 @@ describe('The account for a recovery region', () => {
   });
 });
 
-/** The indented lines of the notes that run in the region's cluster: all but the last block. */
+/** Extracts the commands that run in the region's cluster: the indented lines before the last block of the notes. */
 function shownCommands(text: string): string {
   const here = text.slice(0, text.indexOf('SERVER must be'));
   return here

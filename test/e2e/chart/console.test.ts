@@ -1,4 +1,4 @@
-/** The console that the chart runs, before a real API server: everybody sees and does there what they may, and no more. */
+/** Tests the chart's console against a real API server: each user is limited by their own RBAC permissions. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { load, loadAll } from 'js-yaml';
@@ -50,7 +50,7 @@ afterAll(async () => {
 const render = (values: string): Promise<string> =>
   helm(['template', INSTALLED, CHART, '--namespace', INSTALLED, '--set', values]);
 
-/** As the Pod of the chart does, but at an address of this machine. */
+/** Starts the console with the command and arguments of the chart's Pod, but on a local address. */
 async function startConsole(manifests: string): Promise<string> {
   const deployment = loadAll(manifests).find(
     (one) => textAt(one, 'kind') === 'Deployment' && textAt(one, 'metadata', 'name') === CONSOLE,
@@ -72,13 +72,13 @@ async function startConsole(manifests: string): Promise<string> {
     KUBERNETES_SERVICE_HOST: server.hostname,
     KUBERNETES_SERVICE_PORT: server.port,
   });
-  await waitFor({ what: 'the console to answer', seconds: 60 }, async () =>
+  await waitFor({ what: 'the console to respond', seconds: 60 }, async () =>
     (await fetch(`http://${address}/healthz`)).ok ? true : undefined,
   );
   return `http://${address}`;
 }
 
-/** An account in the namespace of the shop, with a role there or everywhere. */
+/** Builds a ServiceAccount in the shop namespace, bound to a Role or a ClusterRole. */
 function account(name: string, scope: '' | 'Cluster', rules: readonly Fields[]): readonly Fields[] {
   const metadata = scope === '' ? { name, namespace: SHOP } : { name };
   const group = 'rbac.authorization.k8s.io';
@@ -103,16 +103,16 @@ const starterInShop = account('console-starter', '', [reading, starting]);
 const tokenOf = (name: string): Promise<string> =>
   lab.objective.kubectl(['create', 'token', name, '-n', SHOP]).then((text) => text.trim());
 
-/** Logs in as people do. @returns what asks as their browser would */
+/** Logs in through the form. @returns a function that sends requests as that user's browser would */
 async function logIn(name: string) {
-  const entered = await fetch(`${url}/log-in`, {
+  const loginResponse = await fetch(`${url}/log-in`, {
     method: 'POST',
     body: new URLSearchParams({ token: await tokenOf(name) }),
     headers: { origin: url },
     redirect: 'manual',
   });
-  expect(entered.status).toBe(303);
-  const cookie = entered.headers
+  expect(loginResponse.status).toBe(303);
+  const cookie = loginResponse.headers
     .getSetCookie()
     .map((one) => one.split(';')[0])
     .join('; ');
@@ -132,7 +132,7 @@ const test = {
 };
 
 describe('the console in a cluster', () => {
-  it('is let into a namespace for restricted Pods only, with an account that may nothing', async () => {
+  it('is admitted under the restricted Pod Security Standard, with a ServiceAccount without permissions', async () => {
     const wait = ['wait', `deployment/${CONSOLE}`, '--for=condition=Available', '--timeout=120s'];
     const own = `--as=system:serviceaccount:${INSTALLED}:${CONSOLE}`;
 
@@ -140,11 +140,11 @@ describe('the console in a cluster', () => {
     await expect(lab.objective.kubectl(['get', 'drs', '-A', own])).rejects.toThrow('cannot list resource');
   });
 
-  it('shows a reader everything, and passes on why they cannot start a test', async () => {
-    const ask = await logIn('console-reader');
+  it('shows a reader everything, and returns the RBAC error when they start a DR test', async () => {
+    const request = await logIn('console-reader');
 
-    const scenarios = await ask(`${API}/drscenarios`);
-    const started = await ask(`${API}/namespaces/${SHOP}/drexecutions`, test);
+    const scenarios = await request(`${API}/drscenarios`);
+    const started = await request(`${API}/namespaces/${SHOP}/drexecutions`, test);
 
     expect(scenarios).toMatchObject({ status: 200, text: expect.stringContaining('"name":"shop"') });
     expect(started).toMatchObject({
@@ -153,27 +153,27 @@ describe('the console in a cluster', () => {
     });
   });
 
-  it('shows who may see one namespace that one, and lets them start a test there', async () => {
-    const ask = await logIn('console-starter');
+  it('shows a namespace-scoped user their namespace, and lets them start a DR test there', async () => {
+    const request = await logIn('console-starter');
 
-    expect(await ask(`${API}/drscenarios`)).toMatchObject({ status: 403 });
-    expect(JSON.parse((await ask('/api/session')).text)).toMatchObject({ namespace: SHOP });
-    expect(await ask(`${API}/namespaces/${SHOP}/drscenarios`)).toMatchObject({ status: 200 });
-    expect(await ask(`${API}/namespaces/${SHOP}/drexecutions`, test)).toMatchObject({ status: 201 });
+    expect(await request(`${API}/drscenarios`)).toMatchObject({ status: 403 });
+    expect(JSON.parse((await request('/api/session')).text)).toMatchObject({ namespace: SHOP });
+    expect(await request(`${API}/namespaces/${SHOP}/drscenarios`)).toMatchObject({ status: 200 });
+    expect(await request(`${API}/namespaces/${SHOP}/drexecutions`, test)).toMatchObject({ status: 201 });
   });
 
-  it('takes the token that a proxy in front passes on', async () => {
+  it('accepts a bearer token from an authenticating proxy', async () => {
     const authorization = `Bearer ${await tokenOf('console-reader')}`;
 
     expect((await fetch(`${url}${API}/drscenarios`, { headers: { authorization } })).status).toBe(200);
   });
 
-  it('shows nothing to who has no token, or one that is not of this cluster', async () => {
-    const asked = [{}, { authorization: 'Bearer of-nobody' }].map(async (headers) => {
+  it('rejects requests with a missing or invalid token', async () => {
+    const statuses = [{}, { authorization: 'Bearer of-nobody' }].map(async (headers) => {
       const response = await fetch(`${url}${API}/drscenarios`, { headers });
       return response.status;
     });
 
-    expect(await Promise.all(asked)).toEqual([401, 401]);
+    expect(await Promise.all(statuses)).toEqual([401, 401]);
   });
 });

@@ -1,4 +1,4 @@
-/** Definitions outlive the release that brought them: another one gets them, with all objects, when it is told to. */
+/** The CRDs outlive their Helm release. Another release can adopt them, with all objects, using --take-ownership. */
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
@@ -35,10 +35,10 @@ const uids = (): Promise<string> =>
   lab.objective.kubectl(['get', 'crd', ...RELEASED_DEFINITIONS, '-o', 'jsonpath={.items[*].metadata.uid}']);
 
 it.each([
-  ['kubectl has applied', byKubectl],
-  ['a release of another name and namespace has left', byFormerRelease],
-])('definitions that %s are taken over by a release that is told to', async (_who, bring) => {
-  await bring();
+  ['applied with kubectl', byKubectl],
+  ['left by a release with another name and namespace', byFormerRelease],
+])('CRDs %s are adopted only with --take-ownership', async (_who, installCrds) => {
+  await installCrds();
   const before = await uids();
   const install = ['install', RELEASE, CHART, '--create-namespace'];
 

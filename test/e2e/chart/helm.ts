@@ -1,4 +1,4 @@
-/** helm and the chart, for the tests of the chart. */
+/** Runs helm on the chart for the chart tests. */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -6,7 +6,7 @@ import { provideBinaries } from '../../../hack/lab/build/ensure.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 
 export const CHART = path.join(import.meta.dirname, '../../../charts/antipode');
-/** Of the releases of these tests, and their namespace; not one that other tests use. */
+/** The name and namespace of the Helm releases in these tests. No other tests use it. */
 export const RELEASE = 'chart-test';
 
 const run = promisify(execFile);
@@ -22,25 +22,25 @@ const binaries = provideBinaries(
 export const kubectlPath = (): Promise<string> => binaries.path('kubectl');
 export const helmPath = (): Promise<string> => binaries.path('helm');
 
-/** @throws Error whose message holds helm's own when it exits non-zero */
+/** @throws Error with helm's error output if it exits non-zero */
 export async function helm(args: readonly string[]): Promise<string> {
   const { stdout } = await run(await binaries.path('helm'), args, { maxBuffer: 16 * 1024 * 1024 });
   return stdout;
 }
 
-/** The manifests that an installation with these values (`key=value`) would have. */
+/** Renders the chart's manifests with the given `key=value` values. */
 export function render(values: readonly string[]): Promise<string> {
   return helm(['template', RELEASE, CHART, '--namespace', RELEASE, ...set(values)]);
 }
 
-/** The notes that a person would read after an installation with these values. */
+/** Returns the notes that `helm install` prints for the given values. */
 export async function notes(values: readonly string[]): Promise<string> {
   const args = ['install', RELEASE, CHART, '--namespace', RELEASE, '--dry-run=client', ...set(values)];
   const output = await helm(args);
   return output.slice(output.indexOf('NOTES:'));
 }
 
-/** Applies a rendered chart into its namespace, in which only restricted Pods are let in. */
+/** Applies a rendered chart to its namespace, which enforces the restricted Pod Security Standard. */
 export async function install(cluster: LabCluster, manifests: string): Promise<void> {
   const namespace = {
     apiVersion: 'v1',
@@ -56,7 +56,7 @@ export async function remove(cluster: LabCluster, manifests: string): Promise<vo
   await cluster.kubectl(['delete', '--ignore-not-found', '-f', '-'], { input: manifests });
 }
 
-/** Removes everything. */
+/** Removes the manifests and the namespace. */
 export async function uninstall(cluster: LabCluster, manifests: string): Promise<void> {
   await remove(cluster, manifests);
   await cluster.kubectl(['delete', 'namespace', RELEASE, '--ignore-not-found', '--wait=false']);

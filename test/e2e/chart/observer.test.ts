@@ -1,4 +1,4 @@
-/** The accounts that the chart makes for a quorum. That they suffice is seen in health/quorum.test.ts. */
+/** Tests the ServiceAccounts that the chart creates for a quorum. health/quorum.test.ts shows that they suffice. */
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
@@ -12,7 +12,7 @@ beforeAll(async () => {
   lab = await getLab();
 });
 
-/** Only what is cluster-wide: the namespace of the release may still be ending after another file. */
+/** Applies only cluster-scoped RBAC, because the release namespace may still be terminating after another test file. */
 async function grant(cluster: LabCluster, values: readonly string[]): Promise<void> {
   const manifests = (await render([...values, `fullnameOverride=${NAME}`])).split(/^---$/m);
   const input = manifests.filter((text) => /^kind: ClusterRole/m.test(text)).join('---');
@@ -20,13 +20,13 @@ async function grant(cluster: LabCluster, values: readonly string[]): Promise<vo
   onTestFinished(() => remove(cluster, input));
 }
 
-it('An observer runs the program as one, with replicas that need no store', async () => {
+it('An observer runs with --observer, and its replicas need no store', async () => {
   expect(await render(['part=observer', 'replicas=2'])).toContain('- --observer');
   expect(await render([])).not.toContain('--observer');
   expect(await notes(['part=observer'])).toContain(`create token ${RELEASE}-antipode-reader`);
 });
 
-it('An observer may not act, and its reader may read RegionHealths and nothing else', async () => {
+it('An observer cannot start executions, and its reader may only read RegionHealths', async () => {
   await grant(lab.objective, ['part=observer']);
 
   const status = 'patch regionhealths.antipode.dev/status';
@@ -44,13 +44,13 @@ it('An observer may not act, and its reader may read RegionHealths and nothing e
   });
 });
 
-it('A region lets observers read its nodes and nothing of applications, and only when asked', async () => {
+it('A region lets observers read only its nodes, and only with observers.enabled', async () => {
   await grant(lab.source, ['part=source', 'observers.enabled=true']);
 
   await expectPermissions(lab.source, `${NAME}-nodes`, {
     allowed: ['list nodes', 'watch nodes'],
     denied: ['list secrets', 'list pods', 'patch nodes', 'get nodes/proxy'],
   });
-  // As after an upgrade with --reuse-values from a release without this value.
+  // Simulates an upgrade with --reuse-values from a release that lacks this value.
   expect(await render(['part=source', 'observers=null'])).not.toContain('-nodes');
 });

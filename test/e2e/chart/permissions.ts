@@ -1,15 +1,15 @@
-/** What each account of the chart may do and, as important, may not. */
+/** The RBAC permissions that each of the chart's ServiceAccounts must and must not have. */
 import { expect } from 'vitest';
 import { LabCommandError } from '../../../hack/lab/errors.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { RELEASE } from './helm.ts';
 
-/** `verb resource[.group][/subresource] [namespace]`; without a namespace: in all. */
-type Deed = string;
+/** `verb resource[.group][/subresource] [namespace]`. Without a namespace, the action is cluster-wide. */
+type Action = string;
 
 export interface Permissions {
-  readonly allowed: readonly Deed[];
-  readonly denied: readonly Deed[];
+  readonly allowed: readonly Action[];
+  readonly denied: readonly Action[];
 }
 
 export const operatorPermissions: Permissions = {
@@ -18,7 +18,7 @@ export const operatorPermissions: Permissions = {
     'list drscenarios.antipode.dev',
     'create drexecutions.antipode.dev',
     'delete drexecutions.antipode.dev',
-    // For the finalizer of gates.
+    // Needed for the fencing finalizer.
     'patch drscenarios.antipode.dev',
     'patch drexecutions.antipode.dev',
     'create recoverypoints.antipode.dev',
@@ -60,8 +60,8 @@ export const operatorPermissions: Permissions = {
   ],
 };
 
-/** Reading as both kinds of region need it. */
-const reading: readonly Deed[] = [
+/** The read access that source and recovery regions both need. */
+const reading: readonly Action[] = [
   'list nodes',
   'watch nodes',
   'list secrets',
@@ -76,8 +76,8 @@ const reading: readonly Deed[] = [
   'watch widgets.shop.example.com',
 ];
 
-/** Ways in which an account that only reads could write after all. */
-const ways: readonly Deed[] = [
+/** Permissions that would let a read-only ServiceAccount write indirectly. */
+const indirectWrites: readonly Action[] = [
   'get pods/exec shop',
   'create pods/exec shop',
   'get pods/proxy shop',
@@ -87,7 +87,7 @@ const ways: readonly Deed[] = [
   'impersonate users',
 ];
 
-const removingSnapshots: readonly Deed[] = [
+const removingSnapshots: readonly Action[] = [
   'delete volumesnapshots.snapshot.storage.k8s.io shop',
   'delete volumesnapshotcontents.snapshot.storage.k8s.io',
   'delete volumegroupsnapshots.groupsnapshot.storage.k8s.io shop',
@@ -97,7 +97,7 @@ const removingSnapshots: readonly Deed[] = [
 export const sourcePermissions: Permissions = {
   allowed: reading,
   denied: [
-    ...ways,
+    ...indirectWrites,
     ...removingSnapshots,
     'create configmaps shop',
     'patch secrets shop',
@@ -112,7 +112,7 @@ export const sourcePermissions: Permissions = {
   ],
 };
 
-/** With the hooks of scenarios enabled. */
+/** A source region with hooks enabled. */
 export const hookPermissions: Permissions = {
   allowed: [...reading, 'get pods/exec shop', 'create pods/exec shop'],
   denied: ['get pods/proxy shop', 'get nodes/proxy', 'create pods/portforward shop', 'create pods shop'],
@@ -127,7 +127,7 @@ export const moverPermissions: Permissions = {
     'create secrets antipode-data',
   ],
   denied: [
-    ...ways,
+    ...indirectWrites,
     'create pods/exec antipode-data',
     'create pods shop',
     'get pods/log shop',
@@ -136,7 +136,7 @@ export const moverPermissions: Permissions = {
   ],
 };
 
-const restoring: readonly Deed[] = [
+const restoring: readonly Action[] = [
   ...reading,
   ...removingSnapshots,
   'create volumesnapshots.snapshot.storage.k8s.io shop',
@@ -159,7 +159,7 @@ const restoring: readonly Deed[] = [
   'update widgets.shop.example.com/finalizers shop',
 ];
 
-const destroying: readonly Deed[] = [
+const destroying: readonly Action[] = [
   'delete pods shop',
   'delete secrets shop',
   'delete namespaces',
@@ -174,16 +174,22 @@ const destroying: readonly Deed[] = [
 
 export const recoveryPermissions: Permissions = { allowed: restoring, denied: destroying };
 
-/** With the groups of custom resources listed. */
+/** A recovery region with `recovery.customGroups` set. */
 export const narrowRecoveryPermissions: Permissions = {
   allowed: restoring,
-  denied: [...destroying, ...ways, 'create nodes', 'patch nodes', 'create gadgets.other.example.com shop'],
+  denied: [
+    ...destroying,
+    ...indirectWrites,
+    'create nodes',
+    'patch nodes',
+    'create gadgets.other.example.com shop',
+  ],
 };
 
-/** Roles take a moment to reach the API server's own cache, and so does their end. */
-const PATIENCE = { timeout: 60_000, interval: 200 };
+/** RBAC changes take a moment to reach the API server's cache. */
+const POLL_OPTIONS = { timeout: 60_000, interval: 200 };
 
-/** Fails with the deeds that the API server judges otherwise than `permissions` says, as `may not …` and `may …`. */
+/** Fails with a list of the actions (`may …`, `may not …`) for which the API server disagrees with `permissions`. */
 export async function expectPermissions(
   cluster: LabCluster,
   account: string,
@@ -191,30 +197,31 @@ export async function expectPermissions(
   accountNamespace: string = RELEASE,
 ): Promise<void> {
   await expect
-    .poll(() => broken(cluster, `${accountNamespace}:${account}`, permissions), PATIENCE)
+    .poll(() => findMismatches(cluster, `${accountNamespace}:${account}`, permissions), POLL_OPTIONS)
     .toEqual([]);
 }
 
-async function broken(
+async function findMismatches(
   cluster: LabCluster,
   account: string,
   { allowed, denied }: Permissions,
 ): Promise<readonly string[]> {
-  const deeds = [...allowed, ...denied];
-  const input = deeds.map((deed) => JSON.stringify(reviewOf(account, deed))).join('\n---\n');
+  const actions = [...allowed, ...denied];
+  const input = actions.map((action) => JSON.stringify(reviewOf(account, action))).join('\n---\n');
   const answer = ['create', '-o', 'jsonpath={.status.allowed}{"\\n"}', '-f', '-'];
   const answers = (await cluster.kubectl(answer, { input })).trim().split('\n');
-  if (answers.length !== deeds.length) throw new Error(`${deeds.length} questions, but: ${answers.join()}`);
-  return deeds.flatMap((deed, index) => {
+  if (answers.length !== actions.length)
+    throw new Error(`${actions.length} access reviews, but the results are: ${answers.join()}`);
+  return actions.flatMap((action, index) => {
     const may = answers[index] === 'true';
     if (may === index < allowed.length) return [];
-    return [may ? `may ${deed}` : `may not ${deed}`];
+    return [may ? `may ${action}` : `may not ${action}`];
   });
 }
 
 /** @param account `namespace:name` */
-function reviewOf(account: string, deed: Deed): object {
-  const [verb = '', typed = '', namespace = ''] = deed.split(' ');
+function reviewOf(account: string, action: Action): object {
+  const [verb = '', typed = '', namespace = ''] = action.split(' ');
   const [dotted = '', subresource = ''] = typed.split('/');
   const [resource = '', ...group] = dotted.split('.');
   return {
@@ -227,7 +234,7 @@ function reviewOf(account: string, deed: Deed): object {
   };
 }
 
-/** The same question as a person would ask it. */
+/** Runs `kubectl auth can-i` as the ServiceAccount. */
 export async function canI(
   cluster: LabCluster,
   account: string,

@@ -1,6 +1,6 @@
 /**
- * What an operator of an earlier version has left: objects with their status, and a store. They are put
- * here as though it had run on this lab, since a store is told from others by its objective cluster.
+ * Installs the objects, statuses and store that an earlier release left behind. They are adapted to look as if that
+ * release had run in this lab, because a store records the identity of its objective cluster.
  */
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,11 +15,11 @@ import { aNamespace, apply, aRegionHealth } from '../support/antipode.ts';
 
 const VERSION = '6e551e5';
 export const RELEASED_CHART = join(RELEASED, VERSION, 'chart.tgz');
-/** Of the scenario that is protected, and of the execution that an earlier one of its name has had. */
+/** The protected scenario, and an execution of an earlier scenario with the same name. */
 export const SCENARIO = { namespace: 'dr', name: 'shop' };
 export const EXECUTION = 'fire';
 
-/** Of another scenario, which has failed over. */
+/** A second scenario, which has failed over. */
 export const FAILED_OVER = { namespace: 'moved', name: 'shop' };
 
 /** @param storeDir does not exist yet */
@@ -38,11 +38,11 @@ export async function putReleased(lab: Lab, storeDir: string): Promise<void> {
       metadata: { ...object.metadata, namespace: FAILED_OVER.namespace },
     })),
   ];
-  const here = await Promise.all(objects.map((object) => asHere(object, [lab.source, lab.recovery])));
+  const adapted = await Promise.all(objects.map((object) => adaptToLab(object, [lab.source, lab.recovery])));
   await apply(lab.objective, [
     aNamespace(SCENARIO.namespace),
     aNamespace(FAILED_OVER.namespace),
-    ...here.map((object) => partOf(object, 'spec')),
+    ...adapted.map((object) => partOf(object, 'spec')),
   ]);
   const former = moved.find(({ kind }) => kind === 'DRScenario')?.metadata.uid ?? '';
   const uid = ['get', 'drs', FAILED_OVER.name, '-n', FAILED_OVER.namespace, '-o', 'jsonpath={.metadata.uid}'];
@@ -51,13 +51,13 @@ export async function putReleased(lab: Lab, storeDir: string): Promise<void> {
     const text = JSON.stringify(partOf(object, 'status'));
     return object.metadata.namespace === FAILED_OVER.namespace ? text.replaceAll(former, known) : text;
   };
-  // Not as a List: kubectl has the server check the items of none, and itself misses the specs.
-  const input = current(here.map(statusOf).join('\n---\n'));
+  // Not sent as a List, which kubectl would validate client-side and reject for the missing specs.
+  const input = current(adapted.map(statusOf).join('\n---\n'));
   const asOperator = ['--subresource=status', `--field-manager=${FIELD_MANAGER}`];
   await lab.objective.kubectl(['apply', '--server-side', ...asOperator, '-f', '-'], { input });
 }
 
-/** @returns digests of the points, as they were and as they are here */
+/** @returns a map from each point's original digest to its digest in this lab */
 async function putStore(storeDir: string, objective: string): Promise<ReadonlyMap<string, string>> {
   await cp(join(RELEASED, VERSION, 'store'), storeDir, { recursive: true });
   const digests = new Map<string, string>();
@@ -73,8 +73,8 @@ async function putStore(storeDir: string, objective: string): Promise<ReadonlyMa
   return digests;
 }
 
-/** A region has the probes of this lab, and is known by the cluster that its Secret leads to. */
-async function asHere(object: KubeObject, regions: readonly LabCluster[]): Promise<KubeObject> {
+/** Gives a RegionHealth this lab's probes and the UID of the cluster that its Secret points to. */
+async function adaptToLab(object: KubeObject, regions: readonly LabCluster[]): Promise<KubeObject> {
   const cluster = regions.find(({ name }) => object.kind === 'RegionHealth' && name === object.metadata.name);
   if (cluster === undefined) return object;
   const status = { ...fieldsAt(object, 'status'), clusterUid: await uidOf(cluster) };

@@ -1,4 +1,4 @@
-/** Releases of the chart by `helm` itself, in all clusters of a lab, with the operator as a process beside them. */
+/** Manages real Helm releases in all lab clusters, and runs the operator as a local process. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,11 +15,11 @@ export const REGION = `${RELEASE}-antipode-region`;
 export const CLAIM = 'recovery-points';
 export const DEFINITIONS = kinds.map(({ plural }) => `${plural}.antipode.dev`).toSorted();
 
-/** helm on a cluster, for the release of these tests unless `namespace` is another's. */
+/** Runs helm against a cluster, by default in the namespace of these tests. */
 export const helmOn = (cluster: LabCluster, args: readonly string[], namespace = RELEASE): Promise<string> =>
   helm([...args, '--namespace', namespace, '--kubeconfig', cluster.kubeconfig]);
 
-/** Does the same in all clusters, each with the values of its release. */
+/** Runs an action in every cluster, passing the Helm values for that cluster's release. */
 export async function inEach(
   { objective, source, recovery }: Lab,
   act: (cluster: LabCluster, values: readonly string[]) => Promise<unknown>,
@@ -31,7 +31,7 @@ export async function inEach(
   ]);
 }
 
-/** Puts the claim of the store where the operator's Pod mounts it. @returns the directory of its volume */
+/** Creates the store's PVC in the operator's namespace. @returns the directory of its volume */
 export async function provideClaim({ objective }: Lab): Promise<string> {
   const claim = {
     apiVersion: 'v1',
@@ -49,7 +49,7 @@ export async function provideClaim({ objective }: Lab): Promise<string> {
   return objective.kubectl(['get', 'pv', volume, '-o', 'jsonpath={.spec.hostPath.path}']);
 }
 
-/** Gives the operator the kubeconfigs of the regions, as the notes of their releases say. */
+/** Creates the regions' kubeconfig Secrets for the operator, as the release notes describe. */
 export async function connectRegions(lab: Lab): Promise<void> {
   for (const region of [lab.source, lab.recovery])
     await putKubeconfig(lab, region.name, await kubeconfigOf(region, RELEASE, REGION), RELEASE);
@@ -58,11 +58,11 @@ export async function connectRegions(lab: Lab): Promise<void> {
 export interface RunningRelease {
   readonly operator: Operator;
   log(): Promise<string>;
-  /** As when its Pod is deleted. */
+  /** Stops the operator as if its Pod were deleted. */
   end(): Promise<void>;
 }
 
-/** Runs this checkout's operator with the account of the release. */
+/** Runs this checkout's operator with the release's ServiceAccount. */
 export async function runRelease({ objective }: Lab, storeDir: string): Promise<RunningRelease> {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-release-'));
   const kubeconfig = join(directory, 'operator.kubeconfig');
@@ -80,7 +80,7 @@ export async function runRelease({ objective }: Lab, storeDir: string): Promise<
   };
 }
 
-/** Removes releases and definitions, also those that other tests have put there by other means. */
+/** Removes the releases and the CRDs, including CRDs that other tests installed without Helm. */
 export async function removeReleases(lab: Lab): Promise<void> {
   const removed = ['--ignore-not-found', '--timeout=180s'];
   await inEach(lab, async (cluster) => {

@@ -1,4 +1,4 @@
-/** Runs commands that people are shown, as they would: with helm and kubectl pointed at a cluster. */
+/** Runs commands from the documentation and the release notes, with helm and kubectl pointed at a lab cluster. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { helmPath, kubectlPath, RELEASE } from './helm.ts';
 
 const PAGE = join(import.meta.dirname, '../../../docs/operate/uninstalling.md');
 
-/** The commands that remove everything, for the objective cluster and for a region, of the release of these tests. */
+/** Returns the documented uninstall commands, adapted to the test release: for the objective cluster, then a region. */
 export async function removals(): Promise<readonly string[]> {
   const [, section = ''] = (await readFile(PAGE, 'utf8')).split('## Removing everything');
   return [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, commands = '']) =>
@@ -16,7 +16,7 @@ export async function removals(): Promise<readonly string[]> {
   );
 }
 
-/** @throws Error with what was printed when a command fails */
+/** @throws Error with the output if a command fails */
 export async function runShown(
   cluster: LabCluster,
   commands: string,

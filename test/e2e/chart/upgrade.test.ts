@@ -1,4 +1,4 @@
-/** The life of an installation with `helm` itself: what an earlier version has left goes on through upgrade and uninstall. */
+/** Tests the Helm lifecycle: the state of an earlier release survives upgrade, rollback, uninstall and reinstall. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
@@ -74,7 +74,7 @@ async function listed(cluster: LabCluster, ...what: readonly string[]): Promise<
 }
 const declared = () => listed(lab.objective, 'rh,drs,drx', '-A');
 
-/** What of an object nobody but its user changes. */
+/** Returns the parts of an object that only its user changes. */
 const identityOf = ({ kind, metadata, ...object }: KubeObject) => ({
   kind,
   uid: metadata.uid,
@@ -89,20 +89,20 @@ const pointsNow = async () => {
   return pointsIn(scenario?.['status']);
 };
 
-/** Waits for a point that is newer than those that are `known`. */
-const untilProtectedAnew = (known: readonly string[]): Promise<Fields> => {
+/** Waits until the scenario is protected by a point that is not in `known`. */
+const untilNewPoint = (known: readonly string[]): Promise<Fields> => {
   const log = async () => (await running?.log()) ?? '';
-  const isAnew = (status: Fields): boolean => {
+  const hasNewPoint = (status: Fields): boolean => {
     const newest = textAt(status, 'recoveryPoint', 'name') ?? '';
     return isProtected(status) && !known.includes(newest) && pointsIn(status).includes(newest);
   };
-  return untilScenario(lab, { log }, SCENARIO, 'a new point beside those of before', isAnew, 300);
+  return untilScenario(lab, { log }, SCENARIO, 'protected by a new recovery point', hasNewPoint, 300);
 };
 
 it.each([
   ['--reuse-values', [], () => ['--reuse-values']],
   ['the same values, after a rollback,', ['rollback', RELEASE, '1'], (values: readonly string[]) => values],
-])('helm upgrade with %s brings the new definitions and changes no object', async (_how, back, options) => {
+])('helm upgrade with %s installs the new CRDs and changes no object', async (_how, back, options) => {
   if (back.length > 0) await inEach(lab, (cluster) => helmOn(cluster, back));
   const before = await declared();
 
@@ -112,8 +112,8 @@ it.each([
 
   const folder = join(CHART, 'files/crds');
   const files = (await readdir(folder)).toSorted();
-  const wished = files.map(async (file) => load(await readFile(join(folder, file), 'utf8')));
-  expect(await listed(lab.objective, 'crd', ...DEFINITIONS)).toMatchObject(await Promise.all(wished));
+  const expected = files.map(async (file) => load(await readFile(join(folder, file), 'utf8')));
+  expect(await listed(lab.objective, 'crd', ...DEFINITIONS)).toMatchObject(await Promise.all(expected));
   expect(before.map(({ kind }) => kind)).toEqual([
     'RegionHealth',
     'RegionHealth',
@@ -125,7 +125,7 @@ it.each([
   expect(await declared()).toMatchObject(before);
 });
 
-it('the accounts may do what the new version needs', async () => {
+it('the ServiceAccounts have the permissions that the new version needs', async () => {
   await Promise.all([
     expectPermissions(lab.objective, OPERATOR, operatorPermissions),
     expectPermissions(lab.source, REGION, sourcePermissions),
@@ -133,12 +133,12 @@ it('the accounts may do what the new version needs', async () => {
   ]);
 });
 
-it('the new version goes on protecting, with the recovery points of the one before', async () => {
+it('the new version resumes protection and keeps the existing recovery points', async () => {
   const before = await declared();
   const points = await pointsNow();
   running = await runRelease(lab, storeDir);
 
-  const status = await untilProtectedAnew(points);
+  const status = await untilNewPoint(points);
 
   expect(pointsIn(status)).toEqual(expect.arrayContaining([...points]));
   expect(status).toMatchObject({ activeRegion: lab.source.name });
@@ -146,21 +146,22 @@ it('the new version goes on protecting, with the recovery points of the one befo
   expect((await declared()).find(isEnded)).toEqual(before.find(isEnded));
 });
 
-it('a scenario that had failed over before stays where it is, and nothing is copied from its old source', async () => {
+it('a scenario that has failed over stays in the recovery region, and its old source is not captured', async () => {
   const log = async () => (await running?.log()) ?? '';
-  const isTold = (status: Fields): boolean => conditionIn(status, 'Replicated')?.reason === 'FailedOver';
-  const before = await untilScenario(lab, { log }, FAILED_OVER, 'looked at', isTold);
+  const isFailedOver = (status: Fields): boolean =>
+    conditionIn(status, 'Replicated')?.reason === 'FailedOver';
+  const before = await untilScenario(lab, { log }, FAILED_OVER, 'reconciled as FailedOver', isFailedOver);
 
   expect(before).toMatchObject({ activeRegion: lab.recovery.name, phase: 'FailedOver' });
   expect(pointsIn(before)).toHaveLength(4);
 });
 
-it('helm uninstall takes the operator and its rights away, and nothing that was declared or stored', async () => {
+it('helm uninstall removes the operator and its RBAC, and keeps custom resources and stored data', async () => {
   const manifest = await helmOn(lab.objective, ['get', 'manifest', RELEASE]);
   const before = (await declared()).map(identityOf);
 
   await helmOn(lab.objective, ['uninstall', RELEASE, '--wait']);
-  // Its Pod is asked to end when its roles are gone already.
+  // The Pod is terminated only after its roles have been deleted.
   await running?.end();
   running = undefined;
 
@@ -176,19 +177,19 @@ it('helm uninstall takes the operator and its rights away, and nothing that was 
   );
 });
 
-it('a new installation takes over what was left, and goes on protecting it', async () => {
+it('a new installation adopts the remaining objects and resumes protection', async () => {
   const points = await pointsNow();
   await apply(lab.source, [settings('changed meanwhile')]);
   await helmOn(lab.objective, ['install', RELEASE, CHART, '--wait', '--set', `store.existingClaim=${CLAIM}`]);
   running = await runRelease(lab, storeDir);
 
-  const status = await untilProtectedAnew(points);
+  const status = await untilNewPoint(points);
 
-  // As many as the scenario keeps: the oldest one has made room.
+  // The scenario is at its retention limit, so the oldest point was pruned.
   expect(pointsIn(status).slice(1)).toEqual(points.slice(0, -1));
 });
 
-it('what the documentation shows removes everything', async () => {
+it('the documented uninstall commands remove everything', async () => {
   const [inObjective = '', inRegion = ''] = await removals();
 
   await runShown(lab.objective, inObjective);

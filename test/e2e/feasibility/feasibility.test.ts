@@ -1,4 +1,4 @@
-/** Wishes that cannot be met are said before they hurt: with object, cause and remedy, against real API servers. */
+/** Tests that the Feasible condition reports the object, cause and remedy of a problem, against real API servers. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { at, numberAt } from '../../../src/api/fields.ts';
@@ -11,32 +11,32 @@ import { denyConfigMaps } from './webhook.ts';
 const NAMESPACE = 'feasibility-dr';
 let lab: Lab;
 let antipode: Antipode;
-let wishes: Wishes;
+let scenarios: Wishes;
 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab);
-  wishes = wishesOf(lab, antipode, NAMESPACE);
+  scenarios = wishesOf(lab, antipode, NAMESPACE);
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
 });
 
 afterAll(() => antipode?.remove());
 
 describe('a scenario is', () => {
-  it('feasible when nothing stands in the way; what cannot be rehearsed yet is counted, not called good', async () => {
+  it('feasible without findings, and objects that the dry run skips are counted separately', async () => {
     const name = 'feasible';
     await apply(lab.source, [
       aNamespace(name),
       aConfigMap(name, 'settings'),
       aDeployment(name, 'web', '10m'),
     ]);
-    // One that also a busy machine holds.
-    await wishes.declare(name, { objectives: { rpo: '2m', rto: '2m' } });
+    // These objectives can be met even on a busy machine.
+    await scenarios.declare(name, { objectives: { rpo: '2m', rto: '2m' } });
 
-    const status = await wishes.untilReason(name, 'Feasible');
+    const status = await scenarios.untilReason(name, 'Feasible');
 
     const message = conditionIn(status, 'Feasible')?.message;
-    expect(message).toContain('not rehearsed: namespace does not exist yet');
+    expect(message).toContain('skipped: namespace does not exist yet');
     expect(message).toContain('predicted RTO');
     expect(numberAt(status, 'feasibility', 'notRehearsed')).toBeGreaterThanOrEqual(2);
     expect(findingsOf(status)).toEqual([]);
@@ -44,18 +44,18 @@ describe('a scenario is', () => {
     expect(numberAt(status, 'rto', 'predictedP95Millis')).toBeGreaterThan(
       numberAt(status, 'rto', 'predictedP50Millis') ?? Number.NaN,
     );
-    // Asking wrote nothing.
+    // The dry run created nothing.
     await expect(lab.recovery.kubectl(['get', 'namespace', name])).rejects.toThrow('NotFound');
   });
 
-  it('not feasible into a full quota, and is once there is room', async () => {
+  it('not feasible while a quota is exhausted, and feasible once it is raised', async () => {
     const name = 'tight-quota';
     const quota = { namespace: name, name: 'tight', resource: 'configmaps' } as const;
     await namespaceWithQuota(lab.recovery, { ...quota, most: 1 });
     await apply(lab.source, [aNamespace(name), aConfigMap(name, 'settings')]);
-    await wishes.declare(name);
+    await scenarios.declare(name);
 
-    const status = await wishes.untilReason(name, 'RecoveryRefuses');
+    const status = await scenarios.untilReason(name, 'RecoveryRefuses');
 
     expect(findingsOf(status)).toContainEqual({
       object: `ConfigMap/${name}/settings`,
@@ -67,30 +67,30 @@ describe('a scenario is', () => {
       'NotFound',
     );
 
-    // A changed spec is reason enough to ask again at once.
+    // A spec change triggers a new dry run immediately.
     await changeQuota(lab.recovery, { ...quota, most: 5 });
-    await wishes.declare(name, { objectives: { rpo: '21s', rto: '2m' } });
-    await wishes.untilReason(name, 'Feasible');
+    await scenarios.declare(name, { objectives: { rpo: '21s', rto: '2m' } });
+    await scenarios.untilReason(name, 'Feasible');
   });
 
-  it('not feasible when objects fit into a quota one by one, and not together', async () => {
+  it('not feasible when objects fit a quota individually but not together', async () => {
     const name = 'narrow-quota';
     const quota = { namespace: name, name: 'narrow', resource: 'configmaps', most: 2 } as const;
     await namespaceWithQuota(lab.recovery, quota);
     await apply(lab.source, [aNamespace(name), aConfigMap(name, 'one'), aConfigMap(name, 'two')]);
-    await wishes.declare(name);
+    await scenarios.declare(name);
 
-    const status = await wishes.untilReason(name, 'RecoveryTooSmall');
+    const status = await scenarios.untilReason(name, 'RecoveryTooSmall');
 
     expect(findingsOf(status)).toContainEqual({
       object: `ResourceQuota/${name}/narrow`,
       reason: 'RecoveryTooSmall',
-      message: expect.stringContaining('leaves 1 of configmaps'),
+      message: expect.stringContaining('has only 1 of configmaps left'),
       remedy: expect.stringContaining('raise'),
     });
   });
 
-  it('not feasible without the StorageClass of a claim, also before its namespace exists', async () => {
+  it('not feasible when the StorageClass of a PVC is missing, even before its namespace exists', async () => {
     const name = 'no-class';
     const claim = {
       apiVersion: 'v1',
@@ -103,9 +103,9 @@ describe('a scenario is', () => {
       },
     };
     await apply(lab.source, [aNamespace(name), claim]);
-    await wishes.declare(name);
+    await scenarios.declare(name);
 
-    const status = await wishes.untilReason(name, 'RecoveryRefuses');
+    const status = await scenarios.untilReason(name, 'RecoveryRefuses');
 
     expect(findingsOf(status)).toContainEqual({
       object: `PersistentVolumeClaim/${name}/data`,
@@ -118,9 +118,9 @@ describe('a scenario is', () => {
   it('not feasible when no node of the recovery region is large enough', async () => {
     const name = 'no-room';
     await apply(lab.source, [aNamespace(name), aDeployment(name, 'giant', '400')]);
-    await wishes.declare(name);
+    await scenarios.declare(name);
 
-    const status = await wishes.untilReason(name, 'RecoveryTooSmall');
+    const status = await scenarios.untilReason(name, 'RecoveryTooSmall');
 
     expect(findingsOf(status)).toContainEqual({
       object: `Deployment.apps/${name}/giant`,
@@ -130,35 +130,35 @@ describe('a scenario is', () => {
     });
   });
 
-  it('not feasible when a webhook denies an object, and the webhook is asked by dry-run only', async () => {
+  it('not feasible when a webhook denies an object, and the webhook receives only dry-run requests', async () => {
     const name = 'denied';
     await apply(lab.recovery, [aNamespace(name)]);
     const webhook = await denyConfigMaps(lab.recovery, name, 'no settings on a Friday');
     onTestFinished(() => webhook.remove());
     await apply(lab.source, [aNamespace(name), aConfigMap(name, 'settings')]);
-    await wishes.declare(name);
+    await scenarios.declare(name);
 
-    const status = await wishes.untilReason(name, 'RecoveryRefuses');
+    const status = await scenarios.untilReason(name, 'RecoveryRefuses');
 
     expect(findingsOf(status)).toContainEqual({
       object: `ConfigMap/${name}/settings`,
       reason: 'RecoveryRefuses',
       message: expect.stringContaining('no settings on a Friday'),
-      remedy: expect.stringContaining('adapt or remove it'),
+      remedy: expect.stringContaining('adjust or remove the policy or webhook'),
     });
     const own = webhook.asked.filter((asked) => asked.startsWith('ConfigMap/settings'));
     expect(own).not.toEqual([]);
     expect(own.filter((asked) => !asked.endsWith(' dry-run'))).toEqual([]);
   });
 
-  it('not feasible where PodSecurity refuses its pods, though not what makes them', async () => {
+  it('not feasible when PodSecurity rejects the Pods but not their Deployment', async () => {
     const name = 'restricted';
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     await apply(lab.recovery, [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } }]);
     await apply(lab.source, [aNamespace(name), aDeployment(name, 'web', '10m')]);
-    await wishes.declare(name);
+    await scenarios.declare(name);
 
-    const status = await wishes.untilReason(name, 'RecoveryRefuses');
+    const status = await scenarios.untilReason(name, 'RecoveryRefuses');
 
     expect(findingsOf(status)).toContainEqual(
       expect.objectContaining({
@@ -168,35 +168,35 @@ describe('a scenario is', () => {
     );
   });
 
-  it('not feasible with an RPO shorter than its captures, and is told which would hold', async () => {
+  it('not feasible with an RPO shorter than its captures, and reports an achievable RPO', async () => {
     const name = 'hasty';
     await apply(lab.source, [aNamespace(name), aConfigMap(name, 'settings')]);
-    await wishes.declare(name, { objectives: { rpo: '1s', rto: '2m' } });
+    await scenarios.declare(name, { objectives: { rpo: '1s', rto: '2m' } });
 
-    const status = await wishes.untilReason(name, 'RPOTooShort');
+    const status = await scenarios.untilReason(name, 'RPOTooShort');
 
     expect(conditionIn(status, 'Feasible')?.message).toMatch(
       /an RPO of 1s is shorter than .*allow \d+s or more/,
     );
-    // Saying so is not refusing: it is captured as often as can be.
-    await wishes.untilCaptured(name, 'RPOTooShort');
+    // The finding does not stop captures, which run as often as possible.
+    await scenarios.untilCaptured(name, 'RPOTooShort');
   });
 
-  it('of unknown feasibility while the recovery region cannot be reached, and goes on being captured', async () => {
+  it('of unknown feasibility while the recovery region is unreachable, and is still captured', async () => {
     const name = 'cut-off';
     await apply(lab.source, [aNamespace(name), aConfigMap(name, 'settings')]);
     await lab.recovery.link.cut();
     onTestFinished(() => lab.recovery.link.heal());
-    // One that also a busy machine holds: an RPO that is too short is certain, and told first.
-    await wishes.declare(name, { objectives: { rpo: '2m', rto: '2m' } });
+    // Use an RPO that a busy machine can meet, because RPOTooShort would take precedence over Unknown.
+    await scenarios.declare(name, { objectives: { rpo: '2m', rto: '2m' } });
 
-    const status = await wishes.untilFeasible(
+    const status = await scenarios.untilFeasible(
       name,
       'Unknown',
       ({ status: value, message }) => value === 'Unknown' && message.includes('eu-north'),
     );
 
     expect(conditionIn(status, 'Feasible')?.reason).toBe('NotRehearsed');
-    await wishes.untilCaptured(name, 'NotRehearsed');
+    await scenarios.untilCaptured(name, 'NotRehearsed');
   });
 });

@@ -1,4 +1,4 @@
-/** What the recovery region does not have, or allows less of, is said beforehand: by real API servers, for real objects. */
+/** The dry run against a real API server reports dependencies that the recovery region lacks or restricts. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -13,12 +13,12 @@ const CLASSES = ['priorityclass/lacking-high', 'ingressclass/lacking-edge'];
 const DEFINITIONS = [`crd/widgets.${GROUP}`, `crd/gadgets.${GROUP}`];
 let lab: Lab;
 let antipode: Antipode;
-let wishes: Wishes;
+let scenarios: Wishes;
 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab);
-  wishes = wishesOf(lab, antipode, NAMESPACE);
+  scenarios = wishesOf(lab, antipode, NAMESPACE);
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
 });
 
@@ -54,30 +54,30 @@ const without = (kind: string, namespace: string): Fields => ({
   resources: { namespaces: [namespace], excludeKinds: [kind] },
 });
 
-interface Lack {
+interface MissingDependency {
   readonly what: string;
   readonly name: string;
   readonly source: (namespace: string) => readonly Fields[];
-  /** What the recovery region has instead. */
+  /** The objects that exist in the recovery region instead. */
   readonly recovery?: (namespace: string) => readonly Fields[];
-  /** A kind of `recovery` that is to be served before it is asked for. */
+  /** A resource defined in `recovery` that must be served before the dry run starts. */
   readonly served?: string;
-  /** Left out of the selection, or it would come with the point. */
+  /** A kind to exclude from the selection, because the recovery point would otherwise supply it. */
   readonly leftOut?: string;
   readonly object: (namespace: string) => string;
   readonly message: RegExp;
   readonly remedy: RegExp;
 }
 
-const LACKS: readonly Lack[] = [
+const MISSING_DEPENDENCIES: readonly MissingDependency[] = [
   {
-    what: 'a kind whose definition the recovery region lacks',
+    what: 'a CRD that the recovery region lacks',
     name: 'no-kind',
     source: (namespace) => [definition('widgets', 'Widget', ['v1']), custom(namespace, 'v1', 'Widget')],
     leftOut: 'CustomResourceDefinition',
     object: (namespace) => `Widget.${GROUP}/${namespace}/one`,
     message: /eu-north does not serve lacking\.example\.com\/v1 Widget/,
-    remedy: /install what provides it/,
+    remedy: /install its CustomResourceDefinition/,
   },
   {
     what: 'a version of a kind that the recovery region does not serve',
@@ -87,7 +87,7 @@ const LACKS: readonly Lack[] = [
     served: `gadgets.${GROUP}`,
     leftOut: 'CustomResourceDefinition',
     object: (namespace) => `Gadget.${GROUP}/${namespace}/one`,
-    message: /serves Gadget as lacking\.example\.com\/v1 and not as lacking\.example\.com\/v2/,
+    message: /serves Gadget as lacking\.example\.com\/v1, but it was captured as lacking\.example\.com\/v2/,
     remedy: /serve lacking\.example\.com\/v2 there as well/,
   },
   {
@@ -133,7 +133,7 @@ const LACKS: readonly Lack[] = [
     remedy: /create the IngressClass lacking-edge there/,
   },
   {
-    what: 'room for its Pods below a LimitRange',
+    what: 'more CPU than a LimitRange allows',
     name: 'limited',
     source: (namespace) => [
       aDeployment(namespace, 'web', '500m', {
@@ -152,21 +152,21 @@ const LACKS: readonly Lack[] = [
     ],
     object: (namespace) => `Deployment.apps/${namespace}/web`,
     message: /maximum cpu usage per Container is 100m/,
-    remedy: /adapt or remove it/,
+    remedy: /adjust or remove the policy or webhook/,
   },
 ];
 
-it.each(LACKS)('names what needs $what, and what to do', async (lack) => {
-  const { name, source, recovery, served, leftOut, object, message, remedy } = lack;
+it.each(MISSING_DEPENDENCIES)('reports the object that needs $what, with a remedy', async (missing) => {
+  const { name, source, recovery, served, leftOut, object, message, remedy } = missing;
   await apply(lab.recovery, [aNamespace(name), ...(recovery?.(name) ?? [])]);
   if (served !== undefined)
     await waitFor({ what: `${served} to be served`, seconds: 60 }, () =>
       lab.recovery.kubectl(['-n', name, 'get', served]),
     );
   await apply(lab.source, [aNamespace(name), ...source(name)]);
-  await wishes.declare(name, leftOut === undefined ? {} : without(leftOut, name));
+  await scenarios.declare(name, leftOut === undefined ? {} : without(leftOut, name));
 
-  const status = await wishes.untilReason(name, 'RecoveryRefuses');
+  const status = await scenarios.untilReason(name, 'RecoveryRefuses');
 
   expect(findingsOf(status)).toContainEqual({
     object: object(name),

@@ -1,4 +1,4 @@
-/** What the tests of feasibility share: applications that ask for something, and what is said of their scenarios. */
+/** Shared by the feasibility tests: sample workloads, and helpers that create scenarios and wait for their status. */
 import type { Lab } from '../../../hack/lab/types.ts';
 import { arrayAt, type Fields } from '../../../src/api/fields.ts';
 import {
@@ -17,7 +17,7 @@ export const aConfigMap = (namespace: string, name: string): Fields => ({
   data: { a: 'b' },
 });
 
-/** @param pod merged over the spec of its Pods */
+/** @param pod overrides fields of the Pod spec */
 export const aDeployment = (namespace: string, name: string, cpu: string, pod: Fields = {}): Fields => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -38,15 +38,15 @@ export const aDeployment = (namespace: string, name: string, cpu: string, pod: F
 export const findingsOf = (status: Fields): readonly unknown[] => arrayAt(status, 'feasibility', 'findings');
 
 export interface Wishes {
-  /** Protects the namespace of this name. @param spec merged over the scenario's */
+  /** Creates a scenario that protects the namespace `name`. @param spec overrides fields of the scenario's spec */
   declare(name: string, spec?: Fields): Promise<unknown>;
   untilFeasible(name: string, what: string, accept: (condition: SeenCondition) => boolean): Promise<Fields>;
   untilReason(name: string, reason: string): Promise<Fields>;
-  /** Judging and capturing take turns of their own: either may be told first. */
+  /** Waits for both a capture and the Feasible reason. They are independent, so either may come first. */
   untilCaptured(name: string, reason: string): Promise<Fields>;
 }
 
-/** @param namespace of the scenarios */
+/** @param namespace the namespace of the scenarios */
 export function wishesOf(lab: Lab, antipode: Antipode, namespace: string): Wishes {
   const until = (name: string, what: string, accept: (status: Fields) => boolean) =>
     untilScenario(lab, antipode, { namespace, name }, what, accept);

@@ -1,4 +1,4 @@
-/** An admission webhook of a cluster, served by the test itself, that denies what the test says. */
+/** A validating admission webhook, served by the test process, that denies ConfigMaps. */
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -8,16 +8,16 @@ import { textAt } from '../../../src/api/fields.ts';
 import { apply } from '../support/antipode.ts';
 
 export interface Webhook {
-  /** Requests it was asked about: `<kind>/<name>`, with ` dry-run` behind those that were one. */
+  /** The requests received, as `<kind>/<name>`, followed by ` dry-run` for dry runs. */
   readonly asked: readonly string[];
   remove(): Promise<void>;
 }
 
-/** Denies the creation of ConfigMaps in one namespace, with these words; resolves when that has begun. */
+/** Denies creating ConfigMaps in one namespace with the given message. Resolves once the webhook is in effect. */
 export async function denyConfigMaps(
   cluster: LabCluster,
   namespace: string,
-  words: string,
+  denial: string,
 ): Promise<Webhook> {
   const day = 86_400_000;
   const validity = { notBefore: Date.now() - day, notAfter: Date.now() + day };
@@ -38,7 +38,7 @@ export async function denyConfigMaps(
       );
       const { uid, dryRun, object } = review.request;
       asked.push(`ConfigMap/${textAt(object, 'metadata', 'name')}${dryRun === true ? ' dry-run' : ''}`);
-      const answer = { uid, allowed: false, status: { message: words } };
+      const answer = { uid, allowed: false, status: { message: denial } };
       response.setHeader('content-type', 'application/json');
       response.end(
         JSON.stringify({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: answer }),
@@ -52,7 +52,7 @@ export async function denyConfigMaps(
   const probe = ['-n', namespace, 'create', 'configmap', 'probe', '--dry-run=server'];
   await waitFor({ what: `ConfigMaps to be denied in ${namespace}`, seconds: 60 }, async () => {
     const [refusal] = await Promise.allSettled([cluster.kubectl(probe)]);
-    return refusal.status === 'rejected' && String(refusal.reason).includes(words) ? true : undefined;
+    return refusal.status === 'rejected' && String(refusal.reason).includes(denial) ? true : undefined;
   });
   return {
     asked,
@@ -75,7 +75,7 @@ function configuration(name: string, namespace: string, port: number, authority:
         admissionReviewVersions: ['v1'],
         sideEffects: 'None',
         failurePolicy: 'Fail',
-        // As long as may be: it is answered by the test, which may stand still for a moment.
+        // The maximum, because the test process serves the webhook and may stall briefly.
         timeoutSeconds: 30,
         clientConfig: {
           url: `https://127.0.0.1:${port}/`,

@@ -1,6 +1,6 @@
 /**
- * The part of the operator that watches regions, running in the test's own
- * process on the lab's objective cluster: real clients, informers, queue, probes.
+ * Runs the RegionHealth controller in the test process against the lab's objective cluster,
+ * with real clients, informers, work queue and probes.
  */
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
@@ -29,11 +29,11 @@ const never = new AbortController().signal;
 const [clock, random] = [systemClock, Math.random];
 
 export interface Observer {
-  /** Every verdict that was published of a region, in order, repetitions left out. */
+  /** Returns the verdicts published for a region, in order, without consecutive repeats. */
   verdicts(name: string): readonly Verdict[];
   /** `reason: message` of every Event about a region. */
   events(name: string): readonly string[];
-  /** Rounds that were made of a region so far. */
+  /** Returns how often a region has been reconciled. */
   rounds(name: string): number;
   status(name: string): Promise<RegionHealthStatus>;
   /** Applies a RegionHealth. */
@@ -139,7 +139,7 @@ async function statusOf(objective: Cluster, name: string): Promise<RegionHealthS
   return regionHealthStatus.parse(object?.['status'] ?? {});
 }
 
-/** A RegionHealth's spec for one of the lab's regions, quick enough for tests, with a probe for each zone. */
+/** Builds a RegionHealth spec for a lab region, with short timings and one probe per zone. */
 export function specFor(cluster: LabCluster, secretName: string): object {
   return {
     region: cluster.region,

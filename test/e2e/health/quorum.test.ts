@@ -1,6 +1,6 @@
 /**
- * Three objective clusters judge one region. Throughout, the clock of one observer is an hour
- * ahead and that of the other an hour behind. The tests are one story, in this order.
+ * Three objective clusters vote on one region. One observer's clock is an hour ahead and the
+ * other's an hour behind. The tests depend on each other and must run in this order.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { aNamespace, apply, aScenario, conditionIn, forgetPoints } from '../supp
 import { type Site, siteOn } from './site.ts';
 
 const HOUR = 3_600_000;
-const PATIENCE = { timeout: 120_000, interval: 500 };
+const POLL_OPTIONS = { timeout: 120_000, interval: 500 };
 const NAMESPACE = 'quorum';
 const KEY = { namespace: NAMESPACE, scenario: 'ledger' };
 
@@ -64,33 +64,36 @@ afterAll(async () => {
 });
 
 const allRoutes = () => sites.flatMap(({ routes }) => Object.values(routes));
-const said = (site = acting) => expect.poll(async () => (await site.status()).message, PATIENCE);
+const regionMessage = (site = acting) => expect.poll(async () => (await site.status()).message, POLL_OPTIONS);
 const scenarioStatus = ({ cluster }: Site) =>
   cluster.kubectl(['-n', NAMESPACE, 'get', 'drs', KEY.scenario, '-o', 'jsonpath={.status}']);
 const condition = (site: Site, type: string) =>
-  expect.poll(async () => conditionIn(JSON.parse(await scenarioStatus(site)), type), PATIENCE);
+  expect.poll(async () => conditionIn(JSON.parse(await scenarioStatus(site)), type), POLL_OPTIONS);
 
 beforeEach(async () => {
   for (const route of allRoutes()) route.heal();
-  await said().toBe(
-    '3 of 3 zones healthy; this cluster sees it Healthy, us-east sees it Healthy, ap-south sees it Healthy',
+  await regionMessage().toBe(
+    '3 of 3 zones healthy; this cluster reports Healthy, us-east reports Healthy, ap-south reports Healthy',
   );
 });
 
-it('A region that both observers lose is Failed, from a moment on the clock of the reader', async () => {
+it('A region that both observers cannot reach is Failed, with failingSince on the local clock', async () => {
   for (const site of [east, south]) site.routes.source.cut();
 
-  await said().toMatch(
-    /^Failed, by 2 of 3: us-east \(zones .* failed for \w+\), ap-south \(zones .*\); this cluster sees it Healthy$/,
+  await regionMessage().toMatch(
+    /^Failed, with 2 of 3 votes: us-east \(zones .* failed for \w+\), ap-south \(zones .*\); this cluster reports Healthy$/,
   );
   await expect
-    .poll(async () => Math.abs(Date.now() - Date.parse((await acting.status()).failingSince ?? '')), PATIENCE)
+    .poll(
+      async () => Math.abs(Date.now() - Date.parse((await acting.status()).failingSince ?? '')),
+      POLL_OPTIONS,
+    )
     .toBeLessThan(HOUR / 4);
   expect(Date.parse((await east.status()).verdictSince ?? '')).toBeGreaterThan(Date.now() + HOUR / 2);
 });
 
 describe('A scenario in mode Automatic', () => {
-  it('is armed in the acting cluster, and left alone by an observer that has it too', async () => {
+  it('is armed in the acting cluster, and ignored by an observer that has it too', async () => {
     const spec = { failover: { mode: 'Automatic' } };
     const scenario = aScenario(lab, {
       namespace: NAMESPACE,
@@ -105,30 +108,30 @@ describe('A scenario in mode Automatic', () => {
     expect(await scenarioStatus(east)).toBe('');
   });
 
-  it('stays when the acting cluster loses the region and an observer loses everything', async () => {
+  it('does not fail over when the acting cluster cannot reach the region and one observer is isolated', async () => {
     for (const route of [acting.routes.source, south.routes.source, south.routes.recovery]) route.cut();
 
-    await said().toMatch(
-      /^not Failed, .* only 1 of 3 did: this cluster \(.*\); us-east sees it Healthy, ap-south is cut off;/,
+    await regionMessage().toMatch(
+      /^not Failed, with 1 of 3 votes \(2 required\): this cluster \(.*\); us-east reports Healthy, ap-south is isolated;/,
     );
-    await said(south).toContain('this observer is probably cut off');
+    await regionMessage(south).toContain('this observer is probably isolated');
     expect(await executionsOf(acting.cluster, KEY)).toEqual([]);
   });
 
-  it('waits for a person, and says so, while the acting cluster is parted from the region and the observers', async () => {
+  it('requires a manual failover while the acting cluster is partitioned from the region and the observers', async () => {
     for (const route of [acting.routes.observers, acting.routes.source]) route.cut();
 
     await condition(acting, 'AutomaticFailover').toMatchObject({
       reason: 'Withheld',
       message: expect.stringMatching(
-        /^only 1 of 3 observers .* us-east cannot be read \(its API server does not answer/,
+        /^only 1 of 3 observers .* us-east cannot be read \(its API server is unreachable/,
       ),
     });
-    await said().toMatch(/^not Failed, .* us-east cannot be read, ap-south cannot be read;/);
+    await regionMessage().toMatch(/^not Failed, .* us-east cannot be read, ap-south cannot be read;/);
     expect(await executionsOf(acting.cluster, KEY)).toEqual([]);
   });
 
-  it('stays when an observer of a later version lies, and when it is not understood', async () => {
+  it('does not fail over when a newer observer publishes a false or unparsable view', async () => {
     await south.stop();
     let sequence = (await south.status()).view?.sequence ?? 0;
     const path = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/view';
@@ -143,7 +146,7 @@ describe('A scenario in mode Automatic', () => {
       '-p',
       JSON.stringify(later),
     ]);
-    const tell = async (view: object | null) => {
+    const publishView = async (view: object | null) => {
       sequence += 1;
       const patch = JSON.stringify({ status: { view: view && { ...view, sequence, weather: 'rain' } } });
       await south.cluster.kubectl([
@@ -159,26 +162,24 @@ describe('A scenario in mode Automatic', () => {
     };
 
     await expect
-      .poll(() => tell({ verdict: 'Failed', loss: { zones: ['x'], seconds: 3600 } }), PATIENCE)
+      .poll(() => publishView({ verdict: 'Failed', loss: { zones: ['x'], seconds: 3600 } }), POLL_OPTIONS)
       .toMatchObject({
         verdict: 'Healthy',
-        message: expect.stringContaining('only 1 of 3 did: ap-south (zone x failed for 1h'),
+        message: expect.stringContaining('with 1 of 3 votes (2 required): ap-south (zone x failed for 1h'),
       });
     await expect
-      .poll(async () => conditionIn(await tell({ verdict: 'Flooded' }), 'Quorate'), PATIENCE)
+      .poll(async () => conditionIn(await publishView({ verdict: 'Flooded' }), 'Quorate'), POLL_OPTIONS)
       .toMatchObject({
         reason: 'EnoughObserversCount',
-        message: expect.stringContaining(
-          'ap-south cannot be read (its status.view.verdict is not understood',
-        ),
+        message: expect.stringContaining('ap-south cannot be read (its status.view.verdict cannot be parsed'),
       });
     expect(await executionsOf(acting.cluster, KEY)).toEqual([]);
 
-    await tell(null);
+    await publishView(null);
     await south.run('observer', -HOUR);
   });
 
-  it('is failed over from an observer, by a person, after the acting cluster and then the source were lost', async () => {
+  it('can be failed over manually from an observer after the acting cluster and the source are lost', async () => {
     await east.admitAs('antipode-region');
     await Promise.all([acting.kill(), acting.cluster.kill()]);
     await lab.source.kill();
@@ -186,7 +187,7 @@ describe('A scenario in mode Automatic', () => {
     await east.listenTo('ap-south', south.cluster);
     await east.run('operator');
 
-    await said(east).toMatch(/^Failed, by 2 of 3: this cluster \(.*\), ap-south \(/);
+    await regionMessage(east).toMatch(/^Failed, with 2 of 3 votes: this cluster \(.*\), ap-south \(/);
     await condition(east, 'AutomaticFailover').toMatchObject({
       message: expect.stringContaining('NoVerifiedRecoveryPoint'),
     });

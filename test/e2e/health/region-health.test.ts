@@ -1,4 +1,4 @@
-/** Regions of the lab are lost in different ways, and what is said of them is right. */
+/** Breaks lab regions in different ways and checks the RegionHealth verdicts and conditions. */
 
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -45,8 +45,8 @@ async function verdict(
   const status = await waitFor({ what: `${name} ${wanted}`, seconds: limit }, async () => {
     const now = await observer.status(name);
     if (now.verdict !== wanted) throw new Error(`${now.verdict}: ${now.message}`);
-    // The answer to who published it may come later than the one to who reads it.
-    if (observer.verdicts(name).at(-1) !== wanted) throw new Error(`${wanted} is not told yet`);
+    // The status can be readable before the controller's write returns and the verdict is recorded.
+    if (observer.verdicts(name).at(-1) !== wanted) throw new Error(`${wanted} is not recorded yet`);
     return now;
   });
   return { took: secondsSince(begin), status };
@@ -54,7 +54,7 @@ async function verdict(
 
 const secondsSince = (moment: number): number => (performance.now() - moment) / 1000;
 
-/** Waits until the region was looked at so many times more. */
+/** Waits until the region has been checked `count` more times. */
 async function rounds(count: number, name = WEST): Promise<void> {
   const target = observer.rounds(name) + count;
   await waitFor({ what: `${count} rounds of ${name}`, seconds: 180 }, async () => {
@@ -75,15 +75,15 @@ async function condition(name: string, type: string, reason: string): Promise<Co
   });
 }
 
-describe('a region of three zones of which two must fail', () => {
-  test('is Degraded with one zone failed, Failed with two, and recovers after the quiet time', async () => {
+describe('a region with three zones and a failure threshold of two', () => {
+  test('is Degraded with one zone failed, Failed with two, and recovers after failure.recoverAfter', async () => {
     const [a, b] = lab.source.zones;
-    const well = await waitFor({ what: 'both nodes of a zone to be ready', seconds: 120 }, async () => {
+    const healthy = await waitFor({ what: 'both nodes of a zone to be ready', seconds: 120 }, async () => {
       const now = await observer.status(WEST);
       return zoneOf(now, a)?.nodesReady === 2 ? now : undefined;
     });
-    expect(zoneOf(well, a)).toMatchObject({ state: 'Healthy', nodesTotal: 2, probesPassed: 1 });
-    expect(well.zonesHealthy).toBe('3/3');
+    expect(zoneOf(healthy, a)).toMatchObject({ state: 'Healthy', nodesTotal: 2, probesPassed: 1 });
+    expect(healthy.zonesHealthy).toBe('3/3');
 
     await a?.fail();
     const degraded = await verdict('Degraded');
@@ -95,10 +95,10 @@ describe('a region of three zones of which two must fail', () => {
     await b?.fail();
     const failed = await verdict('Failed');
     recordTiming('two zones down: verdict delay beyond failure.for', failed.took - FOR_SECONDS);
-    expect(failed.status.message).toMatch(/^2 of 3 zones failed \(2 needed\)/);
+    expect(failed.status.message).toMatch(/^2 of 3 zones are down .*; the failure threshold is 2 zones/);
     expect((await observer.status(NORTH)).verdict).toBe('Healthy');
 
-    // From before: it looks well enough as soon as one of them is back.
+    // Start timing before healing, because the recovery period begins as soon as one zone is back.
     const back = performance.now();
     await Promise.all([a?.heal(), b?.heal()]);
     await verdict('Healthy');
@@ -107,8 +107,8 @@ describe('a region of three zones of which two must fail', () => {
   });
 });
 
-describe('a region of which only the nodes are reported lost', () => {
-  test('is Degraded and never Failed while probes of their zones pass: what users see decides', async () => {
+describe('a region whose nodes are not ready', () => {
+  test('is Degraded and never Failed while the zone probes pass, because traffic is still served', async () => {
     const alive = lab.recovery.zones[0]?.probeUrl;
     const probes = lab.source.zones.map(({ name }) => ({ name, zone: name, http: { url: alive } }));
     await observer.put(WEST, { ...specFor(lab.source, WEST), probes });
@@ -130,8 +130,8 @@ describe('a region of which only the nodes are reported lost', () => {
   });
 });
 
-describe('a region that is well while its probes fail', () => {
-  test('is Unknown before its application has ever answered, then Degraded when that is down, and never Failed', async () => {
+describe('a healthy region whose probes fail', () => {
+  test('is Unknown until a probe first passes, Degraded when the application is down, and never Failed', async () => {
     const before = observer.verdicts(WEST).length;
     const application = createServer((socket) => socket.end());
     const port = await freePort();
@@ -142,7 +142,10 @@ describe('a region that is well while its probes fail', () => {
     }));
     await observer.put(WEST, { ...specFor(lab.source, WEST), probes });
     const early = await verdict('Unknown');
-    expect(early.status.message).toContain(`${probes[0]?.name} has not passed since it was changed`);
+    // Probes that fail with the same error are listed together.
+    expect(early.status.message).toMatch(
+      new RegExp(`probes? ${probes[0]?.name}[^;(]* not passed since (it was|they were) changed`),
+    );
     expect(early.status.withheld).toContain('no probe has ever passed');
 
     await new Promise<void>((resolve) => application.listen(port, '127.0.0.1', resolve));
@@ -150,15 +153,15 @@ describe('a region that is well while its probes fail', () => {
 
     await new Promise((resolve) => application.close(resolve));
     const down = await verdict('Degraded');
-    expect(down.status.message).toContain('looks like an outage of the application');
+    expect(down.status.message).toContain('looks like an application outage');
     await rounds(FOR_SECONDS + 3);
     expect(observer.verdicts(WEST).at(-1)).toBe('Degraded');
     expect(observer.verdicts(WEST).slice(before)).not.toContain('Failed');
   });
 });
 
-describe('a region whose control plane alone is lost', () => {
-  test('is Unreachable and never Failed while its zones serve', async () => {
+describe('a region that loses only its control plane', () => {
+  test('is Unreachable and never Failed while its zones serve traffic', async () => {
     const before = observer.verdicts(WEST).length;
     await lab.source.stopControlPlane();
     const { status } = await verdict('Unreachable');
@@ -190,12 +193,12 @@ describe('a region whose control plane alone is lost', () => {
   });
 });
 
-describe('a region that is lost as a whole', () => {
-  test('is Failed after the configured time, and recovers only after it is back and quiet', async () => {
+describe('a region with a complete outage', () => {
+  test('is Failed after the configured time, and recovers only after it has stayed healthy', async () => {
     const begin = performance.now();
     await lab.source.kill();
     const { took, status } = await verdict('Failed');
-    // The look that is under way may have begun up to a second before.
+    // The check in progress may have started up to a second before the outage.
     expect(secondsSince(begin)).toBeGreaterThanOrEqual(FOR_SECONDS - 1);
     recordTiming('region down: verdict delay beyond failure.for', took - FOR_SECONDS);
     expect(status).toMatchObject({ zonesTotal: 3, zonesFailed: 3 });
@@ -209,7 +212,7 @@ describe('a region that is lost as a whole', () => {
     expect(secondsSince(back)).toBeGreaterThanOrEqual(RECOVER_SECONDS);
   });
 
-  test('together with every other one is not concluded: the observer may be the one that is lost', async () => {
+  test('is Unknown if all other regions are unreachable too, because the observer may be isolated', async () => {
     const failures = () => observer.events(NORTH).filter((event) => event.startsWith('RegionFailed')).length;
     const before = failures();
     await Promise.all([lab.source.kill(), lab.recovery.kill()]);
@@ -224,7 +227,7 @@ describe('a region that is lost as a whole', () => {
 const put = (name: string): Promise<void> => observer.put(name, { ...specFor(lab.source, name), probes: [] });
 
 describe('a kubeconfig that cannot be used', () => {
-  test('is missing, and taken up as soon as the Secret is there', async () => {
+  test('is missing, and is used as soon as the Secret is created', async () => {
     const name = 'health-missing';
     await put(name);
     const missing = await condition(name, 'Accepted', 'KubeconfigSecretNotFound');
@@ -255,7 +258,7 @@ describe('a kubeconfig that cannot be used', () => {
     expect((await condition(name, 'Accepted', 'KubeconfigInvalid')).message).toContain('expired');
   });
 
-  test('trusts another authority', async () => {
+  test('trusts a different CA', async () => {
     const name = 'health-authority';
     const [right, other] = [await lab.source.linkedKubeconfig(), await lab.recovery.linkedKubeconfig()];
     const authority = /certificate-authority-data: *"?([^\s"]+)/;
@@ -271,7 +274,7 @@ describe('a kubeconfig that cannot be used', () => {
     await verdict('Unreachable', name);
   });
 
-  test('leads to the cluster of another region, which says nothing of this one: Unknown, never Failed', async () => {
+  test('points to the cluster of another region, so the verdict is Unknown and never Failed', async () => {
     const name = 'health-swapped';
     await observer.secret(name, await lab.source.linkedKubeconfig());
     await observer.put(name, specFor(lab.source, name));
@@ -288,7 +291,7 @@ describe('a kubeconfig that cannot be used', () => {
     expect(observer.verdicts(name)).not.toContain('Failed');
   });
 
-  test('has credentials that the API server refuses', async () => {
+  test('has credentials that the API server rejects', async () => {
     const name = 'health-refused';
     await observer.secret(name, await lab.source.linkedKubeconfig({ token: 'not-a-token' }));
     await put(name);
@@ -301,6 +304,8 @@ describe('a kubeconfig that cannot be used', () => {
     const credentials = { clientCertificate: certificate, clientKey: key };
     await observer.secret(name, await lab.source.linkedKubeconfig(credentials));
     await put(name);
-    expect((await condition(name, 'Reachable', 'Forbidden')).message).toContain('does not allow its nodes');
+    expect((await condition(name, 'Reachable', 'Forbidden')).message).toContain(
+      'denies permission to list nodes',
+    );
   });
 });

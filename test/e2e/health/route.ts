@@ -1,11 +1,11 @@
-/** The way from one observer to one region. The lab has one link a cluster, which would part everybody from it at once. */
+/** A network route from one observer to one region. The lab's link to a cluster would cut off all observers at once. */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 export interface Route {
-  /** The text with each address of the lab in it replaced by one that goes over this route. */
+  /** Replaces each lab address in the text with an address that goes through this route. */
   divert(text: string): Promise<string>;
-  /** Connections end, and new ones lead nowhere. */
+  /** Closes open connections and blocks new ones. */
   cut(): void;
   heal(): void;
   close(): void;
@@ -14,12 +14,12 @@ export interface Route {
 const LOOPBACK = '127.0.0.1';
 const ADDRESS = /127\.0\.0\.1:(\d+)/g;
 
-/** @param whenCut what new connections meet */
+/** @param whenCut whether new connections are reset or hang while the route is cut */
 export function createRoute(whenCut: 'reset' | 'silence'): Route {
   const servers: Server[] = [];
   const sockets = new Set<Socket>();
   let isCut = false;
-  const turn = (cut: boolean): void => {
+  const setCut = (cut: boolean): void => {
     if (cut || isCut) for (const socket of sockets) socket.destroy();
     isCut = cut;
   };
@@ -41,10 +41,10 @@ export function createRoute(whenCut: 'reset' | 'silence'): Route {
       for (const [address, port] of text.matchAll(ADDRESS)) relays.set(address, await relay(Number(port)));
       return text.replaceAll(ADDRESS, (address) => relays.get(address) ?? address);
     },
-    cut: () => turn(true),
-    heal: () => turn(false),
+    cut: () => setCut(true),
+    heal: () => setCut(false),
     close() {
-      turn(true);
+      setCut(true);
       for (const server of servers) server.close();
     },
   };

@@ -1,4 +1,4 @@
-/** One of several objective clusters: the chart, the built program with the chart's account, and routes of its own to the regions. */
+/** One of several objective clusters, with the chart, a running operator and its own routes to the regions. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { probesOf } from '../../../hack/demo/protection.ts';
@@ -21,7 +21,7 @@ const QUORUM = {
 
 export type Site = Awaited<ReturnType<typeof siteOn>>;
 
-/** @param directory has the store that all sites share */
+/** @param directory contains the store that all sites share */
 export async function siteOn(cluster: LabCluster, lab: Lab, directory: string) {
   const routes = {
     source: createRoute('reset'),
@@ -42,7 +42,7 @@ export async function siteOn(cluster: LabCluster, lab: Lab, directory: string) {
   return {
     cluster,
     routes,
-    /** Gives it kubeconfigs of both regions, which have to be alive for that. */
+    /** Creates kubeconfig Secrets for both regions, which must be running. */
     async admitAs(account: 'antipode-nodes' | 'antipode-region'): Promise<void> {
       await apply(cluster, [aNamespace(OPERATOR_NAMESPACE)]);
       for (const [region, route] of regions)
@@ -86,7 +86,7 @@ export async function siteOn(cluster: LabCluster, lab: Lab, directory: string) {
   };
 }
 
-/** The same at every site, but for the ports of its route. */
+/** Builds a RegionHealth that is the same at every site, except for the ports of the route. */
 async function manifestOf(region: LabCluster, route: Route, hasQuorum: boolean): Promise<object> {
   const probes: unknown = JSON.parse(await route.divert(JSON.stringify(probesOf(region))));
   const spec = {
@@ -94,7 +94,7 @@ async function manifestOf(region: LabCluster, route: Route, hasQuorum: boolean):
     clusterRef: { secretName: `quorum-${region.name}` },
     probes,
     interval: '1s',
-    // A busy machine must not make two sites agree on a loss.
+    // Long enough that a busy machine does not make two sites report an outage.
     probeTimeout: '4s',
     failure: { zones: 2, for: '5s', recoverAfter: '1s' },
     ...(hasQuorum ? { quorum: QUORUM } : {}),

@@ -1,4 +1,4 @@
-/** A cluster behind a dead link must cost the others nothing. */
+/** An unreachable cluster must not slow down reconciles for other clusters. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -13,15 +13,15 @@ import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import { CONFIG_MAPS, core, type TestClient, testClient } from './client.ts';
 
-/** Keys per cluster; more of the dead one than there are workers. */
+/** Keys per cluster. The unreachable cluster has more keys than there are workers. */
 const KEYS = 20;
 const WORKERS = 4;
 /** Time between two reconciles of a key. */
 const PERIOD = millis(500);
-/** Reconciles of the living cluster in one measurement: fifteen rounds of all its keys. */
+/** Reconciles of the reachable cluster per measurement: fifteen rounds of all its keys. */
 const SAMPLES = 300;
-/** A machine that halts delays one round as a whole: three may be so, and not a fourth. */
-const SHARE = 0.8;
+/** The latency percentile. A stall of the machine delays a whole round, and this tolerates three such rounds. */
+const PERCENTILE = 0.8;
 
 let lab: Lab;
 let dead: TestClient;
@@ -37,7 +37,7 @@ afterAll(async () => {
   await Promise.all([dead.cluster.close(), alive.cluster.close()]);
 });
 
-test('with one of two clusters black-holed, the reconciles of the other do not wait for it', async () => {
+test('with one of two clusters black-holed, reconciles for the other do not wait for it', async () => {
   const stop = new AbortController();
   const clock = systemClock;
   const added = new Map<string, number>();
@@ -72,11 +72,11 @@ test('with one of two clusters black-holed, the reconciles of the other do not w
       added.set(`${cluster}/${index}`, clock.tick());
       queue.add(`${cluster}/${index}`);
     }
-  /** From the moment a key is due to the end of its reconcile. */
+  /** Measures the time from when a key is due until its reconcile ends. */
   const latency = async (): Promise<number> => {
     latencies = [];
     await expect.poll(() => latencies.length, { timeout: 120_000 }).toBeGreaterThan(SAMPLES);
-    return latencies.toSorted((a, b) => a - b)[Math.floor(latencies.length * SHARE)] ?? Number.NaN;
+    return latencies.toSorted((a, b) => a - b)[Math.floor(latencies.length * PERCENTILE)] ?? Number.NaN;
   };
 
   await latency();
@@ -85,7 +85,7 @@ test('with one of two clusters black-holed, the reconciles of the other do not w
   await lab.source.link.cut();
   finishedAtFirstFailure = 0;
   const during = await latency();
-  // Still so when calls to the dead cluster have begun to fail.
+  // Measure again after calls to the unreachable cluster have started to fail.
   await expect.poll(failures, { timeout: 120_000 }).toBeGreaterThan(failedBefore);
   const later = await latency();
 

@@ -1,4 +1,4 @@
-/** The client against a real API server: connections, pages, patches, deadlines, refusals. */
+/** Tests the Kubernetes client against a real API server: connections, pagination, patches, deadlines and errors. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +37,7 @@ let server: LabCluster;
 let namespace: string;
 let cluster: Cluster;
 const { signal } = new AbortController();
-const PATIENCE = { timeout: 60_000, interval: 100 };
+const POLL_OPTIONS = { timeout: 60_000, interval: 100 };
 
 beforeAll(async () => {
   lab = await getLab();
@@ -56,7 +56,7 @@ async function refusal(work: Promise<unknown>): Promise<KubeError> {
   return error as KubeError;
 }
 
-test('hundreds of requests share a few connections, as many as are allowed', async () => {
+test('hundreds of requests share at most maxConnections connections', async () => {
   const proxy = await tcpProxy(serverPort(server));
   const client = testClient(directKubeconfig(server, proxy.port), { maxConnections: 8 });
   await client.cluster.apply(configMap(namespace, 'pooled'), { fieldManager: 'test' }, signal);
@@ -89,7 +89,7 @@ test('a list is read in pages, complete, typed, and with dates as the server wro
 });
 
 describe('writing', () => {
-  test('server-side apply goes out as such: a field of another manager is a conflict, and can be taken', async () => {
+  test('server-side apply conflicts on a field of another manager, and force takes ownership', async () => {
     const mine = { fieldManager: 'mine' };
     await cluster.apply(configMap(namespace, 'owned', { a: '1' }), { fieldManager: 'theirs' }, signal);
     const error = await refusal(cluster.apply(configMap(namespace, 'owned', { a: '2' }), mine, signal));
@@ -148,7 +148,7 @@ describe('writing', () => {
     expect(await cluster.get(CONFIG_MAPS, { namespace, name: 'dry' }, signal)).toBeUndefined();
   });
 
-  test('create, replace, patch and remove do what they say once, and say so the second time', async () => {
+  test('create, replace, patch and remove succeed once, and report the conflict when repeated', async () => {
     const created = await cluster.create(configMap(namespace, 'life', { a: '1', b: '2' }), signal);
     expect((await refusal(cluster.create(configMap(namespace, 'life'), signal))).code).toBe('AlreadyExists');
     const replaced = await cluster.replace({ ...created, data: { a: '2', b: '2' } }, signal);
@@ -178,7 +178,7 @@ describe('discovery', () => {
     await transport.close();
   });
 
-  test('a kind installed since is found when it is asked for', async () => {
+  test('finds a kind that was installed after the last discovery', async () => {
     await cluster.discover(signal);
     const name = `w${Date.now().toString(36)}`;
     const definition = {
@@ -198,37 +198,37 @@ describe('discovery', () => {
     await untilEstablished(server, [`${name}s.test.example`]);
     const wanted = { apiVersion: 'test.example/v1', kind: `Kind${name}` };
     await expect
-      .poll(() => cluster.typeFor(wanted, signal), PATIENCE)
+      .poll(() => cluster.typeFor(wanted, signal), POLL_OPTIONS)
       .toMatchObject({ resource: `${name}s` });
     await server.kubectl(['delete', `crd/${name}s.test.example`]);
   });
 });
 
-describe('refusals', () => {
+describe('errors', () => {
   const hidden = 'hunter2-very-secret';
 
   test.each([
-    ['a value that is no base64', { data: { password: `${hidden}!` } }],
+    ['invalid base64', { data: { password: `${hidden}!` } }],
     ['a value of the wrong type', { data: { password: { [hidden]: 1 } } }],
     [
       'content that its type does not allow',
       { type: 'kubernetes.io/dockerconfigjson', stringData: { '.dockerconfigjson': hidden } },
     ],
-  ])('of a Secret with %s never repeat the value', async (_, content) => {
+  ])('for a Secret with %s never include the value', async (_, content) => {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name: 'bad' }, ...content };
     const error = await refusal(cluster.apply(secret, { fieldManager: 'test' }, signal));
     expect(error).toMatchObject({ code: 'Invalid', retry: 'never' });
     expect(JSON.stringify([error.message, error.cause, error.stack])).not.toContain(hidden);
   });
 
-  test('of credentials say so without the token', async () => {
+  test('for rejected credentials do not include the token', async () => {
     const client = testClient(withParts(directKubeconfig(server), { user: { token: hidden } }));
     const error = await refusal(client.cluster.get(SECRETS, { namespace, name: 'x' }, signal));
     expect(error).toMatchObject({ code: 'Unauthorized', retry: 'never' });
     expect(JSON.stringify([error.message, error.cause, error.stack, client.lines])).not.toContain(hidden);
   });
 
-  test('by RBAC, quota and a terminating namespace are told apart, with the words of the server', async () => {
+  test('distinguish RBAC, quota and a terminating namespace, and include the server message', async () => {
     const { certificate, key } = await server.clientCertificate('nobody', [], 3600);
     const user = {
       'client-certificate-data': Buffer.from(certificate).toString('base64'),
@@ -252,38 +252,42 @@ describe('refusals', () => {
                 .then(() => cluster.remove(CONFIG_MAPS, { namespace: full, name: 'one' }, signal)),
             )
           ).denial,
-        PATIENCE,
+        POLL_OPTIONS,
       )
       .toBe('quota');
 
-    const going = await freshNamespace(server, 'going');
-    const kept = { namespace: going, name: 'kept', finalizers: ['test.example/keep'] };
-    await cluster.apply({ ...configMap(going, 'kept'), metadata: kept }, { fieldManager: 'test' }, signal);
-    await server.kubectl(['delete', 'namespace', going, '--wait=false']);
-    const ending = await refusal(cluster.create(configMap(going, 'late'), signal));
+    const terminating = await freshNamespace(server, 'going');
+    const kept = { namespace: terminating, name: 'kept', finalizers: ['test.example/keep'] };
+    await cluster.apply(
+      { ...configMap(terminating, 'kept'), metadata: kept },
+      { fieldManager: 'test' },
+      signal,
+    );
+    await server.kubectl(['delete', 'namespace', terminating, '--wait=false']);
+    const ending = await refusal(cluster.create(configMap(terminating, 'late'), signal));
     expect(ending).toMatchObject({ code: 'Forbidden', denial: 'admission' });
     expect(ending.message).toContain('because it is being terminated');
     await cluster.mergePatch(
       CONFIG_MAPS,
-      { namespace: going, name: 'kept' },
+      { namespace: terminating, name: 'kept' },
       { metadata: { finalizers: null } },
       signal,
     );
     await nobody.close();
   });
 
-  test("of the server's certificate are told in plain words", async () => {
+  test('for an untrusted server certificate name the likely cause', async () => {
     const other = connectionOf(directKubeconfig(lab.recovery)).kubeConfig.getCurrentCluster();
     const wrong = testClient(
       withParts(directKubeconfig(server), { cluster: { 'certificate-authority-data': other?.caData } }),
     );
     const error = await refusal(wrong.cluster.raw('/readyz', signal));
     expect(error).toMatchObject({ code: 'UntrustedCertificate', retry: 'never' });
-    expect(error.message).toContain("not signed by the kubeconfig's certificate authority");
+    expect(error.message).toContain('wrong certificate-authority-data in the kubeconfig');
     await wrong.cluster.close();
   });
 
-  test('for too many requests are waited out and the calls succeed', async () => {
+  test('for too many requests are retried until the calls succeed', async () => {
     const level = {
       apiVersion: 'flowcontrol.apiserver.k8s.io/v1',
       kind: 'PriorityLevelConfiguration',
@@ -323,7 +327,7 @@ describe('refusals', () => {
       );
       return [...lines].reduce((total, line) => total + Number(line[1]), 0);
     };
-    // Of calls at the same time the server takes one and refuses the others, once the rules are in force.
+    // Once the rules take effect, the server accepts one concurrent call and rejects the others.
     const round = () => Promise.all(Array.from({ length: 8 }, () => slowed.cluster.raw('/version', signal)));
     const answers: string[] = [];
     await expect
@@ -341,7 +345,7 @@ describe('refusals', () => {
   });
 });
 
-describe('a link that swallows everything', () => {
+describe('a link that drops all packets', () => {
   beforeEach(() => server.link.heal());
   afterAll(() => server.link.heal());
 
@@ -353,7 +357,7 @@ describe('a link that swallows everything', () => {
     const error = await refusal(client.cluster.raw('/readyz', signal));
     expect(error).toMatchObject({ code: 'Unreachable', retry: 'backoff' });
     expect(error.message).toContain('no answer within');
-    // A second try would cost it once more.
+    // A retry would double the elapsed time.
     recordTiming(
       'unanswered API call, relative to its deadline',
       Number(client.calls.at(-1)?.millis) / callDeadline,
@@ -363,7 +367,7 @@ describe('a link that swallows everything', () => {
     await client.cluster.close();
   });
 
-  test('is left at once by a caller that gives up', async () => {
+  test('does not delay a call that is aborted', async () => {
     const client = testClient(await server.linkedKubeconfig());
     await server.link.cut();
     const stop = new AbortController();
@@ -374,13 +378,13 @@ describe('a link that swallows everything', () => {
   });
 });
 
-test('a Pod reaches its own cluster with the token and authority of its ServiceAccount', async () => {
+test('a Pod reaches its own cluster with the token and CA of its ServiceAccount', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'antipode-service-account-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const authority = connectionOf(directKubeconfig(server)).kubeConfig.getCurrentCluster()?.caData ?? '';
   const token = await server.kubectl(['-n', namespace, 'create', 'token', 'default']);
   writeFileSync(join(directory, 'ca.crt'), Buffer.from(authority, 'base64'));
-  // With the newline that some tools write and no header may hold.
+  // Some tools write a trailing newline, which is not allowed in a header.
   writeFileSync(join(directory, 'token'), `${token.trim()}\n`);
   const connection = inClusterConnection({ host: '127.0.0.1', port: String(serverPort(server)) }, directory);
   const pod = createCluster(connection, {
@@ -395,9 +399,9 @@ test('a Pod reaches its own cluster with the token and authority of its ServiceA
   await pod.close();
 });
 
-test('a closed client refuses every call', async () => {
+test('a closed client rejects every call', async () => {
   const client = testClient(directKubeconfig(server));
   await client.cluster.list(core('namespaces', 'Namespace', false), {}, signal);
   await client.cluster.close();
-  expect((await refusal(client.cluster.raw('/readyz', signal))).message).toContain('the client was closed');
+  expect((await refusal(client.cluster.raw('/readyz', signal))).message).toContain('client closed');
 });

@@ -1,4 +1,4 @@
-/** Clients of real API servers for these tests, with everything they report kept. */
+/** Creates clients for real API servers that record their calls, watch restarts and log lines. */
 import { readFileSync } from 'node:fs';
 import { load } from 'js-yaml';
 import type { LabCluster } from '../../../hack/lab/types.ts';
@@ -12,7 +12,7 @@ import { recordingLog } from '../../support/kube/recording-log.ts';
 export interface TestClient {
   readonly cluster: Cluster;
   readonly calls: { readonly verb: string; readonly code: string; readonly millis: number }[];
-  /** Reasons for which watches were started anew. */
+  /** The reason for each watch restart. */
   readonly restarts: string[];
   readonly lines: readonly LogLine[];
 }
@@ -41,7 +41,7 @@ export function connectionOf(kubeconfig: string): Connection {
   return parsed.connection;
 }
 
-/** The same kubeconfig with parts of its cluster or user replaced. */
+/** Returns the kubeconfig with fields of its cluster, or its user, replaced. */
 export function withParts(kubeconfig: string, parts: { cluster?: object; user?: object }): string {
   const document = load(kubeconfig) as {
     clusters: { name: string; cluster: object }[];
@@ -57,7 +57,7 @@ export function withParts(kubeconfig: string, parts: { cluster?: object; user?: 
   });
 }
 
-/** The administrator's kubeconfig, straight to the API server, or to a proxy on `port`. */
+/** Returns the admin kubeconfig, pointing directly at the API server or at a proxy on `port`. */
 export function directKubeconfig(cluster: LabCluster, port?: number): string {
   const text = readFileSync(cluster.kubeconfig, 'utf8');
   return port === undefined ? text : withParts(text, { cluster: { server: `https://127.0.0.1:${port}` } });
@@ -83,7 +83,7 @@ export function configMap(namespace: string, name: string, data: Record<string, 
   };
 }
 
-/** Makes a namespace of its own for a test file; its name. */
+/** Creates a uniquely named namespace and returns its name. */
 export async function freshNamespace(cluster: LabCluster, prefix: string): Promise<string> {
   const name = `${prefix}-${Date.now().toString(36)}`;
   await cluster.kubectl(['create', 'namespace', name]);

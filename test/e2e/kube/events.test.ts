@@ -1,4 +1,4 @@
-/** Events on a real API server: written once, counted when repeated, never in the way. */
+/** Tests the Event recorder against a real API server: deduplication, rate limiting and write failures. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -15,7 +15,7 @@ import {
   withParts,
 } from './client.ts';
 
-const PATIENCE = { timeout: 120_000, interval: 100 };
+const POLL_OPTIONS = { timeout: 120_000, interval: 100 };
 const { signal } = new AbortController();
 const stop = new AbortController();
 let server: LabCluster;
@@ -52,13 +52,13 @@ function recorder(cluster = client.cluster) {
   return { events: createEventRecorder(deps, stop.signal), failed, log };
 }
 
-test('what is said again raises a count, what is different is an Event of its own, and describe shows them', async () => {
+test('a repeated Event increments the count, a different one is created, and describe shows them', async () => {
   const { events: recorded } = recorder();
   for (let index = 0; index < 3; index += 1)
     recorded.record(regarding, 'Warning', 'Lost', 'the region is lost');
   recorded.record(regarding, 'Normal', 'Found', 'the region is back');
   recorded.record(regarding, 'Normal', 'Long', 'ü'.repeat(2000));
-  await expect.poll(events, PATIENCE).toEqual(
+  await expect.poll(events, POLL_OPTIONS).toEqual(
     expect.arrayContaining([
       { reason: 'Lost', message: 'the region is lost', type: 'Warning', count: 3 },
       { reason: 'Found', message: 'the region is back', type: 'Normal', count: 1 },
@@ -71,12 +71,12 @@ test('what is said again raises a count, what is different is an Event of its ow
   );
 });
 
-test('an object that says too much is held to a rate, and what is dropped is counted', async () => {
+test('Events are rate-limited per object, and dropped Events are counted', async () => {
   const { events: recorded, failed } = recorder();
   const noisy = await client.cluster.create(configMap(namespace, 'noisy'), signal);
   for (let index = 0; index < 60; index += 1) recorded.record(noisy, 'Normal', 'Noise', `line ${index}`);
   const written = async () => (await events()).filter(({ reason }) => reason === 'Noise').length;
-  await expect.poll(written, PATIENCE).toBe(25);
+  await expect.poll(written, POLL_OPTIONS).toBe(25);
   expect(failed.length).toBe(35);
 });
 
@@ -84,8 +84,8 @@ test('an Event that cannot be written is logged and counted, and nothing is thro
   const nobody = testClient(withParts(directKubeconfig(server), { user: { token: 'wrong' } }));
   const { events: recorded, failed, log } = recorder(nobody.cluster);
   recorded.record(regarding, 'Normal', 'Lost', 'never arrives');
-  await expect.poll(() => failed.length, PATIENCE).toBe(1);
-  expect(log.lines).toMatchObject([{ level: 'warn', message: 'an Event was not written' }]);
+  await expect.poll(() => failed.length, POLL_OPTIONS).toBe(1);
+  expect(log.lines).toMatchObject([{ level: 'warn', message: 'failed to write an Event' }]);
   await nobody.cluster.close();
 });
 
@@ -99,7 +99,7 @@ test('an Event of a cluster-scoped object is written where describe looks for it
   await expect
     .poll(
       async () => `${await server.kubectl(['-n', 'default', 'get', 'events'])}${await described()}`,
-      PATIENCE,
+      POLL_OPTIONS,
     )
     .toContain('a namespace was seen');
 });

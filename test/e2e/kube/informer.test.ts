@@ -1,4 +1,4 @@
-/** The informer against a real API server, through everything that made others die, stall or storm. */
+/** Tests the informer against a real API server, with faults that commonly crash, stall or overload watch clients. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { millis, seconds } from '../../../src/domain/time.ts';
@@ -16,13 +16,13 @@ import {
 } from './client.ts';
 import { type TcpProxy, tcpProxy } from './tcp-proxy.ts';
 
-const PATIENCE = { timeout: 120_000, interval: 100 };
+const POLL_OPTIONS = { timeout: 120_000, interval: 100 };
 const QUICK: InformerTiming = { ...DEFAULT_INFORMER_TIMING, backoff: { base: millis(100), max: seconds(1) } };
 const { signal } = new AbortController();
 
 let server: LabCluster;
 let namespace: string;
-/** Goes round everything that is broken in these tests. */
+/** Connects directly, bypassing the faults that these tests inject. */
 let writer: Cluster;
 let proxy: TcpProxy;
 let client: TestClient;
@@ -44,7 +44,7 @@ afterAll(async () => {
   await proxy.close();
 });
 
-/** An informer of the namespace's ConfigMaps over the proxy. */
+/** Starts an informer for the namespace's ConfigMaps through the proxy. */
 function inform(
   onChange: (name: string) => void = () => undefined,
   timing: InformerTiming = QUICK,
@@ -58,28 +58,28 @@ function inform(
 const write = (name: string, data: Record<string, string> = {}) =>
   writer.apply(configMap(namespace, name, data), { fieldManager: 'test', force: true }, signal);
 const names = (informer: Informer): string[] => informer.list().map(({ metadata }) => metadata.name);
-const sees = (informer: Informer, name: string) =>
-  expect.poll(() => informer.get({ namespace, name })?.metadata.name, PATIENCE).toBe(name);
+const untilCached = (informer: Informer, name: string) =>
+  expect.poll(() => informer.get({ namespace, name })?.metadata.name, POLL_OPTIONS).toBe(name);
 const count = (verb: string): number => client.calls.filter((call) => call.verb === verb).length;
 
-test('holds everything after the first list, follows changes and deletions, and tells keys only', async () => {
+test('caches the first list, follows changes and deletions, and passes only keys to the handler', async () => {
   for (let index = 0; index < 7; index += 1) await write(`first-${index}`);
-  const told: unknown[] = [];
+  const notified: unknown[] = [];
   client = testClient(directKubeconfig(server), { pageSize: 3 });
   stop = new AbortController();
   const informer = client.cluster.informer(
     CONFIG_MAPS,
-    { namespace, onChange: (ref) => told.push(ref) },
+    { namespace, onChange: (ref) => notified.push(ref) },
     stop.signal,
   );
   await informer.synced(signal);
   expect(names(informer)).toEqual(expect.arrayContaining(['first-0', 'first-6']));
   const ref = { group: '', kind: 'ConfigMap', namespace, name: 'first-3' };
-  expect(told).toContainEqual(ref);
+  expect(notified).toContainEqual(ref);
 
   await write('first-3', { changed: 'yes' });
   await expect
-    .poll(() => informer.get({ namespace, name: 'first-3' })?.['data'], PATIENCE)
+    .poll(() => informer.get({ namespace, name: 'first-3' })?.['data'], POLL_OPTIONS)
     .toEqual({ changed: 'yes' });
   const found = informer.get({ namespace, name: 'first-3' });
   expect([found?.apiVersion, found?.kind, found?.metadata['managedFields']]).toEqual([
@@ -90,27 +90,27 @@ test('holds everything after the first list, follows changes and deletions, and 
   expect(found?.metadata.creationTimestamp).toMatch(/^\d{4}-\d\d-\d\dT[\d:]+Z$/);
 
   await writer.remove(CONFIG_MAPS, { namespace, name: 'first-3' }, signal);
-  await expect.poll(() => informer.get({ namespace, name: 'first-3' }), PATIENCE).toBeUndefined();
+  await expect.poll(() => informer.get({ namespace, name: 'first-3' }), POLL_OPTIONS).toBeUndefined();
 });
 
-test('survives a reset of its connection and goes on where it was, without another list', async () => {
+test('resumes after a connection reset without listing again', async () => {
   const informer = inform();
   await informer.synced(signal);
   await write('before-reset');
-  await sees(informer, 'before-reset');
+  await untilCached(informer, 'before-reset');
   const lists = count('list');
   proxy.reset();
   await write('after-reset');
-  await sees(informer, 'after-reset');
+  await untilCached(informer, 'after-reset');
   expect(count('list')).toBe(lists);
   expect(client.restarts).toContain('Unreachable');
 });
 
-test('tries again when the first list fails', async () => {
+test('retries when the first list fails', async () => {
   const started = performance.now();
   await proxy.refuse();
   const informer = inform();
-  await expect.poll(() => client.restarts.length, PATIENCE).toBeGreaterThan(1);
+  await expect.poll(() => client.restarts.length, POLL_OPTIONS).toBeGreaterThan(1);
   expect(informer.staleness()).toBeUndefined();
   await proxy.listen();
   await informer.synced(signal);
@@ -121,36 +121,38 @@ test('survives the stop and start of its API server', async () => {
   const informer = inform();
   await informer.synced(signal);
   await write('before-restart');
-  await sees(informer, 'before-restart');
+  await untilCached(informer, 'before-restart');
   await server.stopControlPlane();
-  await expect.poll(() => client.restarts.length, PATIENCE).toBeGreaterThan(0);
+  await expect.poll(() => client.restarts.length, POLL_OPTIONS).toBeGreaterThan(0);
   await server.start();
   await write('after-restart');
-  await sees(informer, 'after-restart');
+  await untilCached(informer, 'after-restart');
 });
 
-test('lists again when its resourceVersion has expired, and notices what was deleted meanwhile', async () => {
-  const told: string[] = [];
-  const informer = inform((name) => told.push(name));
+test('lists again when its resourceVersion has expired, and detects deletions that it missed', async () => {
+  const notified: string[] = [];
+  const informer = inform((name) => notified.push(name));
   await write('deleted-meanwhile');
   await informer.synced(signal);
-  await sees(informer, 'deleted-meanwhile');
+  await untilCached(informer, 'deleted-meanwhile');
 
   await proxy.refuse();
   proxy.reset();
   await writer.remove(CONFIG_MAPS, { namespace, name: 'deleted-meanwhile' }, signal);
-  // A started server knows no history from before its start, and its storage has none either.
+  // Discard the history in both the watch cache and etcd.
   await server.stopControlPlane();
   await server.start();
   await server.forgetHistory();
-  told.length = 0;
+  notified.length = 0;
   await proxy.listen();
 
-  await expect.poll(() => informer.get({ namespace, name: 'deleted-meanwhile' }), PATIENCE).toBeUndefined();
+  await expect
+    .poll(() => informer.get({ namespace, name: 'deleted-meanwhile' }), POLL_OPTIONS)
+    .toBeUndefined();
   expect(client.restarts).toContain('Gone');
-  expect(told).toContain('deleted-meanwhile');
+  expect(notified).toContain('deleted-meanwhile');
   await write('after-expiry');
-  await sees(informer, 'after-expiry');
+  await untilCached(informer, 'after-expiry');
 });
 
 test('a handler that throws or rejects is logged, and stops neither the informer nor its progress', async () => {
@@ -165,15 +167,15 @@ test('a handler that throws or rejects is logged, and stops neither the informer
   const informer = client.cluster.informer(CONFIG_MAPS, { namespace, onChange: throwing }, stop.signal);
   await informer.synced(signal);
   await write('thrown-1');
-  await sees(informer, 'thrown-1');
+  await untilCached(informer, 'thrown-1');
   const afterFirst = calls;
   proxy.reset();
   await write('thrown-2');
-  await sees(informer, 'thrown-2');
-  // The new watch began behind the first event: only the second object was told of.
+  await untilCached(informer, 'thrown-2');
+  // The new watch resumed after the first event, so the handler was called only for the second object.
   expect(calls).toBe(afterFirst + 1);
-  const said = client.lines.filter(({ message }) => message === 'a change handler threw');
-  expect(said.length).toBe(calls);
+  const logged = client.lines.filter(({ message }) => message === 'informer change handler failed');
+  expect(logged.length).toBe(calls);
 });
 
 test('stopped during its first list, it never opens a watch', async () => {
@@ -183,63 +185,63 @@ test('stopped during its first list, it never opens a watch', async () => {
   stop.abort(new Error('stopped by the test'));
   await expect(synced).rejects.toThrow('stopped by the test');
   await expect
-    .poll(() => client.calls.map(({ verb, code }) => [verb, code]), PATIENCE)
+    .poll(() => client.calls.map(({ verb, code }) => [verb, code]), POLL_OPTIONS)
     .toEqual([['list', 'Cancelled']]);
   await server.link.delay(0);
-  // The time in which a watch would be opened, measured in calls over the same link.
+  // A few calls over the same link take as long as opening a watch would.
   for (let index = 0; index < 5; index += 1) await client.cluster.raw('/readyz', signal);
   expect(count('watch')).toBe(0);
 });
 
-test('a watch that ends as planned is opened again where it was; one that ends at once is not opened in a storm', async () => {
+test('a watch that times out is resumed without a list, with backoff if it was short-lived', async () => {
   const timing = { ...QUICK, watchFrom: seconds(1), watchTo: seconds(1), healthyAfter: seconds(60) };
   const informer = inform(undefined, timing);
   await informer.synced(signal);
   const lists = count('list');
-  await expect.poll(() => client.restarts.length, PATIENCE).toBeGreaterThanOrEqual(4);
+  await expect.poll(() => client.restarts.length, POLL_OPTIONS).toBeGreaterThanOrEqual(4);
   expect(new Set(client.restarts)).toEqual(new Set(['TimedOut']));
   await write('after-timeouts');
-  await sees(informer, 'after-timeouts');
+  await untilCached(informer, 'after-timeouts');
   expect(count('list')).toBe(lists);
-  // Ends are a second apart, and each is followed by a growing pause.
-  expect(client.lines.filter(({ message }) => message === 'a watch starts anew').length).toBe(
+  // Each watch ends after a second and is followed by an increasing backoff.
+  expect(client.lines.filter(({ message }) => message === 'restarting watch').length).toBe(
     client.restarts.length,
   );
 });
 
-test('bookmarks, about one a minute, keep a watch fresh while only others of its kind change', async () => {
+test('bookmarks, about one a minute, keep a watch fresh while only unwatched objects change', async () => {
   const changes: string[] = [];
   const informer = inform((name) => changes.push(name), DEFAULT_INFORMER_TIMING);
   await informer.synced(signal);
-  await expect.poll(() => count('watch'), PATIENCE).toBe(1);
+  await expect.poll(() => count('watch'), POLL_OPTIONS).toBe(1);
   const elsewhere = await freshNamespace(server, 'elsewhere');
   await writer.create(configMap(elsewhere, 'not-watched'), signal);
-  const told = changes.length;
+  const notified = changes.length;
   const ages: number[] = [];
-  // Nothing is told, yet something is heard: the age falls back.
-  const heard = (): boolean => {
+  // A bookmark resets the staleness without calling the handler.
+  const hasReceivedBookmark = (): boolean => {
     ages.push(informer.staleness() ?? 0);
     return ages.some((age, index) => age < (ages[index - 1] ?? 0) - 1000);
   };
-  await expect.poll(heard, { timeout: 200_000, interval: 500 }).toBe(true);
-  expect([changes.length, client.restarts]).toEqual([told, []]);
+  await expect.poll(hasReceivedBookmark, { timeout: 200_000, interval: 500 }).toBe(true);
+  expect([changes.length, client.restarts]).toEqual([notified, []]);
 });
 
-test('a quiet kind on which nothing at all is heard is watched on, and listed only every second time', async () => {
+test('a watch without any activity is restarted, with a list only on every second restart', async () => {
   const timing = { ...QUICK, silence: seconds(2), healthyAfter: seconds(1) };
   const informer = inform(undefined, timing);
   await informer.synced(signal);
   const first = count('list');
-  await expect.poll(() => client.restarts.length, PATIENCE).toBeGreaterThanOrEqual(4);
+  await expect.poll(() => client.restarts.length, POLL_OPTIONS).toBeGreaterThanOrEqual(4);
   expect(new Set(client.restarts)).toEqual(new Set(['Silent']));
-  // There is a moment between a silence and the list that it asks for.
+  // Poll, because the list starts shortly after the restart is recorded.
   const due = () => first * (1 + Math.floor(client.restarts.length / 2));
-  await expect.poll(() => count('list') - due(), PATIENCE).toBe(0);
+  await expect.poll(() => count('list') - due(), POLL_OPTIONS).toBe(0);
   await write('after-silence');
-  await sees(informer, 'after-silence');
+  await untilCached(informer, 'after-silence');
 });
 
-test('a half-open connection is noticed by its silence, and replaced', async () => {
+test('a half-open connection is detected by its inactivity, and replaced', async () => {
   const timing = { ...QUICK, silence: seconds(3) };
   client = testClient(await server.linkedKubeconfig(), {
     informerTiming: timing,
@@ -249,20 +251,20 @@ test('a half-open connection is noticed by its silence, and replaced', async () 
   stop = new AbortController();
   const informer = client.cluster.informer(CONFIG_MAPS, { namespace }, stop.signal);
   await informer.synced(signal);
-  await expect.poll(() => count('watch'), PATIENCE).toBeGreaterThan(0);
+  await expect.poll(() => count('watch'), POLL_OPTIONS).toBeGreaterThan(0);
   await server.link.cut();
-  await expect.poll(() => client.restarts, PATIENCE).toContain('Silent');
+  await expect.poll(() => client.restarts, POLL_OPTIONS).toContain('Silent');
   await write('while-cut');
   expect(informer.get({ namespace, name: 'while-cut' })).toBeUndefined();
   await server.link.heal();
-  await sees(informer, 'while-cut');
+  await untilCached(informer, 'while-cut');
 });
 
-test('a closed client ends its informers', async () => {
+test('closing the client stops its informers', async () => {
   const informer = inform();
   await informer.synced(signal);
   await client.cluster.close();
-  await expect.poll(() => proxy.open(), PATIENCE).toBe(0);
+  await expect.poll(() => proxy.open(), POLL_OPTIONS).toBe(0);
   await write('after-close');
   expect(informer.get({ namespace, name: 'after-close' })).toBeUndefined();
 });

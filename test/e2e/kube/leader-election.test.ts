@@ -1,4 +1,4 @@
-/** Leader election on a real Lease, with a link that is cut. */
+/** Tests leader election on a real Lease, including a network partition. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
@@ -12,7 +12,7 @@ import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import { directKubeconfig, freshNamespace, testClient } from './client.ts';
 
-const PATIENCE = { timeout: 120_000, interval: 50 };
+const POLL_OPTIONS = { timeout: 120_000, interval: 50 };
 const TIMING: ElectionTiming = {
   leaseDuration: seconds(15),
   renewDeadline: seconds(10),
@@ -53,9 +53,9 @@ function replica(identity: string, kubeconfig: string) {
   return { stop, ended, leads: () => state.leadership?.isLeading() === true, state };
 }
 
-test('the second replica leads at once when the first stops, and after the lease when the first is cut off', async () => {
+test('a replica takes over immediately if the leader stops, and after the lease expires if it is partitioned', async () => {
   const first = replica('first', await server.linkedKubeconfig());
-  await expect.poll(first.leads, PATIENCE).toBe(true);
+  await expect.poll(first.leads, POLL_OPTIONS).toBe(true);
   const second = replica('second', directKubeconfig(server));
 
   await server.link.cut();
@@ -64,7 +64,7 @@ test('the second replica leads at once when the first stops, and after the lease
     .poll(() => {
       both.push(first.leads() && second.leads());
       return second.leads();
-    }, PATIENCE)
+    }, POLL_OPTIONS)
     .toBe(true);
   expect(both).not.toContain(true);
   expect(() => first.state.leadership?.assertLeading()).toThrow('not leading');
@@ -77,7 +77,7 @@ test('the second replica leads at once when the first stops, and after the lease
   expect(await second.ended).toBe('stopped');
   const holder = ['-n', namespace, 'get', 'lease', 'antipode', '-o', 'jsonpath={.spec.holderIdentity}'];
   expect(['', 'third']).toContain(await server.kubectl(holder));
-  await expect.poll(third.leads, PATIENCE).toBe(true);
+  await expect.poll(third.leads, POLL_OPTIONS).toBe(true);
   recordTiming(
     'leader handover, relative to the lease duration',
     (systemClock.tick() - handedOver) / TIMING.leaseDuration,

@@ -1,4 +1,4 @@
-/** Clusters of regions on a real objective cluster: kubeconfig Secrets appear, rotate, break and are mended. */
+/** Tests region clients on a real objective cluster while kubeconfig Secrets are created, rotated, broken and fixed. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { untilEstablished } from '../../../hack/harness/definitions.ts';
@@ -12,7 +12,7 @@ import { recordingLog } from '../../support/kube/recording-log.ts';
 import { getLab } from '../lab.ts';
 import { directKubeconfig, freshNamespace, SECRETS, testClient, withParts } from './client.ts';
 
-const PATIENCE = { timeout: 120_000, interval: 100 };
+const POLL_OPTIONS = { timeout: 120_000, interval: 100 };
 const { signal } = new AbortController();
 const stop = new AbortController();
 const REGION = `rotating-${Date.now().toString(36)}`;
@@ -83,7 +83,7 @@ async function withClientCertificate(user: string, validFor: number): Promise<st
   });
 }
 
-/** The user as whom the server knows this client: it may list no Secrets, and is told so by name. */
+/** Identifies the client's user from the error for listing Secrets, which names the user. */
 async function whoAmI(cluster: Cluster): Promise<string> {
   return cluster.list(SECRETS, {}, signal).then(
     () => 'an administrator',
@@ -91,7 +91,7 @@ async function whoAmI(cluster: Cluster): Promise<string> {
   );
 }
 
-test('a region is followed from nothing to usable, through rotation, mistakes and expiry', async () => {
+test('region access follows its Secret through creation, invalid content, rotation and expiry', async () => {
   expect(reason()).toBe('RegionNotFound');
 
   const region = {
@@ -101,25 +101,25 @@ test('a region is followed from nothing to usable, through rotation, mistakes an
     spec: { region: 'eu-west', clusterRef: { secretName: 'region' } },
   };
   await objective.apply(region, { fieldManager: 'test' }, signal);
-  await expect.poll(reason, PATIENCE).toBe('KubeconfigSecretNotFound');
+  await expect.poll(reason, POLL_OPTIONS).toBe('KubeconfigSecretNotFound');
   expect(message()).toContain(`Secret ${namespace}/region`);
   expect(changes).toContain(REGION);
 
   await putSecret({ wrong: 'hunter2' });
-  await expect.poll(message, PATIENCE).toContain('has no key kubeconfig (it has wrong)');
+  await expect.poll(message, POLL_OPTIONS).toContain('has no key kubeconfig (it has wrong)');
 
   await putSecret({ kubeconfig: 'hunter2: [' });
-  await expect.poll(message, PATIENCE).toContain('not valid YAML');
+  await expect.poll(message, POLL_OPTIONS).toContain('not valid YAML');
   expect(message()).not.toContain('hunter2');
 
   await putSecret({ kubeconfig: await withClientCertificate('late', -60) });
-  await expect.poll(message, PATIENCE).toContain('the client certificate expired at');
+  await expect.poll(message, POLL_OPTIONS).toContain('the client certificate expired at');
 
   await putSecret({ kubeconfig: await withClientCertificate('first', 3600) });
-  await expect.poll(reason, PATIENCE).toBe('available');
+  await expect.poll(reason, POLL_OPTIONS).toBe('available');
   const first = access();
   expect(first.kind === 'available' && (await whoAmI(first.cluster))).toContain('User "first"');
-  // The same bytes keep their client.
+  // An unchanged kubeconfig reuses the client.
   expect(access()).toMatchObject({ cluster: first.kind === 'available' ? first.cluster : undefined });
 
   changes.length = 0;
@@ -128,13 +128,13 @@ test('a region is followed from nothing to usable, through rotation, mistakes an
     const found = access();
     return found.kind === 'available' ? whoAmI(found.cluster) : found.message;
   };
-  await expect.poll(user, PATIENCE).toContain('User "second"');
+  await expect.poll(user, POLL_OPTIONS).toContain('User "second"');
   expect(changes).toContain(REGION);
 
   await putSecret({ kubeconfig: await withClientCertificate('short', 4) });
-  await expect.poll(reason, PATIENCE).toBe('KubeconfigInvalid');
+  await expect.poll(reason, POLL_OPTIONS).toBe('KubeconfigInvalid');
   expect(message()).toContain('expired at');
 
   await lab.objective.kubectl(['delete', 'regionhealth', REGION]);
-  await expect.poll(reason, PATIENCE).toBe('RegionNotFound');
+  await expect.poll(reason, POLL_OPTIONS).toBe('RegionNotFound');
 });

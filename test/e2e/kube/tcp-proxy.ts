@@ -1,7 +1,6 @@
 /**
- * A TCP proxy on loopback that a test controls: counts connections, breaks them
- * with a reset, refuses new ones. The lab's own links hang and slow; they do not
- * reset or count.
+ * A loopback TCP proxy that can count connections, reset them and refuse new ones.
+ * The lab's own links can only hang or add latency.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 

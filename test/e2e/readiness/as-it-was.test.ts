@@ -1,6 +1,6 @@
 /**
- * Rollouts that have not ended when a region is lost: what ran there runs again,
- * though a copy of the objects alone would start a template that never came up, or nothing.
+ * If a rollout is unfinished when a region is lost, the restore starts the Pod template that was running.
+ * Copying the objects unchanged would start a template that never became ready, or no Pods at all.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ import { getLab } from '../lab.ts';
 
 const NAMESPACE = 'as-it-was';
 const signal = new AbortController().signal;
-/** No node has such a disk, so its Pods stay pending as those of a wrong image do. */
+/** No node matches this selector, so the Pods stay Pending as they would with a wrong image. */
 const NEVER_STARTS = { nodeSelector: { disk: 'none' } };
 
 let lab: Lab;
@@ -67,7 +67,7 @@ const waitFor = (cluster: LabCluster, field: string, count: number, ...workloads
 const allRun = (cluster: LabCluster) =>
   waitFor(cluster, 'availableReplicas', 3, 'deployment/web', 'deployment/held', 'statefulset/db');
 
-it('what ran is started: of a wrong template, while it is paused, and beside a canary', async () => {
+it('restores the running template of a broken rollout, a paused rollout and a canary', async () => {
   await apply(
     lab.source,
     workload('Deployment', 'web', 1),

@@ -1,4 +1,4 @@
-/** Judges live objects of a cluster as a restore does, and waits for what they are judged to be. */
+/** Evaluates the readiness of live objects as a restore does, and waits for a given result. */
 import { expect } from 'vitest';
 import { DeadlineError, waitFor } from '../../../hack/harness/wait.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
@@ -12,11 +12,11 @@ import { connect } from '../connect.ts';
 
 export interface Judging {
   judge(kind: string, name: string): Promise<Readiness>;
-  /** Waits until the live object is judged `expected`; every earlier judgement must have been progressing. */
+  /** Waits until the object's readiness is `expected`. Every earlier result must have been `progressing`. */
   expectBecomes(kind: string, name: string, expected: Readiness['kind']): Promise<Readiness>;
   /**
-   * It stays `progressing` for as long as such an object takes to become ready here, several times over.
-   * @param why waited for in its message, when that may come later. Default: any will do
+   * Asserts that the object stays `progressing` for several times as long as it would normally take to become ready.
+   * @param why a pattern to wait for in the message, which may appear later. By default, any message matches.
    */
   expectStaysProgressing(kind: string, name: string, why?: RegExp): Promise<Readiness>;
   close(): Promise<void>;
@@ -55,7 +55,7 @@ export async function judging(
         return readiness.kind === 'progressing' ? undefined : readiness;
       });
       await expect(changed).rejects.toThrow(DeadlineError);
-      return waitFor({ what: `${kind} ${name} to say ${why.source}`, seconds: 120 }, async () => {
+      return waitFor({ what: `${kind} ${name} to report ${why.source}`, seconds: 120 }, async () => {
         const readiness = await judge(kind, name);
         const isOther = readiness.kind !== 'progressing';
         return isOther || why.test(readiness.message) ? readiness : undefined;

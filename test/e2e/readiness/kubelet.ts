@@ -1,8 +1,7 @@
 /**
- * A node that kwok does not manage, and the part of its kubelet that matters
- * here: it reports containers that crash again and again, in the status that a
- * real one writes (pkg/kubelet/status). Everything above it, from the scheduler
- * to the Deployment controller, is real.
+ * Simulates a kubelet on a node that kwok does not manage. It reports crash-looping
+ * containers with the status that a real kubelet writes (pkg/kubelet/status).
+ * The scheduler and the workload controllers are real.
  */
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
@@ -12,7 +11,7 @@ import { apply } from '../support/antipode.ts';
 const NODE = 'readiness-crash-node';
 const LABEL = 'test.example.com/crashes';
 
-/** For a pod spec: onto the node, whatever it is tainted with. */
+/** Pod spec fields that schedule a Pod on the node, regardless of its taints. */
 export const ON_CRASHING_NODE = {
   nodeSelector: { [LABEL]: 'true' },
   tolerations: [{ operator: 'Exists' }],
@@ -20,7 +19,7 @@ export const ON_CRASHING_NODE = {
 
 export async function addCrashingNode(cluster: LabCluster): Promise<void> {
   const metadata = { name: NODE, labels: { [LABEL]: 'true' } };
-  // Its own, so that nobody else's Pods come here to wait for ever.
+  // The taint keeps other Pods off this node, where they would never start.
   const taints = [{ key: LABEL, effect: 'NoSchedule' }];
   await apply(cluster, [{ apiVersion: 'v1', kind: 'Node', metadata, spec: { taints } }]);
   const room = { cpu: '4', memory: '8Gi', pods: '20' };
@@ -31,7 +30,7 @@ export async function addCrashingNode(cluster: LabCluster): Promise<void> {
 export const removeCrashingNode = (cluster: LabCluster): Promise<string> =>
   cluster.kubectl(['delete', 'node', NODE, '--ignore-not-found']);
 
-/** Reports that every Pod of `app` has crashed for the third time and is not started again yet. */
+/** Reports every Pod of `app` as being in CrashLoopBackOff after its third crash. */
 export async function crash(
   cluster: LabCluster,
   namespace: string,

@@ -1,7 +1,7 @@
-/** Objects whose readiness is judged, as small as they can be. */
+/** Minimal objects for the readiness tests. */
 import type { Fields } from '../../../src/api/fields.ts';
 
-/** For a Pod that no node takes. */
+/** Pod spec fields that make a Pod unschedulable. */
 export const NOWHERE = { nodeSelector: { 'test.example.com/no-such-node': 'true' } };
 
 export const template = (name: string, spec: Fields = {}) => ({
@@ -9,7 +9,7 @@ export const template = (name: string, spec: Fields = {}) => ({
   spec: { containers: [{ name: 'app', image: 'registry.example.com/app:1' }], ...spec },
 });
 
-/** Builds objects of a namespace. */
+/** Returns a builder for objects in a namespace. */
 export const objectIn =
   (namespace: string) =>
   (apiVersion: string, kind: string, name: string, spec: Fields): Fields => ({

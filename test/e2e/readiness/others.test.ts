@@ -1,4 +1,4 @@
-/** The readiness table against what the real controllers write, for what runs no Pods of its own: claims, definitions, Services and the like. */
+/** Tests the readiness rules for kinds other than workloads (PVCs, CRDs, Services) against the real controllers. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -12,16 +12,16 @@ import { objectIn, template } from './objects.ts';
 const NAMESPACE = 'readiness-others';
 const WAITING_CLASS = 'readiness-waits-for-consumer';
 let lab: Lab;
-let judged: Judging;
+let checker: Judging;
 
 beforeAll(async () => {
   lab = await getLab();
-  judged = await judging(lab.recovery, NAMESPACE);
+  checker = await judging(lab.recovery, NAMESPACE);
   await apply(lab.recovery, [aNamespace(NAMESPACE)]);
 });
 
 afterAll(async () => {
-  await judged.close();
+  await checker.close();
   const leftovers = [
     'crd/widgets.readiness.example.com',
     'crd/gadgets.readiness.example.com',
@@ -32,7 +32,7 @@ afterAll(async () => {
 });
 
 const object = objectIn(NAMESPACE);
-const claim = (name: string, storageClassName: string): Fields =>
+const pvc = (name: string, storageClassName: string): Fields =>
   object('v1', 'PersistentVolumeClaim', name, {
     accessModes: ['ReadWriteOnce'],
     resources: { requests: { storage: '1Mi' } },
@@ -40,16 +40,16 @@ const claim = (name: string, storageClassName: string): Fields =>
   });
 
 const expectBecomes = (kind: string, name: string, expected: Readiness['kind']) =>
-  judged.expectBecomes(kind, name, expected);
-const expectStaysProgressing = (kind: string, name: string) => judged.expectStaysProgressing(kind, name);
+  checker.expectBecomes(kind, name, expected);
+const expectStaysProgressing = (kind: string, name: string) => checker.expectStaysProgressing(kind, name);
 
 describe.concurrent('a PersistentVolumeClaim', () => {
   it('is ready when it is bound', async () => {
-    await apply(lab.recovery, [claim('bound', 'standard')]);
+    await apply(lab.recovery, [pvc('bound', 'standard')]);
     await expectBecomes('pvc', 'bound', 'ready');
   });
 
-  it('of a class that waits for the first consumer does not wait for its consumer', async () => {
+  it('with a WaitForFirstConsumer class is ready before it is bound', async () => {
     await apply(lab.recovery, [
       {
         apiVersion: 'storage.k8s.io/v1',
@@ -58,20 +58,20 @@ describe.concurrent('a PersistentVolumeClaim', () => {
         provisioner: 'kubernetes.io/no-provisioner',
         volumeBindingMode: 'WaitForFirstConsumer',
       },
-      claim('waiting', WAITING_CLASS),
+      pvc('waiting', WAITING_CLASS),
     ]);
     expect(await expectBecomes('pvc', 'waiting', 'ready')).toEqual({ kind: 'ready' });
   });
 
-  it('of a class that nothing provides is progressing, and names the class', async () => {
-    await apply(lab.recovery, [claim('unprovided', 'no-such-class')]);
+  it('with a missing class is progressing, and names the class', async () => {
+    await apply(lab.recovery, [pvc('unprovided', 'no-such-class')]);
     expect(await expectStaysProgressing('pvc', 'unprovided')).toMatchObject({
       message: expect.stringContaining('no-such-class'),
     });
   });
 
   it('whose volume is gone has failed', async () => {
-    await apply(lab.recovery, [claim('bereft', 'standard')]);
+    await apply(lab.recovery, [pvc('bereft', 'standard')]);
     await expectBecomes('pvc', 'bereft', 'ready');
     const volumeName = ['-n', NAMESPACE, 'get', 'pvc', 'bereft', '-o', 'jsonpath={.spec.volumeName}'];
     const volume = await lab.recovery.kubectl(volumeName);
@@ -84,14 +84,14 @@ describe.concurrent('a PersistentVolumeClaim', () => {
       '-p',
       '{"metadata":{"finalizers":null}}',
     ]);
-    await waitFor({ what: 'the claim to be lost', seconds: 120 }, async () => {
-      const { kind } = await judged.judge('pvc', 'bereft');
+    await waitFor({ what: 'the PVC to be lost', seconds: 120 }, async () => {
+      const { kind } = await checker.judge('pvc', 'bereft');
       return kind === 'failed' ? kind : undefined;
     });
   });
 });
 
-describe.concurrent('others', () => {
+describe.concurrent('other kinds', () => {
   const definition = (plural: string, group: string, kind: string): Fields => ({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -106,7 +106,7 @@ describe.concurrent('others', () => {
     },
   });
 
-  it('a CustomResourceDefinition is ready when it is established, and failed when its names are taken', async () => {
+  it('a CustomResourceDefinition is ready when it is established, and failed when its names conflict', async () => {
     const group = 'readiness.example.com';
     await apply(lab.recovery, [definition('widgets', group, 'Widget')]);
     await expectBecomes('crd', `widgets.${group}`, 'ready');
@@ -136,7 +136,7 @@ describe.concurrent('others', () => {
     await expectBecomes('pod', 'alone', 'ready');
   });
 
-  it('a Namespace is ready when it is active, and progressing when it is on its way out', async () => {
+  it('a Namespace is ready when it is active, and progressing when it is terminating', async () => {
     const name = 'readiness-leaving';
     await apply(lab.recovery, [
       aNamespace(name),
@@ -148,7 +148,7 @@ describe.concurrent('others', () => {
     ]);
     await expectBecomes('namespace', name, 'ready');
     await lab.recovery.kubectl(['delete', 'namespace', name, '--wait=false']);
-    expect(await judged.judge('namespace', name)).toMatchObject({ kind: 'progressing' });
+    expect(await checker.judge('namespace', name)).toMatchObject({ kind: 'progressing' });
     await lab.recovery.kubectl([
       '-n',
       name,

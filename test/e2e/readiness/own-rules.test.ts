@@ -1,4 +1,4 @@
-/** The user's own rules of readiness, on live objects and through a whole failover. */
+/** Tests user-defined readiness rules on live objects and in a complete failover. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilExecuted } from '../../../hack/harness/executions.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -66,7 +66,7 @@ beforeAll(async () => {
   antipode = await installOn(lab);
   await apply(lab.objective, [aNamespace(SCENARIOS)]);
   await apply(lab.source, [aNamespace(NAMESPACE), definition, database, web]);
-  await says(lab.source, 'Running');
+  await setPhase(lab.source, 'Running');
 });
 
 afterAll(async () => {
@@ -77,8 +77,8 @@ afterAll(async () => {
   }
 });
 
-/** What the database's operator would write. */
-const says = (cluster: LabCluster, phase: string): Promise<string> => {
+/** Sets the status that the database's operator would write. */
+const setPhase = (cluster: LabCluster, phase: string): Promise<string> => {
   const patch = JSON.stringify({ status: { phase } });
   const what = ['patch', 'database.own.readiness.example.com', 'db', '--type=merge', '--subresource=status'];
   return cluster.kubectl(['-n', NAMESPACE, ...what, '-p', patch]);
@@ -97,30 +97,30 @@ const byAnnotation = {
 };
 
 describe('on live objects', () => {
-  it('a Deployment that is available is not ready before the rule says so', async () => {
-    const judged = await judging(lab.source, NAMESPACE, [byAnnotation]);
+  it('an available Deployment is not ready until the rule is satisfied', async () => {
+    const checker = await judging(lab.source, NAMESPACE, [byAnnotation]);
     try {
-      expect(await judged.expectStaysProgressing('deployment', 'web')).toMatchObject({
-        message: expect.stringContaining('not ready by rule "web-is-warm"'),
+      expect(await checker.expectStaysProgressing('deployment', 'web')).toMatchObject({
+        message: expect.stringContaining('not ready according to rule "web-is-warm"'),
       });
       await lab.source.kubectl(['-n', NAMESPACE, 'annotate', 'deployment', 'web', 'example.com/warm=yes']);
-      await judged.expectBecomes('deployment', 'web', 'ready');
+      await checker.expectBecomes('deployment', 'web', 'ready');
     } finally {
-      await judged.close();
+      await checker.close();
     }
   });
 
-  it('a custom resource goes by its phase, and one that says it is broken has failed', async () => {
-    const judged = await judging(lab.source, NAMESPACE, [byPhase]);
+  it('a custom resource is ready, progressing or failed according to its phase', async () => {
+    const checker = await judging(lab.source, NAMESPACE, [byPhase]);
     try {
-      expect(await judged.judge('database', 'db')).toEqual({ kind: 'ready' });
-      await says(lab.source, 'Starting');
-      expect(await judged.judge('database', 'db')).toMatchObject({ kind: 'progressing' });
-      await says(lab.source, 'Broken');
-      expect(await judged.judge('database', 'db')).toMatchObject({ kind: 'failed' });
+      expect(await checker.judge('database', 'db')).toEqual({ kind: 'ready' });
+      await setPhase(lab.source, 'Starting');
+      expect(await checker.judge('database', 'db')).toMatchObject({ kind: 'progressing' });
+      await setPhase(lab.source, 'Broken');
+      expect(await checker.judge('database', 'db')).toMatchObject({ kind: 'failed' });
     } finally {
-      await says(lab.source, 'Running');
-      await judged.close();
+      await setPhase(lab.source, 'Running');
+      await checker.close();
     }
   });
 });
@@ -137,7 +137,7 @@ const declare = (name: string, readiness: readonly Fields[]) => {
 const isRefused = (status: Fields) => conditionIn(status, 'Accepted')?.status === 'False';
 
 describe('a scenario', () => {
-  it('with a rule of readiness that cannot be read is not accepted, and names it', async () => {
+  it('with an invalid readiness rule is not accepted, and the message names the rule', async () => {
     await declare('unreadable', [{ ...byPhase, ready: "object.status.phase = 'Running'" }]);
     expect(conditionIn(await until('unreadable', 'refused', isRefused), 'Accepted')).toMatchObject({
       reason: 'InvalidRule',
@@ -145,7 +145,7 @@ describe('a scenario', () => {
     });
   });
 
-  it('with a rule of readiness that costs too much is not accepted, and names it with the object', async () => {
+  it('with a too expensive readiness rule is not accepted, and the message names the rule and the object', async () => {
     const keys = Object.fromEntries(Array.from({ length: 60 }, (_, index) => [`key-${index}`, 'x']));
     const settings = {
       apiVersion: 'v1',
@@ -161,7 +161,7 @@ describe('a scenario', () => {
     await lab.source.kubectl(['-n', NAMESPACE, 'delete', 'configmap', 'many']);
   });
 
-  it('is recovered by its rule: what needs the database waits until that says it runs', async () => {
+  it('applies its rule in a failover, so dependents wait until the database is Running', async () => {
     await declare('shop', [byPhase]);
     await until('shop', 'protected', ({ phase }) => phase === 'Protected');
     const metadata = { name: 'shop', namespace: SCENARIOS };
@@ -171,13 +171,13 @@ describe('a scenario', () => {
     ]);
 
     const waiting = await waitFor(
-      { what: 'the step of the database to wait for the rule', seconds: 120 },
+      { what: 'the database step to wait for the rule', seconds: 120 },
       async () => {
         const text = await lab.objective.kubectl(['-n', SCENARIOS, 'get', 'drx', 'shop', '-o', 'json']);
         const steps = arrayAt(JSON.parse(text), 'status', 'steps');
         const step = steps.find((one) => textAt(one, 'id') === `restore/Database.${GROUP}/${NAMESPACE}/db`);
         const message = textAt(step, 'message') ?? '';
-        return message.includes('not ready by rule "database-runs"') ? steps : undefined;
+        return message.includes('not ready according to rule "database-runs"') ? steps : undefined;
       },
     );
     const phaseOf = (steps: readonly unknown[], unit: string) =>
@@ -187,9 +187,9 @@ describe('a scenario', () => {
       );
     expect(phaseOf(waiting, `Deployment.apps/${NAMESPACE}/web`)).toBe('Pending');
 
-    // An edit of the scenario changes nothing about an execution that runs.
+    // Editing the scenario does not affect a running execution.
     await declare('shop', []);
-    await says(lab.recovery, 'Running');
+    await setPhase(lab.recovery, 'Running');
     const { status } = await untilExecuted(lab.objective, { namespace: SCENARIOS, scenario: 'shop' }, 180);
     expect(status.phase).toBe('Succeeded');
     expect(status.plan?.readiness).toEqual([byPhase]);

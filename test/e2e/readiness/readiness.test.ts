@@ -1,4 +1,4 @@
-/** The readiness table against what the real controllers write, for what runs Pods: each row is a live object that ends in one state. */
+/** Tests the readiness rules for workloads against the statuses that the real controllers write. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
@@ -10,16 +10,16 @@ import { NOWHERE, objectIn, template } from './objects.ts';
 
 const NAMESPACE = 'readiness';
 let lab: Lab;
-let judged: Judging;
+let checker: Judging;
 
 beforeAll(async () => {
   lab = await getLab();
-  judged = await judging(lab.recovery, NAMESPACE);
+  checker = await judging(lab.recovery, NAMESPACE);
   await apply(lab.recovery, [aNamespace(NAMESPACE)]);
 });
 
 afterAll(async () => {
-  await judged.close();
+  await checker.close();
   await lab.recovery.kubectl(['delete', `namespace/${NAMESPACE}`, '--ignore-not-found', '--wait=false']);
 });
 
@@ -46,9 +46,9 @@ const job = (name: string, changes: Fields, pod: Fields = {}): Fields =>
     ...changes,
   });
 const expectBecomes = (kind: string, name: string, expected: Readiness['kind']) =>
-  judged.expectBecomes(kind, name, expected);
+  checker.expectBecomes(kind, name, expected);
 const expectStaysProgressing = (kind: string, name: string, why?: RegExp) =>
-  judged.expectStaysProgressing(kind, name, why);
+  checker.expectStaysProgressing(kind, name, why);
 
 describe.concurrent('a Deployment', () => {
   it('is ready when all of its replicas are available', async () => {
@@ -56,20 +56,20 @@ describe.concurrent('a Deployment', () => {
     expect(await expectBecomes('deployment', 'fine', 'ready')).toEqual({ kind: 'ready' });
   });
 
-  it('whose Pods fit on no node is progressing, and says how many are missing', async () => {
+  it('whose Pods fit on no node is progressing, and reports the available replicas', async () => {
     await apply(lab.recovery, [deployment('nowhere', {}, NOWHERE)]);
     expect(await expectStaysProgressing('deployment', 'nowhere', /0 of 2/)).toMatchObject({
       kind: 'progressing',
     });
   });
 
-  it('is waited for when its progress deadline has passed, and says so', async () => {
+  it('stays progressing after its progress deadline, and reports the timeout', async () => {
     await apply(lab.recovery, [deployment('late', { progressDeadlineSeconds: 2 }, NOWHERE)]);
     const why = /0 of 2 .*timed out progressing/;
     expect(await expectStaysProgressing('deployment', 'late', why)).toMatchObject({ kind: 'progressing' });
   });
 
-  it('that is paused before its first rollout has failed, for it will start nothing', async () => {
+  it('that is paused before its first rollout has failed, because it starts no Pods', async () => {
     await apply(lab.recovery, [deployment('paused', { paused: true })]);
     expect(await expectBecomes('deployment', 'paused', 'failed')).toMatchObject({
       message: expect.stringContaining('paused'),
@@ -84,25 +84,25 @@ describe.concurrent('a Deployment', () => {
   });
 });
 
-describe.concurrent('another keeper of replicas', () => {
-  const keeper = (apiVersion: string, kind: string, changes: Fields = {}): Fields => {
+describe.concurrent('another workload', () => {
+  const workload = (apiVersion: string, kind: string, changes: Fields = {}): Fields => {
     const name = kind.toLowerCase();
     return object(apiVersion, kind, name, { selector: APP(name), template: template(name), ...changes });
   };
 
   it('such as a ReplicaSet is ready when all of its replicas are', async () => {
-    await apply(lab.recovery, [keeper('apps/v1', 'ReplicaSet', { replicas: 2 })]);
+    await apply(lab.recovery, [workload('apps/v1', 'ReplicaSet', { replicas: 2 })]);
     await expectBecomes('replicaset', 'replicaset', 'ready');
   });
 
   it('such as a ReplicationController is ready when all of its replicas are', async () => {
     const selector = { app: 'replicationcontroller' };
-    await apply(lab.recovery, [keeper('v1', 'ReplicationController', { replicas: 2, selector })]);
+    await apply(lab.recovery, [workload('v1', 'ReplicationController', { replicas: 2, selector })]);
     await expectBecomes('replicationcontroller', 'replicationcontroller', 'ready');
   });
 
   it('such as a DaemonSet is ready when it runs on every node', async () => {
-    await apply(lab.recovery, [keeper('apps/v1', 'DaemonSet')]);
+    await apply(lab.recovery, [workload('apps/v1', 'DaemonSet')]);
     await expectBecomes('daemonset', 'daemonset', 'ready');
   });
 });
@@ -119,7 +119,7 @@ describe.concurrent('a StatefulSet', () => {
     await expectStaysProgressing('statefulset', 'stuck');
   });
 
-  it('under a partition is ready when the Pods above it are replaced, and the others are as they were', async () => {
+  it('with a partition is ready when only the Pods at or above it are updated', async () => {
     const partition = { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } };
     await apply(lab.recovery, [statefulSet('in-part', partition)]);
     await expectBecomes('statefulset', 'in-part', 'ready');
@@ -134,7 +134,7 @@ describe.concurrent('a StatefulSet', () => {
     expect(currentRevision).not.toBe(updateRevision);
   });
 
-  it('under OnDelete stays ready when its template changes, for nothing is replaced', async () => {
+  it('with OnDelete stays ready when its template changes, because no Pod is replaced', async () => {
     const onDelete = { updateStrategy: { type: 'OnDelete' } };
     await apply(lab.recovery, [statefulSet('by-hand', onDelete)]);
     await expectBecomes('statefulset', 'by-hand', 'ready');

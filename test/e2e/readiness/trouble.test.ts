@@ -1,4 +1,4 @@
-/** Readiness where something is wrong for longer than a moment: Pods that crash again and again, a webhook that nobody answers. */
+/** Tests readiness under lasting faults: crash-looping Pods, and a webhook without endpoints. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
@@ -10,17 +10,17 @@ import { addCrashingNode, crash, ON_CRASHING_NODE, removeCrashingNode } from './
 const NAMESPACE = 'readiness-trouble';
 const WEBHOOK = 'readiness-trouble.example.com';
 let lab: Lab;
-let judged: Judging;
+let checker: Judging;
 
 beforeAll(async () => {
   lab = await getLab();
-  judged = await judging(lab.recovery, NAMESPACE);
+  checker = await judging(lab.recovery, NAMESPACE);
   await apply(lab.recovery, [aNamespace(NAMESPACE)]);
   await addCrashingNode(lab.recovery);
 });
 
 afterAll(async () => {
-  await judged.close();
+  await checker.close();
   const leftovers = [`validatingwebhookconfiguration/${WEBHOOK}`, `namespace/${NAMESPACE}`];
   await lab.recovery.kubectl(['delete', ...leftovers, '--ignore-not-found', '--wait=false']);
   await removeCrashingNode(lab.recovery);
@@ -42,37 +42,37 @@ const deployment = (name: string, changes: Fields, pod: Fields = {}): Fields => 
   },
 });
 
-describe('what crashes again and again', () => {
-  it('is waited for as a Pod, and says why, for what it needs may come yet', async () => {
+describe('with crash-looping containers,', () => {
+  it('a Pod stays progressing with the reason, because its dependencies may still start', async () => {
     const { metadata, spec } = podOf('alone', ON_CRASHING_NODE);
     const named = { ...metadata, name: 'alone', namespace: NAMESPACE };
     await apply(lab.recovery, [{ apiVersion: 'v1', kind: 'Pod', metadata: named, spec }]);
     await crash(lab.recovery, NAMESPACE, 'alone', 1);
-    expect(await judged.expectStaysProgressing('pod', 'alone')).toEqual({
+    expect(await checker.expectStaysProgressing('pod', 'alone')).toEqual({
       kind: 'progressing',
       message: 'waiting: CrashLoopBackOff',
     });
   });
 
-  it('is never a Deployment that is ready, and is waited for when its progress deadline has passed', async () => {
+  it('a Deployment is never ready, and stays progressing after its progress deadline', async () => {
     await apply(lab.recovery, [deployment('looping', { progressDeadlineSeconds: 4 }, ON_CRASHING_NODE)]);
     await crash(lab.recovery, NAMESPACE, 'looping', 2);
     const why = /timed out progressing/;
-    expect(await judged.expectStaysProgressing('deployment', 'looping', why)).toMatchObject({
+    expect(await checker.expectStaysProgressing('deployment', 'looping', why)).toMatchObject({
       kind: 'progressing',
     });
   });
 });
 
 describe('a webhook', () => {
-  it('that must be asked is ready when a Pod behind its Service is', async () => {
+  it('with failurePolicy Fail is ready when a Pod behind its Service is', async () => {
     const service = {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 'policy', namespace: NAMESPACE },
       spec: { selector: { app: 'policy' }, ports: [{ port: 443 }] },
     };
-    // It judges a kind that nothing here has, so that only its own readiness is at stake.
+    // The webhook matches a kind that does not exist, so it affects no other object.
     const configuration = {
       apiVersion: 'admissionregistration.k8s.io/v1',
       kind: 'ValidatingWebhookConfiguration',
@@ -96,16 +96,16 @@ describe('a webhook', () => {
       ],
     };
     await apply(lab.recovery, [configuration]);
-    const judge = () => judged.judge('validatingwebhookconfiguration', WEBHOOK);
+    const judge = () => checker.judge('validatingwebhookconfiguration', WEBHOOK);
     expect(await judge()).toEqual({ kind: 'ready' });
 
     await apply(lab.recovery, [service, deployment('policy', { replicas: 0 })]);
-    expect(await judged.expectStaysProgressing('validatingwebhookconfiguration', WEBHOOK)).toEqual({
+    expect(await checker.expectStaysProgressing('validatingwebhookconfiguration', WEBHOOK)).toEqual({
       kind: 'progressing',
-      message: `nothing answers at Service/${NAMESPACE}/policy yet`,
+      message: `Service/${NAMESPACE}/policy has no ready endpoints yet`,
     });
 
     await apply(lab.recovery, [deployment('policy', { replicas: 1 })]);
-    await judged.expectBecomes('validatingwebhookconfiguration', WEBHOOK, 'ready');
+    await checker.expectBecomes('validatingwebhookconfiguration', WEBHOOK, 'ready');
   });
 });

@@ -1,9 +1,9 @@
-# `promtool test rules` runs this: when alerts about executions and proofs fire, and when they do not.
+# Unit tests for `promtool test rules`: alerts about executions and DR tests.
 rule_files: [../../../charts/antipode/files/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: an execution that failed is told until another one succeeds
+  - name: a failed execution fires until another one succeeds
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x60 }
@@ -23,7 +23,7 @@ tests:
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
       - { eval_time: 40m, alertname: AntipodeExecutionFailed }
 
-  - name: a test that failed is told until one succeeds, and before the first nothing is
+  - name: a failed DR test fires until one succeeds, and nothing fires before the first test
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x60 }
@@ -37,7 +37,7 @@ tests:
         exp_samples: [{ labels: '{alertname="AntipodeProofFailed", scenario="dr/shop"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 40m }
 
-  - name: a proof is overdue after twice its interval, and not where none is asked for
+  - name: a DR test is overdue after twice its interval, and never without an interval
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x150 }
@@ -55,7 +55,7 @@ tests:
               description: That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail.
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofOverdue.md
 
-  - name: one that was never proven is overdue when that has been asked for twice as long, also over a restart
+  - name: a scenario that was never tested is overdue after twice its interval, even across a restart
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x400 }

@@ -1,9 +1,9 @@
-# `promtool test rules` runs this: when alerts about moves fire, and when they do not.
+# Unit tests for `promtool test rules`: alerts about fencing and planned moves.
 rule_files: [../../../charts/antipode/files/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: what needs a person is told soon, a region that is not closed after an hour, one that may not be closed never
+  - name: fencing fires early if it needs an administrator, after an hour if it is pending, and never if it is not permitted
     interval: 1m
     input_series:
       - { series: 'antipode_scenario_fence{scenario="dr/doubt", reason="PersonDecides", pod="a"}', values: 1x20 stale }
@@ -32,7 +32,7 @@ tests:
           - { labels: '{scenario="dr/shut"}', value: 1 }
           - { labels: '{scenario="dr/silent"}', value: 1 }
 
-  - name: of a planned move that failed it is not said that another goes on from there
+  - name: the alert for a failed planned move does not advise starting it again
     interval: 1m
     input_series:
       - { series: 'antipode_last_execution{scenario="dr/shop", kind="Failback", phase="Failed", pod="a"}', values: 1x5 }

@@ -1,9 +1,9 @@
-# `promtool test rules` runs this: when alerts about regions and the operator fire, and when they do not.
+# Unit tests for `promtool test rules`: alerts about regions and the operator.
 rule_files: [../../../charts/antipode/files/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: a region that is judged Failed is told at once, and one that is Unreachable after ten minutes
+  - name: a Failed region fires immediately, and an Unreachable one after ten minutes
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x40 }
@@ -23,7 +23,7 @@ tests:
           - { labels: '{alertname="AntipodeRegionFailed", region="eu-west"}', value: 1 }
           - { labels: '{alertname="AntipodeRegionUnreachable", region="eu-north"}', value: 1 }
 
-  - name: credentials that end soon are told, and those that do not are not
+  - name: only credentials that expire soon fire
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x20 }
@@ -35,7 +35,7 @@ tests:
         eval_time: 10m
         exp_samples: [{ labels: '{alertname="AntipodeCredentialsExpire", region="eu-west"}', value: 1 }]
 
-  - name: that nobody leads is told after five minutes, and not while another replica takes over
+  - name: a missing leader fires after five minutes, but not while another replica takes over
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x10 stale }
@@ -46,7 +46,7 @@ tests:
         eval_time: 30m
         exp_samples: [{ labels: '{alertname="AntipodeOperatorDown"}', value: 1 }]
 
-  - name: no metrics at all are told like an operator that is gone
+  - name: absent metrics fire as an operator that is down
     interval: 1m
     input_series: []
     promql_expr_test:
@@ -55,7 +55,7 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{alertname="AntipodeOperatorDown"}', value: 1 }]
 
-  - name: a container that is started again and again is told, and an upgrade with new Pods is not
+  - name: repeated container restarts fire, but an upgrade with new Pods does not
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x60 }

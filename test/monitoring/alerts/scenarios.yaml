@@ -1,9 +1,9 @@
-# `promtool test rules` runs this: when alerts about scenarios fire, and when they do not.
+# Unit tests for `promtool test rules`: alerts about scenarios.
 rule_files: [../../../charts/antipode/files/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: a point that is older than the RPO is told after a minute, with its age, and one that is younger is not
+  - name: a point older than the RPO fires after a minute with its age, and a newer one does not
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x30 }
@@ -22,7 +22,7 @@ tests:
               description: "The newest verified recovery point is 7m 0s old. Run kubectl dr status: the Replicated and Feasible conditions show why captures fail or are slow."
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeRPOMissed.md
 
-  - name: it goes on being told while another replica takes over, and ends when there is a new point
+  - name: the RPO alert keeps firing while another replica takes over, and resolves when there is a new point
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x20 stale }
@@ -43,7 +43,7 @@ tests:
         exp_samples: [{ labels: '{alertname="AntipodeRPOMissed", scenario="dr/shop"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 35m }
 
-  - name: after a failover only that nothing protects it is told, after an hour
+  - name: after a failover only the missing protection fires, after an hour
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x90 }
@@ -68,7 +68,7 @@ tests:
           - labels: 'ALERTS{alertname="AntipodeUnprotectedAfterFailover", alertstate="firing", scenario="dr/shop", severity="warning"}'
             value: 1
 
-  - name: a scenario that never had a point is told after a quarter of an hour, whether its spec was accepted or not
+  - name: a scenario that never had a point fires after 15 minutes, whether its spec was accepted or not
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x30 }
@@ -86,7 +86,7 @@ tests:
           - { labels: '{alertname="AntipodeNoRecoveryPoint", scenario="dr/refused"}', value: 1 }
           - { labels: '{alertname="AntipodeNoRecoveryPoint", scenario="dr/stuck"}', value: 1 }
 
-  - name: what a condition says is told once it has lasted, and not while it is unknown or true
+  - name: a condition fires once it has stayed False, and not while it is Unknown or True
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x90 }
@@ -114,7 +114,7 @@ tests:
           - { labels: '{alertname="AntipodeSpecNotAccepted", scenario="dr/shop"}', value: 1 }
           - { labels: '{alertname="AntipodeSourceVanished", scenario="dr/shop"}', value: 1 }
 
-  - name: of one that is suspended only that is told, after a day
+  - name: a suspended scenario fires only the suspension alert, after a day
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x1600 }
@@ -140,7 +140,7 @@ tests:
         eval_time: 31m
         exp_samples: [{ labels: '{alertname="AntipodeVolumeDataUnprotected", scenario="dr/shop"}', value: 1 }]
 
-  - name: claims without data, and a failover that would take too long, are told after a quarter of an hour
+  - name: PVCs without data and a predicted RTO above the target fire after 15 minutes
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x30 }
