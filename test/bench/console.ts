@@ -1,6 +1,6 @@
 /**
- * Measures the console's overview with many scenarios in Chromium: how long the browser is busy in a second, and its
- * longest task, while nobody does anything, while somebody searches and scrolls, and while the cluster changes.
+ * Measures the console's overview with many scenarios in Chromium. It reports the browser's utilisation and longest
+ * task while the page is idle, during searching and scrolling, and while the cluster changes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -87,8 +87,8 @@ interface Trace {
 }
 
 /**
- * Tasks of the page's main thread, in milliseconds of its processor time: other work on the machine does not
- * make them longer.
+ * Returns the CPU time of each task on the page's main thread, in milliseconds. Unlike elapsed time, it does not depend
+ * on other load on the machine.
  */
 async function tasksOf(page: Page, act: () => Promise<unknown>) {
   await browser.startTracing(page, { categories: ['toplevel', '__metadata'] });

@@ -1,6 +1,6 @@
 /**
- * `make bench-drill`: how long two tests of a recovery point take, one after the other, beside
- * a failover of the same point on the same clusters. Ends with 1 when the limit is passed.
+ * `make bench-dr-test`: compares two consecutive DR tests of a recovery point with a failover from the same point on
+ * the same clusters. Exits with 1 if the limit is exceeded.
  */
 import { startLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
@@ -14,23 +14,23 @@ import { type MeasureExecution, scenarioToMeasure } from './restore-execution.ts
 import { mixedLoad, PER_WORKLOAD, pointOf } from './restore-load.ts';
 import { installCrds } from './restore-rates.ts';
 
-/** Of the second test, beside the failover. */
+/** The maximum duration of the second DR test, relative to the failover. */
 const LIMIT = 1.3;
 const NAMESPACE = 'load';
 
-/** In seconds, from the creation. */
+/** Durations in seconds, from the creation of the execution. */
 interface Times {
-  /** To the report. */
+  /** Until the report. */
   readonly total: number;
-  /** The same without what only a test has: the probe of its isolation, and the removal by Kubernetes. */
+  /** The total without the parts that only a DR test has: the isolation probe and the cleanup. */
   readonly shared: number;
-  /** To the last object written, without the probe: what comes then is mostly waiting for Kubernetes. */
+  /** Until the last object is written, without the probe. The rest is mostly waiting for Kubernetes. */
   readonly written: number;
   readonly probe: number;
   readonly removal: number;
 }
 
-/** Without NetworkPolicies, which a test leaves out: it is to write as much as the failover. */
+/** Omits NetworkPolicies, which a DR test does not restore, so that it writes as many objects as the failover. */
 const loadOf = (count: number) =>
   mixedLoad(NAMESPACE, (count * PER_WORKLOAD) / (PER_WORKLOAD - 1)).filter(
     ({ kind }) => kind !== 'NetworkPolicy',
@@ -53,14 +53,14 @@ async function measure(lab: Lab, count: number): Promise<readonly Figure[]> {
 
 async function timesOf(kind: DRExecutionSpec['kind'], execute: MeasureExecution): Promise<Times> {
   const { status, ...measured } = await execute(kind);
-  if (status.phase !== 'Succeeded') throw new Error(`the ${kind} has failed: ${status.message}`);
+  if (status.phase !== 'Succeeded') throw new Error(`the ${kind} failed: ${status.message}`);
   console.log(`${kind}: ${status.report?.objectsRestored} objects restored`);
   const [total, written, probe] = [measured.total / 1000, measured.written / 1000, measured.probed / 1000];
   const removal = removalOf(status);
   return { total, shared: total - probe - removal, written: written - probe, probe, removal };
 }
 
-/** In seconds. */
+/** Returns the duration of the cleanup step, in seconds. */
 function removalOf({ steps = [] }: DRExecutionStatus): number {
   const { startedAt, finishedAt } = steps.find(({ kind }) => kind === 'Cleanup') ?? {};
   if (startedAt === undefined || finishedAt === undefined) return 0;
@@ -70,11 +70,11 @@ function removalOf({ steps = [] }: DRExecutionStatus): number {
 function figuresOf(first: Times, second: Times, failover: Times): readonly Figure[] {
   const inSeconds = (what: string, value: number): Figure => ({ what, value, unit: 's' });
   const ofTest = (what: string, times: Times): readonly Figure[] => [
-    inSeconds(`${what}, from its creation to its report`, times.total),
-    inSeconds('  of which the probe of its isolation', times.probe),
-    inSeconds('  of which the removal by Kubernetes', times.removal),
-    inSeconds('  without these two', times.shared),
-    inSeconds('  to the last object written, without the probe', times.written),
+    inSeconds(`${what}, from creation to report`, times.total),
+    inSeconds('  isolation probe', times.probe),
+    inSeconds('  cleanup', times.removal),
+    inSeconds('  without probe and cleanup', times.shared),
+    inSeconds('  until the last object is written, without the probe', times.written),
   ];
   const ratio = (what: string, of: keyof Times): Figure => ({
     what,
@@ -82,13 +82,13 @@ function figuresOf(first: Times, second: Times, failover: Times): readonly Figur
     unit: 'x',
   });
   return [
-    ...ofTest('first test', first),
-    ...ofTest('second test', second),
-    inSeconds('failover, from its creation to its report', failover.total),
-    inSeconds('  to the last object written', failover.written),
-    ratio('second test / failover', 'total'),
-    { ...ratio('  without probe and removal', 'shared'), limit: LIMIT },
-    { ...ratio('  to the last object written', 'written'), limit: LIMIT },
+    ...ofTest('first DR test', first),
+    ...ofTest('second DR test', second),
+    inSeconds('failover, from creation to report', failover.total),
+    inSeconds('  until the last object is written', failover.written),
+    ratio('second DR test / failover', 'total'),
+    { ...ratio('  without probe and cleanup', 'shared'), limit: LIMIT },
+    { ...ratio('  until the last object is written', 'written'), limit: LIMIT },
   ];
 }
 

@@ -1,7 +1,6 @@
 /**
- * `make bench`: the README's promises, measured on the lab with the sample shop.
- * Prints each figure beside its limit, writes `bench.json`, and ends with 1 when
- * a limit is passed.
+ * `make bench`: measures the README's performance targets on the lab, with the sample shop. Prints each figure with its
+ * limit, writes `bench.json`, and exits with 1 if a limit is exceeded.
  */
 import { writeFileSync } from 'node:fs';
 import { bundle } from '../../hack/bundle.ts';
@@ -60,14 +59,14 @@ async function lose(lab: Lab, antipode: Antipode): Promise<readonly Figure[]> {
   if (report === undefined) throw new Error(`the failover did not succeed: ${message}`);
   const recovery = report.achievedRtoMillis / 1000;
   return [
-    { what: 'declared to protected, DNS answering', value: protectedIn, unit: 's', limit: 30 },
+    { what: 'scenario created to Protected and DNS resolving', value: protectedIn, unit: 's', limit: 30 },
     {
-      what: `killed to verdict (configured: ${FAILED_FOR} s)`,
+      what: `region killed to verdict (configured: ${FAILED_FOR} s)`,
       value: total - recovery,
       unit: 's',
       limit: FAILED_FOR + 10,
     },
-    { what: 'verdict to all ready and DNS answering', value: recovery, unit: 's', limit: 60 },
+    { what: 'verdict to workloads ready and DNS switched', value: recovery, unit: 's', limit: 60 },
     { what: 'operator memory (RSS)', value: Math.max(...memory), unit: 'MiB', limit: 250 },
   ];
 }
@@ -93,7 +92,9 @@ async function protect(lab: Lab, antipode: Antipode): Promise<number> {
     'Protected',
     isProtected,
   );
-  await waitFor({ what: `${HOSTNAME} to answer`, seconds: 60 }, () => askAuthority(lab.dns.server, HOSTNAME));
+  await waitFor({ what: `${HOSTNAME} to resolve`, seconds: 60 }, () =>
+    askAuthority(lab.dns.server, HOSTNAME),
+  );
   return secondsSince(started);
 }
 

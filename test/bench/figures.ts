@@ -1,10 +1,10 @@
-/** A measured figure beside its limit, and how figures are shown. */
+/** Checks measured figures against their limits, and prints them as a table. */
 
 export interface Figure {
   readonly what: string;
   readonly value: number;
   readonly unit: 's' | 'ms' | 'MiB' | 'cores' | '/s' | 'x';
-  /** Undefined: nothing is promised. */
+  /** Undefined if the figure has no target. */
   readonly limit?: number;
 }
 
@@ -15,7 +15,7 @@ export const withinLimits = (figures: readonly Figure[]): boolean =>
 export function print(figures: readonly Figure[]): void {
   console.log(`\n${'figure'.padEnd(56)}${'measured'.padStart(12)}${'limit'.padStart(12)}`);
   for (const { what, value, unit, limit } of figures) {
-    const mark = limit !== undefined && value > limit ? '  TOO MUCH' : '';
+    const mark = limit !== undefined && value > limit ? '  OVER LIMIT' : '';
     const shown = (number: string): string => `${number} ${unit}`.padStart(12);
     const promised = limit === undefined ? '' : shown(`${limit}`);
     console.log(

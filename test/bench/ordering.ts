@@ -1,8 +1,7 @@
 /**
- * How long the dependency graph takes to find and order: workloads that share
- * ConfigMaps and Secrets, about four references an object, at three sizes so
- * that the growth can be seen. The closure begins with the Services alone and
- * finds the rest, as a capture does, but from memory. Needs no cluster.
+ * Measures how long it takes to discover and order the dependency graph, at three sizes to show how it scales. The
+ * workloads share ConfigMaps and Secrets, with about four references per object. Discovery (the closure) starts from
+ * the Services and finds the rest, as in a capture, but reads from memory. Needs no cluster.
  */
 import { getHeapStatistics } from 'node:v8';
 import { type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
@@ -12,7 +11,7 @@ import { nextReferences } from '../../src/domain/graph/supporting-objects.ts';
 import { anObject } from '../support/objects.ts';
 import type { Figure } from './figures.ts';
 
-/** Sizes, and the limit in milliseconds: closure and order of 5,000 objects in half a second, the others in proportion. */
+/** The limits are in milliseconds: half a second for 5,000 objects, and roughly in proportion for the other sizes. */
 const SIZES = [
   { objects: 1_000, limit: 150 },
   { objects: 5_000, limit: 500 },
@@ -21,18 +20,18 @@ const SIZES = [
 const RUNS = 5;
 
 export function orderingFigures(): readonly Figure[] {
-  // Compiling the code is not what is measured.
+  // Warm up, so that JIT compilation is not measured.
   medianRun(SIZES[0].objects);
   return SIZES.flatMap(({ objects: count, limit }) => {
     const { closure, order, mebibytes } = medianRun(count);
     const name = `${count} objects, ${order.edges} edges between units`;
     const both = closure.millis + order.millis;
     const times: readonly Figure[] = [
-      { what: `order of ${name}`, value: order.millis, unit: 'ms', limit },
-      { what: `  with their closure, ${closure.rounds} rounds`, value: both, unit: 'ms', limit },
+      { what: `ordering ${name}`, value: order.millis, unit: 'ms', limit },
+      { what: `  including discovery, ${closure.rounds} rounds`, value: both, unit: 'ms', limit },
     ];
     const memory: Figure = {
-      what: `  heap that closure and order of ${count} objects take, at its highest`,
+      what: `  peak heap to discover and order ${count} objects`,
       value: mebibytes,
       unit: 'MiB',
       limit: 150,
@@ -41,10 +40,10 @@ export function orderingFigures(): readonly Figure[] {
   });
 }
 
-/** As a capture does: what the closure has found out of an object, the order need not find out again. */
+/** Runs the closure and the ordering on the same objects, so that they share cached results as in a capture. */
 function medianRun(count: number) {
   const runs = Array.from({ length: RUNS }, () => {
-    // Made anew, or one run would profit from the one before.
+    // Use new objects, so that no run benefits from the previous run's cache.
     const objects = application(count);
     const heap = heapFrom();
     const closure = measureClosure(objects, heap.look);
@@ -59,8 +58,8 @@ function medianRun(count: number) {
 }
 
 /**
- * What is in use beyond what is now, garbage included, whenever one looks: all
- * that is remembered of the objects is counted, since nothing is of new ones.
+ * Tracks the peak heap growth from now on, including garbage. It covers everything that is cached about the objects,
+ * because they are new.
  */
 function heapFrom() {
   globalThis.gc?.();
@@ -75,7 +74,7 @@ function heapFrom() {
   };
 }
 
-/** Reading from the source is left out: that is the cluster's time. */
+/** Excludes the time to read from the source, which depends on the cluster. */
 function measureClosure(objects: readonly KubeObject[], look: () => void) {
   const source = new Map(objects.map((object) => [objectKey(object), object]));
   const known = new Map([...source].filter(([, { kind }]) => kind === 'Service'));
@@ -90,7 +89,7 @@ function measureClosure(objects: readonly KubeObject[], look: () => void) {
     const serving = served.map(({ object }) => objectKey(object));
     look();
     if (wanted.length + serving.length === 0) {
-      if (known.size < objects.length) throw new Error('the closure has not found everything');
+      if (known.size < objects.length) throw new Error('the closure did not find all objects');
       return { millis: performance.now() - started, rounds };
     }
     for (const key of [...wanted, ...serving]) {
@@ -105,11 +104,11 @@ function measureOrder(objects: readonly KubeObject[]) {
   const started = performance.now();
   const result = buildGraph(objects, [], true, []);
   const millis = performance.now() - started;
-  if (result.kind !== 'graph') throw new Error(`the order could not be made: ${result.kind}`);
+  if (result.kind !== 'graph') throw new Error(`cannot order the objects: ${result.kind}`);
   return { millis, edges: result.graph.edges.length };
 }
 
-/** A fifth each of Deployments, Services, ServiceAccounts, ConfigMaps and Secrets; each Deployment uses twelve shared ones. */
+/** Equal numbers of five kinds. Each Deployment uses twelve shared ConfigMaps and Secrets. */
 function application(count: number): readonly KubeObject[] {
   const fifth = count / 5;
   return Array.from({ length: fifth }, (_, index) => [

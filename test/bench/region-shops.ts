@@ -1,4 +1,4 @@
-/** Many shops in one cluster, brought up as somebody without Antipode would: by one `kubectl apply`. */
+/** The baseline for `make bench-region`: deploys many shops with one `kubectl apply`, without Antipode. */
 import type { Shop } from '../../hack/harness/shop.ts';
 import { waitFor } from '../../hack/harness/wait.ts';
 import type { LabCluster } from '../../hack/lab/types.ts';
@@ -17,25 +17,25 @@ const isUp = (workload: KubeObject): boolean =>
     ? (numberAt(workload, 'status', 'succeeded') ?? 0) > 0
     : (numberAt(workload, 'status', 'readyReplicas') ?? 0) >= (numberAt(workload, 'spec', 'replicas') ?? 1);
 
-/** Seconds from the start of kubectl. */
+/** Durations in seconds, from the start of kubectl. */
 export interface Applied {
-  /** It has ended: the rest is the time of the cluster's own controllers. */
+  /** Until kubectl exits. The remaining time is spent in the cluster's controllers. */
   readonly sent: number;
-  /** Every workload of the first shops is ready or done. */
+  /** Until every workload of the leading shops is ready or complete. */
   readonly first: number;
   readonly all: number;
 }
 
-/** Without what shops share. */
+/** Returns a shop's objects without the cluster-scoped ones that all shops share. */
 const ownObjects = ({ objects, namespaces }: Shop) =>
   objects.filter((one) =>
     namespaces.includes(textAt(one, 'metadata', one['kind'] === 'Namespace' ? 'name' : 'namespace') ?? ''),
   );
 
 /**
- * Follows them by watches: lists of so many would slow down what is measured.
- * @param cluster has a shop already, and so what shops share
- * @param leading those of the shops that stand first
+ * Applies the shops and waits for their workloads. It uses watches, because listing so many would skew the result.
+ * @param cluster must already have a shop, so that the shared objects exist
+ * @param leading the shops at the start of `shops`, which are also timed separately
  * @throws DeadlineError after `seconds`
  */
 export async function applyPlainly(
@@ -59,7 +59,7 @@ export async function applyPlainly(
       const wanted = some
         .flatMap(ownObjects)
         .filter((one) => WORKLOADS.some(({ kind }) => kind === one['kind'])).length;
-      return waitFor({ what: `${wanted} workloads to be up in ${cluster.name}`, seconds }, async () => {
+      return waitFor({ what: `${wanted} workloads to be ready in ${cluster.name}`, seconds }, async () => {
         const own = watches
           .flatMap((watch) => watch.list())
           .filter(({ metadata }) => namespaces.has(metadata.namespace ?? ''));

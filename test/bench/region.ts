@@ -1,6 +1,6 @@
 /**
- * `make bench-region`: a region with many shops dies, and each fails over by itself. Shows how long that takes
- * beside plain `kubectl apply`, and the most important ones beside one alone. Ends with 1 when a limit is passed.
+ * `make bench-region`: kills a region with many shops, which fail over automatically. Compares the total time with plain
+ * `kubectl apply`, and the highest-priority shops with a single failover. Exits with 1 if a limit is exceeded.
  */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -29,19 +29,19 @@ import { type Figure, print } from './figures.ts';
 import { type Applied, applyPlainly } from './region-shops.ts';
 import { sampleOf } from './scrape.ts';
 
-const USAGE = 'node --import tsx test/bench/region.ts [SHOPS [flags of the operator]]';
+const USAGE = 'node --import tsx test/bench/region.ts [SHOPS [OPERATOR FLAGS]]';
 const [given = '100', ...flags] = process.argv.slice(2);
-if (!/^[1-9]\d*$/.test(given)) throw new Error(`SHOPS: "${given}" is not a whole number above 0\n${USAGE}`);
+if (!/^[1-9]\d*$/.test(given)) throw new Error(`SHOPS: "${given}" is not a positive integer\n${USAGE}`);
 const count = Number(given);
 const namespace = 'region-dr';
 const FIRST = Math.min(10, count);
-/** Seconds, of each stage. */
-const PATIENCE = 180 + 15 * count;
+/** The timeout for each stage. */
+const TIMEOUT_SECONDS = 180 + 15 * count;
 
 const nameOf = ({ namespaces: [front] }: Shop): string => front;
 const secondsAt = (text: string | undefined): number => Date.parse(text ?? '') / 1000;
 
-/** The last one is the most important. Waits for their reviews too, which would disturb what is measured. */
+/** The last shop has the highest priority. Also waits for the preflight checks, which would skew the measurement. */
 async function protect(lab: Lab, shops: readonly Shop[], mode: 'Manual' | 'Automatic'): Promise<void> {
   const common = { objectives: { rpo: '1h', rto: '1h' }, failover: { mode, allowEmptyVolumes: true } };
   const scenarios = shops.map((shop, priority) =>
@@ -64,7 +64,7 @@ async function protect(lab: Lab, shops: readonly Shop[], mode: 'Manual' | 'Autom
   });
 }
 
-/** Watches until so many objects are as wanted. @returns these */
+/** Watches until `wanted` objects match, and returns them. */
 async function until(
   lab: Lab,
   kind: typeof drScenarioKind,
@@ -76,9 +76,9 @@ async function until(
   const stop = new AbortController();
   const watch = client.informer(resourceOf(kind), { namespace }, stop.signal);
   try {
-    return await waitFor({ what, seconds: PATIENCE }, async () => {
+    return await waitFor({ what, seconds: TIMEOUT_SECONDS }, async () => {
       const found = watch.list().filter(isWanted);
-      if (found.length < wanted) throw new Error(`${found.length} are`);
+      if (found.length < wanted) throw new Error(`${found.length} so far`);
       return found;
     });
   } finally {
@@ -87,7 +87,7 @@ async function until(
   }
 }
 
-/** @returns seconds from its creation to its end */
+/** @returns the failover's duration in seconds, from its creation */
 async function failOverAlone(lab: Lab, shop: Shop): Promise<number> {
   const scenario = nameOf(shop);
   const metadata = { namespace, name: scenario };
@@ -100,12 +100,12 @@ async function failOverAlone(lab: Lab, shop: Shop): Promise<number> {
     },
   ]);
   const created = Date.now() / 1000;
-  const [seconds = Number.NaN] = await untilBack(lab, [shop], async () => created);
+  const [seconds = Number.NaN] = await untilRecovered(lab, [shop], async () => created);
   return seconds;
 }
 
-/** @param since in seconds of the epoch @returns for each shop the seconds from then to the end of its failover */
-async function untilBack(
+/** Returns, for each shop, the seconds from `since` (in Unix seconds) to the end of its failover. */
+async function untilRecovered(
   lab: Lab,
   shops: readonly Shop[],
   since: () => Promise<number>,
@@ -115,7 +115,7 @@ async function untilBack(
   const ended = await until(
     lab,
     drExecutionKind,
-    `${shops.length} failovers to be over`,
+    `${shops.length} failovers to end`,
     shops.length,
     (one) => indexOf(one) >= 0 && isEndPhase(textAt(one, 'status', 'phase')),
   );
@@ -137,21 +137,21 @@ async function loseRegion(
   const before = await sampleOf(antipode.operator());
   await lab.source.kill();
   const verdict = ['get', 'rh', lab.source.name, '-o', 'jsonpath={.status.verdictSince}'];
-  const times = await untilBack(lab, shops, () => lab.objective.kubectl(verdict).then(secondsAt));
+  const times = await untilRecovered(lab, shops, () => lab.objective.kubectl(verdict).then(secondsAt));
   const after = await sampleOf(antipode.operator());
   const [all, first] = [Math.max(...times), Math.max(...times.slice(-FIRST))];
   return [
-    { what: `plain kubectl apply of ${count} shops, until all are up`, value: plain.all, unit: 's' },
-    { what: '  until it has sent all', value: plain.sent, unit: 's' },
-    { what: `  until its first ${FIRST} are up`, value: plain.first, unit: 's' },
-    { what: `from the verdict until ${count} shops are back`, value: all, unit: 's' },
-    { what: '  beside kubectl apply', value: all / plain.all, unit: 'x', limit: 0.7 },
-    { what: 'one shop alone', value: alone, unit: 's' },
-    { what: `from the verdict until the first ${FIRST} are back`, value: first, unit: 's' },
-    { what: '  beside kubectl apply', value: first / plain.first, unit: 'x' },
-    { what: '  beside one alone', value: first / alone, unit: 'x', limit: 1 },
+    { what: `plain kubectl apply of ${count} shops, until all are ready`, value: plain.all, unit: 's' },
+    { what: '  until kubectl exits', value: plain.sent, unit: 's' },
+    { what: `  until the first ${FIRST} are ready`, value: plain.first, unit: 's' },
+    { what: `from the verdict until ${count} shops are recovered`, value: all, unit: 's' },
+    { what: '  relative to kubectl apply', value: all / plain.all, unit: 'x', limit: 0.7 },
+    { what: 'failover of a single shop', value: alone, unit: 's' },
+    { what: `from the verdict until the first ${FIRST} are recovered`, value: first, unit: 's' },
+    { what: '  relative to kubectl apply', value: first / plain.first, unit: 'x' },
+    { what: '  relative to a single shop', value: first / alone, unit: 'x', limit: 1 },
     {
-      what: 'operator processor time for each shop',
+      what: 'operator CPU time per shop',
       value: (1000 * (after.cpu - before.cpu)) / count,
       unit: 'ms',
     },
@@ -160,25 +160,25 @@ async function loseRegion(
 }
 
 async function measure(lab: Lab): Promise<readonly Figure[]> {
-  // The first failover makes what shops share, and warms the operator: it would flatter the comparison.
+  // The first failover creates the shared objects and warms up the operator, so it would make the baseline too slow.
   const [warmUp, single] = await Promise.all([loadShop('warm-up'), loadShop('alone')]);
   const shops = await Promise.all(Array.from({ length: count }, (_, index) => loadShop(`shop-${index}`)));
   await Promise.all([warmUp, single].map((shop) => deployShop(lab.source, shop)));
-  const plain = await applyPlainly(lab.source, shops, shops.slice(0, FIRST), PATIENCE);
-  console.log(`kubectl has brought up ${count} shops in ${plain.all.toFixed(1)} s`);
+  const plain = await applyPlainly(lab.source, shops, shops.slice(0, FIRST), TIMEOUT_SECONDS);
+  console.log(`kubectl deployed ${count} shops in ${plain.all.toFixed(1)} s`);
   const antipode = await installOn(lab, {}, flags);
   try {
     await protect(lab, [warmUp, single], 'Manual');
     await failOverAlone(lab, warmUp);
     const alone = await failOverAlone(lab, single);
     await protect(lab, shops, 'Automatic');
-    console.log('all are protected; the region dies');
+    console.log('all shops are protected; killing the region');
     return await loseRegion(lab, antipode, shops, { plain, alone });
   } catch (error) {
     console.log((await antipode.log()).slice(-8000));
     throw error;
   } finally {
-    // What was declared goes with the lab; deleting it object by object takes long.
+    // The objects are removed with the lab. Deleting them one by one is slow.
     await antipode.operator().stop();
     await rm(dirname(antipode.storeDir), { recursive: true, force: true });
   }

@@ -1,10 +1,17 @@
 /**
- * The chart of a measurement of replication, as SVG text: a bar for each way,
- * grouped by size, on a logarithmic axis because the ways differ by orders of
- * magnitude. It brings its own background, so it is readable on any page, and
- * follows a reader who prefers dark.
+ * Draws the replication benchmark as an SVG chart, with one bar per operation, grouped by size. The axis is logarithmic
+ * because the times differ by orders of magnitude. The chart has its own background, so that it is readable on any
+ * page, and follows the reader's colour scheme.
  */
-import { type Findings, isCapture, median, type Timing, WAYS, type Way } from './replication-report.ts';
+import {
+  type Findings,
+  isCapture,
+  labelOf,
+  median,
+  type Timing,
+  WAYS,
+  type Way,
+} from './replication-report.ts';
 
 const WIDTH = 760;
 const BARS = { from: 200, to: 660 };
@@ -65,7 +72,7 @@ interface Scale {
 
 function logarithmic(least: number, most: number): Scale {
   const first = Math.floor(Math.log10(least));
-  // At least one decade, or a single value has no length.
+  // Span at least one decade, or a single value would have no bar.
   const last = Math.max(Math.ceil(Math.log10(most)), first + 1);
   const perDecade = (BARS.to - BARS.from) / (last - first);
   return {
@@ -93,7 +100,7 @@ function bar(way: Way, seconds: number, scale: Scale, y: number): string {
   const end = scale.x(seconds);
   const kind = way.startsWith('Velero') ? 'velero' : way.startsWith('native') ? 'native' : 'bare';
   return [
-    `<text x="${BARS.from - 8}" y="${y + 13}" text-anchor="end">${way}</text>`,
+    `<text x="${BARS.from - 8}" y="${y + 13}" text-anchor="end">${labelOf(way)}</text>`,
     `<rect class="${kind}" x="${BARS.from}" y="${y}" width="${Math.max(end - BARS.from, 1).toFixed(1)}" height="${ROW - 7}" rx="2"/>`,
     `<text x="${(end + 6).toFixed(1)}" y="${y + 13}">${shown(seconds)}</text>`,
   ].join('\n');

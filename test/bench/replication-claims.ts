@@ -1,8 +1,7 @@
 /**
- * The same rounds with data: claims whose snapshots are cut by the CSI driver and
- * imported by their handles in the recovery region, by Velero and by the native
- * engine. The driver copies a small folder, so what is timed is the work around
- * the storage and not the storage. A restore ends when all its claims are bound.
+ * Measures captures and restores of PVCs, with Velero and the native engine. The CSI driver takes snapshots, which the
+ * recovery region imports by handle. The driver copies only a small directory, so this measures orchestration and not
+ * data transfer. A restore ends when all its PVCs are bound.
  */
 
 import { ensureCsi } from '../../hack/harness/csi.ts';
@@ -16,17 +15,17 @@ import { nativeEngine } from '../../src/replication/native.ts';
 import { transformedPoint } from '../../src/replication/points/transformed-point.ts';
 import { quiet } from '../e2e/connect.ts';
 import { nativeStore, scenarioOf } from './replication-engine.ts';
-import { CLAIM_WAYS, type ClaimTiming, type Way } from './replication-report.ts';
+import { CLAIM_WAYS, type ClaimTiming, labelOf, type Way } from './replication-report.ts';
 import { identityOf } from './replication-rounds.ts';
 import { backUp, inTurn, LOOK_EVERY, restoreByVelero, timed } from './replication-turns.ts';
 import { VELERO_BUCKET, type World } from './replication-world.ts';
 import { restoreUnits } from './restore-load.ts';
 
 const signal = new AbortController().signal;
-/** The first copy of a process tries whether the recovery region reads the driver's snapshots. */
+/** PVCs in the warm-up round. A process's first capture checks that the recovery region can read the snapshots. */
 const WARM_UP = 2;
-/** Velero takes six seconds for each claim, so of so many there is one round. */
-const MANY = 50;
+/** Velero takes six seconds per PVC, so sizes from this one up get a single round. */
+const SINGLE_ROUND_FROM = 50;
 
 export interface ClaimPlan {
   readonly sizes: readonly number[];
@@ -36,7 +35,7 @@ export interface ClaimPlan {
   readonly progress: (line: string) => void;
 }
 
-/** Starts the CSI drivers, and Velero anew with its support for them. @throws Error when a copy or a restore does not succeed */
+/** Starts the CSI drivers, and restarts Velero with CSI support. @throws Error if a capture or restore fails */
 export async function measureClaims(before: World, plan: ClaimPlan): Promise<readonly ClaimTiming[]> {
   const { progress, run } = plan;
   await ensureCsi(before.lab, { backend: 'shared', progress });
@@ -51,11 +50,11 @@ export async function measureClaims(before: World, plan: ClaimPlan): Promise<rea
   for (const claims of plan.sizes) {
     const load = await loadClaims(world, `claims-${run}-${claims}`, claims);
     const results: ReadonlyMap<Way, number>[] = [];
-    const rounds = claims >= MANY ? 1 : plan.rounds;
+    const rounds = claims >= SINGLE_ROUND_FROM ? 1 : plan.rounds;
     for (let number = 0; number < rounds; number += 1) {
       const name = `c${number}-${run}-${claims}`;
       results.push(await measureRound({ world, engine, load, name, veleroFirst: number % 2 === 0 }));
-      progress(`${claims} claims, round ${number + 1}: ${described(results.at(-1))}`);
+      progress(`${claims} PVCs, round ${number + 1}: ${described(results.at(-1))}`);
     }
     for (const way of CLAIM_WAYS)
       timings.push({ claims, way, seconds: results.map((result) => rounded(result.get(way))) });
@@ -65,10 +64,10 @@ export async function measureClaims(before: World, plan: ClaimPlan): Promise<rea
 
 const rounded = (seconds = Number.NaN): number => Math.round(seconds * 1000) / 1000;
 const described = (round: ReadonlyMap<Way, number> = new Map()): string =>
-  [...round].map(([way, seconds]) => `${way} ${seconds.toFixed(2)} s`).join(', ');
+  [...round].map(([way, seconds]) => `${labelOf(way)} ${seconds.toFixed(2)} s`).join(', ');
 
 interface Load {
-  /** In the source. */
+  /** The namespace in the source region. */
   readonly namespace: string;
   readonly claims: number;
 }
@@ -120,10 +119,11 @@ async function captureNative({ world, engine, load, name }: Round, taken: Map<Wa
   const { volumesWithoutData, name: point } = result.point.manifest;
   if (volumesWithoutData.length > 0) throw new Error(`captured without data: ${volumesWithoutData[0]}`);
   const verify = () => engine.verify(result.point, spec, { source, recovery }, signal);
-  const [proof, proving] = await timed(verify);
-  if (proof.kind !== 'verified') throw new Error(`not proven: ${proof.differences[0]}`);
+  const [verification, verifySeconds] = await timed(verify);
+  if (verification.kind !== 'verified')
+    throw new Error(`verification failed: ${verification.differences[0]}`);
   taken.set('native capture', seconds);
-  taken.set('native capture and proof', seconds + proving);
+  taken.set('native capture and proof', seconds + verifySeconds);
   return point;
 }
 
@@ -144,7 +144,7 @@ async function restoreNative(
 
 async function untilBound(cluster: Cluster, namespace: string, claims: number): Promise<void> {
   const type = await cluster.typeFor({ group: '', kind: 'PersistentVolumeClaim' }, signal);
-  if (type === undefined) throw new Error('claims are not served');
+  if (type === undefined) throw new Error('the cluster does not serve PersistentVolumeClaims');
   for (;;) {
     const { items } = await cluster.list(type, { namespace }, signal);
     if (items.filter((item) => textAt(item, 'status', 'phase') === 'Bound').length === claims) return;

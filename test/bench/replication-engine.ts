@@ -1,6 +1,6 @@
 /**
- * The native engine on the S3 server that Velero writes to. Apart from the rest
- * of the measurement so that a process can run it and load nothing else.
+ * Sets up the native engine on the S3 server that Velero uses. This is a separate module so that the memory benchmark
+ * can load it without the rest.
  */
 import { type DRScenarioSpec, drScenarioSpec } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { systemClock } from '../../src/clock.ts';
@@ -14,10 +14,10 @@ import type { Store } from '../../src/store/store.ts';
 import { quiet } from '../e2e/connect.ts';
 
 export const NATIVE_BUCKET = 'bench-native';
-/** Between two cycles, so that what the mirror does by itself falls into some of them. */
+/** The pause between two cycles, so that some of them overlap with the mirror's background work. */
 export const PAUSE = seconds(1);
-/** Controllers that were still at work have come to rest by then. */
-const MOST_CAPTURES = 120;
+/** Enough for the source's controllers to settle. */
+const MAX_CAPTURES = 120;
 const signal = new AbortController().signal;
 
 /** What a process needs to write to the S3 server. */
@@ -48,22 +48,22 @@ export function scenarioOf(namespace: string): DRScenarioSpec {
   });
 }
 
-/** As in the operator. @param stop ends its watches */
+/** Creates an engine with mirrors, as in the operator. @param stop ends its watches */
 export function mirroredEngine(store: Store, stop: AbortSignal): Engine {
   const mirrors = createMirrors({ clock: systemClock, log: quiet }, stop);
   return nativeEngine({ store, clock: systemClock, log: quiet, mirrors });
 }
 
-/** Captures until there is nothing more to capture. @throws Error when the source does not come to rest */
+/** Captures until the source is unchanged. @throws Error if the source keeps changing */
 export async function untilUnchanged(engine: Engine, source: Cluster, namespace: string): Promise<void> {
-  for (let attempt = 0; attempt < MOST_CAPTURES; attempt += 1) {
+  for (let attempt = 0; attempt < MAX_CAPTURES; attempt += 1) {
     if ((await captureOnce(engine, source, namespace)) === 'unchanged') return;
     await systemClock.sleep(PAUSE, signal);
   }
-  throw new Error(`${namespace} still changes after ${MOST_CAPTURES} captures`);
+  throw new Error(`${namespace} still changes after ${MAX_CAPTURES} captures`);
 }
 
-/** A point is only taken as unchanged once it was verified. */
+/** Also verifies a new point, because a later capture reports "unchanged" only against a verified point. */
 export async function captureOnce(engine: Engine, source: Cluster, namespace: string): Promise<string> {
   const [regions, spec] = [{ source, recovery: undefined }, scenarioOf(namespace)];
   const result = await engine.capture(identityOf(namespace), spec, regions, signal);

@@ -1,4 +1,4 @@
-/** What a cycle costs in which the source has not changed, with the mirror open as in the operator. */
+/** Measures the cost of capturing an unchanged source, with the mirror open as in the operator. */
 import { systemClock } from '../../src/clock.ts';
 import { testClient } from '../e2e/kube/client.ts';
 import { captureOnce, mirroredEngine, nativeStore, PAUSE, untilUnchanged } from './replication-engine.ts';
@@ -19,7 +19,7 @@ export async function measureIdle(world: World, namespace: string, objects: numb
       const [before, begun] = [calls.length, performance.now()];
       const kind = await captureOnce(engine, cluster, namespace);
       const millis = performance.now() - begun;
-      if (kind !== 'unchanged') throw new Error(`the source has changed while nobody wrote to it: ${kind}`);
+      if (kind !== 'unchanged') throw new Error(`the idle source changed unexpectedly: ${kind}`);
       await systemClock.sleep(PAUSE, signal);
       cycles.push({ millis, requests: calls.length - before });
     }

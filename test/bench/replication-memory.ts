@@ -1,8 +1,7 @@
 /**
- * A process that runs nothing but the native engine, through everything it does
- * with a load: capture, proof, cycles without a change, restore. Told on
- * standard input where to work; prints its highest resident memory in MiB.
- * Compiled and started by replication.ts: a TypeScript loader in it would count.
+ * Runs only the native engine through a capture, verification, idle cycles and a restore, and prints its peak RSS in
+ * MiB. It reads its task from standard input. replication.ts compiles it first, because a TypeScript loader would add
+ * to the memory.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -40,9 +39,9 @@ console.log(highestResident().toFixed(1));
 stop.abort();
 await Promise.all([source.cluster.close(), recovery.cluster.close()]);
 
-/** As the kernel kept it, so that no peak between two looks is missed. In MiB. */
+/** Returns the peak RSS in MiB as recorded by the kernel, which sampling could miss. */
 function highestResident(): number {
   const [, kibibytes] = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
-  if (kibibytes === undefined) throw new Error('the kernel does not tell the highest resident memory');
+  if (kibibytes === undefined) throw new Error('/proc/self/status has no VmHWM (peak RSS)');
   return Number(kibibytes) / 1024;
 }

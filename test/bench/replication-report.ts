@@ -1,9 +1,8 @@
 /**
- * What a measurement of replication has found, the promises it is held to, and
- * the table that shows both. Pure: the measuring is done elsewhere.
+ * The results of the replication benchmark, its targets, and the tables that show both. This module has no I/O.
  */
 
-/** In the order in which they are shown. */
+/** The measured operations in display order. These values are stored in docs/figures/replication.json. */
 export const WAYS = [
   'Velero backup',
   'native capture',
@@ -13,34 +12,38 @@ export const WAYS = [
   'bare client apply',
 ] as const;
 export type Way = (typeof WAYS)[number];
-/** Those that are measured with claims too. */
+/** The operations that are also measured with PVCs. */
 export const CLAIM_WAYS = WAYS.filter((way) => way !== 'bare client apply');
+
+/** Returns an operation's label for tables and the chart. */
+export const labelOf = (way: Way): string =>
+  way === 'native capture and proof' ? 'native capture and verify' : way;
 
 interface Rounds {
   readonly way: Way;
-  /** One for each round, in the order of the rounds. */
+  /** The duration of each round, in order. */
   readonly seconds: readonly number[];
 }
-/** One way at one size. */
+/** One operation at one size. */
 export interface Timing extends Rounds {
   readonly objects: number;
 }
-/** One way with so many claims and their data. */
+/** One operation on this many PVCs with data. */
 export interface ClaimTiming extends Rounds {
   readonly claims: number;
 }
 
-/** Cycles in which the source had not changed. */
+/** Capture cycles with an unchanged source. */
 export interface Idle {
   readonly objects: number;
   readonly millis: readonly number[];
-  /** To the API server of the source, those that keep the mirror included. */
+  /** Requests to the source's API server, including those that maintain the mirror. */
   readonly requests: readonly number[];
 }
 
 export interface Memory {
   readonly objects: number;
-  /** Highest resident memory of a process that ran nothing but the native engine, in MiB. */
+  /** The peak RSS, in MiB, of a process that ran only the native engine. */
   readonly mebibytes: number;
 }
 
@@ -55,11 +58,11 @@ export interface Findings {
   readonly startedAt: string;
   readonly finishedAt: string;
   readonly machine: Machine;
-  /** One-minute load averages, taken before each round; above the number of cores others were at work too. */
+  /** One-minute load averages before each round. A value above the number of cores indicates other load. */
   readonly load: readonly number[];
   readonly timings: readonly Timing[];
   readonly idle: readonly Idle[];
-  /** Of the native engine: what a capture sends after a change, but for a manifest and lists of names. */
+  /** The bytes that the native engine uploads after a change, excluding the manifest and listings. */
   readonly archives: readonly { readonly objects: number; readonly bytes: number }[];
   readonly memory?: Memory;
   readonly claims?: readonly ClaimTiming[];
@@ -67,14 +70,14 @@ export interface Findings {
 
 export interface Verdict {
   readonly what: string;
-  /** With its unit. */
+  /** Includes the unit. */
   readonly measured: string;
   readonly promised: string;
   readonly held: boolean;
 }
 
-/** Fewest objects for which the promises about speed are made: below, what is fixed outweighs what grows. */
-const PROMISED_FROM = 2_000;
+/** The speed targets apply from this many objects. Below it, fixed costs dominate. */
+const MIN_OBJECTS_FOR_TARGETS = 2_000;
 const RESTORE_TIMES_VELERO = 10;
 const RESTORE_SHARE_OF_BARE = 0.8;
 const CAPTURE_SHARE_OF_VELERO = 0.5;
@@ -87,9 +90,9 @@ export function median(values: readonly number[]): number {
 }
 
 /**
- * How many times `than` the way `way` takes: the median over the rounds, each
- * compared within itself, as neighbours in time had the machine in the same mood.
- * @param timings of one size
+ * Returns the time of `way` relative to `than`. It takes the median of the per-round ratios, because operations in the
+ * same round ran under similar load.
+ * @param timings all for the same size
  */
 function ratioOf(timings: readonly Rounds[], way: Way, than: Way): number {
   const secondsOf = (wanted: Way): readonly number[] =>
@@ -105,10 +108,10 @@ const timingsOf = ({ timings }: Findings, objects: number): readonly Timing[] =>
   timings.filter((timing) => timing.objects === objects);
 const counted = (count: number): string => `${count.toLocaleString('en')} objects`;
 
-/** A promise of which nothing was measured has no verdict; a figure that is no number holds none. */
+/** Checks the targets. A target that was not measured is omitted, and a figure that is NaN misses its target. */
 export function judge(findings: Findings): readonly Verdict[] {
-  const large = sizesOf(findings).filter((objects) => objects >= PROMISED_FROM);
-  const idle = findings.idle.filter(({ objects }) => objects >= PROMISED_FROM);
+  const large = sizesOf(findings).filter((objects) => objects >= MIN_OBJECTS_FOR_TARGETS);
+  const idle = findings.idle.filter(({ objects }) => objects >= MIN_OBJECTS_FOR_TARGETS);
   const { memory } = findings;
   return [
     ...large.flatMap((objects) => judgeSpeed(findings, objects)),
@@ -124,19 +127,19 @@ function judgeSpeed(findings: Findings, objects: number): readonly Verdict[] {
   const capture = ratioOf(timings, 'native capture', 'Velero backup');
   return [
     {
-      what: `restore of ${counted(objects)}, speed beside Velero's`,
+      what: `restore of ${counted(objects)}, speed relative to Velero`,
       measured: `${faster.toFixed(1)} x`,
       promised: `>= ${RESTORE_TIMES_VELERO} x`,
       held: faster >= RESTORE_TIMES_VELERO,
     },
     {
-      what: `restore of ${counted(objects)}, share of the bare client's rate`,
+      what: `restore of ${counted(objects)}, rate relative to the bare client`,
       measured: percent(share),
       promised: `>= ${percent(RESTORE_SHARE_OF_BARE)}`,
       held: share >= RESTORE_SHARE_OF_BARE,
     },
     {
-      what: `capture of ${counted(objects)}, time beside Velero's`,
+      what: `capture of ${counted(objects)}, time relative to Velero`,
       measured: `${capture.toFixed(3)} x`,
       promised: `<= ${CAPTURE_SHARE_OF_VELERO} x`,
       held: capture <= CAPTURE_SHARE_OF_VELERO,
@@ -148,7 +151,7 @@ function judgeIdle({ objects, millis, requests }: Idle): readonly Verdict[] {
   const [time, most] = [median(millis), Math.max(...requests)];
   return [
     {
-      what: `cycle without a change, ${counted(objects)}`,
+      what: `capture of an unchanged source, ${counted(objects)}`,
       measured: `${time.toFixed(1)} ms`,
       promised: `< ${IDLE_MILLIS} ms`,
       held: time < IDLE_MILLIS,
@@ -173,16 +176,16 @@ function judgeMemory({ objects, mebibytes }: Memory): Verdict {
 
 const percent = (share: number): string => `${(share * 100).toFixed(0)} %`;
 
-/** Markdown, so that it can be shown in docs as it is printed. */
+/** Returns Markdown, so that the output can be pasted into the docs. */
 export function tables(findings: Findings): string {
   const { claims = [] } = findings;
   const promises = [
-    ['promise', 'measured', 'promised', ''],
+    ['figure', 'measured', 'target', ''],
     ...judge(findings).map(({ what, measured, promised, held }) => [
       what,
       measured,
       promised,
-      held ? 'held' : 'MISSED',
+      held ? 'met' : 'MISSED',
     ]),
   ];
   const ofObjects = sizesOf(findings).flatMap((objects) => rowsOf(timingsOf(findings, objects), objects));
@@ -193,27 +196,27 @@ export function tables(findings: Findings): string {
     ),
   );
   const shown = [markdown([headed('objects'), ...ofObjects]), markdown(promises)];
-  if (claims.length > 0) shown.splice(1, 0, markdown([headed('claims'), ...ofClaims]));
+  if (claims.length > 0) shown.splice(1, 0, markdown([headed('PVCs'), ...ofClaims]));
   return `${shown.join('\n\n')}\n`;
 }
 
 const headed = (what: string): readonly string[] => [
   what,
-  'what',
+  'operation',
   'median',
-  'spread',
+  'range',
   `${what}/s`,
-  "beside Velero's time",
+  'time relative to Velero',
 ];
 
-/** @param timings of one size */
+/** @param timings all for the same size */
 function rowsOf(timings: readonly Rounds[], count: number): readonly (readonly string[])[] {
   return timings.map(({ way, seconds }) => {
     const middle = median(seconds);
     const velero = isCapture(way) ? 'Velero backup' : 'Velero restore';
     return [
       count.toLocaleString('en'),
-      way,
+      labelOf(way),
       `${middle.toFixed(2)} s`,
       `${Math.min(...seconds).toFixed(2)} - ${Math.max(...seconds).toFixed(2)} s`,
       (count / middle).toFixed(count / middle < 10 ? 1 : 0),

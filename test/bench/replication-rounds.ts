@@ -1,8 +1,7 @@
 /**
- * One round of copying and restoring a load, each way in turn on the same
- * clusters. Every copy is a whole one: the native engine is made anew and has
- * seen nothing before. Every restore goes to a namespace of its own, since what
- * was restored earlier would be in the way.
+ * One round of the replication benchmark: captures and restores a workload with each method, on the same clusters.
+ * Every capture is a full one, because each round creates a new engine with an empty cache. Every restore uses its own
+ * namespace, to avoid conflicts with earlier restores.
  */
 import { systemClock } from '../../src/clock.ts';
 import type { Engine, PublishedPoint } from '../../src/replication/engine.ts';
@@ -20,23 +19,23 @@ const signal = new AbortController().signal;
 
 export interface Round {
   readonly world: World;
-  /** Of the load in the source. */
+  /** The workload's namespace in the source region. */
   readonly namespace: string;
   readonly objects: number;
   /** Unique on these clusters and this bucket. */
   readonly name: string;
-  /** Velero first; else it comes last. Turn by turn, as whoever is first meets other neighbours. */
+  /** Whether Velero runs first or last. Rounds alternate, because the order affects the background load. */
   readonly veleroFirst: boolean;
 }
 
 export interface Measured {
-  /** Of each way. */
+  /** The duration of each operation. */
   readonly seconds: ReadonlyMap<Way, number>;
-  /** Of the native engine, in the bucket. */
+  /** The size of the native engine's archive in the bucket. */
   readonly archiveBytes: number;
 }
 
-/** @throws Error when a copy or a restore does not succeed */
+/** @throws Error if a capture or restore fails */
 export async function measureRound(round: Round): Promise<Measured> {
   const taken = new Map<Way, number>();
   const native = () => captureNative(round, taken);
@@ -65,12 +64,12 @@ async function captureNative({ world, namespace, objects, name }: Round, taken: 
   if (result.kind !== 'captured') throw new Error(`not captured: ${result.kind}`);
   const { point } = result;
   if (point.manifest.objects.length < objects)
-    throw new Error(`of ${objects} objects only ${point.manifest.objects.length} were captured`);
-  const [proof, proving] = await timed(() => engine.verify(point, spec, regions, signal));
-  if (proof.kind !== 'verified')
-    throw new Error(`the copy is not what the source has: ${proof.differences[0]}`);
+    throw new Error(`only ${point.manifest.objects.length} of ${objects} objects were captured`);
+  const [verification, verifySeconds] = await timed(() => engine.verify(point, spec, regions, signal));
+  if (verification.kind !== 'verified')
+    throw new Error(`the recovery point differs from the source: ${verification.differences[0]}`);
   taken.set('native capture', seconds);
-  taken.set('native capture and proof', seconds + proving);
+  taken.set('native capture and proof', seconds + verifySeconds);
   return { point, engine };
 }
 
@@ -81,7 +80,7 @@ async function restoreVelero({ world, namespace, name }: Round, taken: Map<Way, 
   await untilSettled(world.recovery, to);
 }
 
-/** From the bucket, as the operator does it; the new name of the namespace is only needed here, so it is not timed. */
+/** Restores from the bucket, as the operator does. Only the benchmark renames the namespace, so that is not timed. */
 async function restoreNative(
   { world, namespace, objects, name }: Round,
   engine: Engine,
@@ -94,7 +93,7 @@ async function restoreNative(
   const [applied, seconds] = await timed(() =>
     restoreUnits(engine, point, identityOf(name), world.recovery, signal),
   );
-  if (applied.length < objects) throw new Error(`of ${objects} objects only ${applied.length} were restored`);
+  if (applied.length < objects) throw new Error(`only ${applied.length} of ${objects} objects were restored`);
   taken.set('native restore', opening + seconds);
   await untilSettled(world.recovery, to);
 }

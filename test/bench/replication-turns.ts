@@ -1,4 +1,4 @@
-/** What rounds of a measurement are made of: turns, times, and work that Velero is asked for. */
+/** Utilities for benchmark rounds: alternating the order, timing, and running Velero backups and restores. */
 import { textAt } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
 import { systemClock } from '../../src/clock.ts';
@@ -8,11 +8,11 @@ import { createIfAbsent } from '../../src/kube/create-if-absent.ts';
 import type { World } from './replication-world.ts';
 
 const signal = new AbortController().signal;
-/** How late the end of something may be noticed. */
+/** The polling interval, which bounds how late a completion is noticed. */
 export const LOOK_EVERY = millis(50);
 const VELERO_API = 'velero.io/v1';
 
-/** Both, one after the other; what the second one answers. */
+/** Runs both functions in sequence, in the order that `firstFirst` selects, and returns the result of `second`. */
 export async function inTurn<T>(
   firstFirst: boolean,
   first: () => Promise<void>,
@@ -30,7 +30,7 @@ export async function timed<T>(work: () => Promise<T>): Promise<readonly [answer
   return [answer, (performance.now() - begun) / 1000];
 }
 
-/** Seconds until it is Completed and uploaded; then it is handed to the recovery region, which is not timed. */
+/** Returns the seconds until the Backup is Completed. It is then copied to the recovery region, which is not timed. */
 export async function backUp(
   { source, recovery, velero }: World,
   name: string,
@@ -44,7 +44,7 @@ export async function backUp(
   return seconds;
 }
 
-/** Until Velero has restored a namespace of a backup into another one. @throws Error when it ends in any other way */
+/** Restores a namespace from a Backup under a new name. @throws Error if the Restore fails */
 export async function restoreByVelero(
   { recovery, velero }: World,
   backupName: string,
@@ -62,7 +62,7 @@ export async function restoreByVelero(
   });
 }
 
-/** Asks Velero for it. @returns as it was when it was done. @throws Error when it ends in any other way */
+/** Creates a Backup or Restore, and returns it once it is Completed. @throws Error if it fails */
 async function completed(cluster: Cluster, wanted: KubeObject): Promise<KubeObject> {
   const { metadata } = await cluster.create(wanted, signal);
   const type = await cluster.typeFor(wanted, signal);

@@ -1,4 +1,4 @@
-/** The place in which replication is measured: a source with loads, Velero in both regions, one S3 server for all. */
+/** The replication benchmark's environment: a source with workloads, Velero in both regions, and one S3 server. */
 import { ensureVelero, type LabVelero } from '../../hack/harness/velero.ts';
 import type { Lab } from '../../hack/lab/types.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
@@ -34,7 +34,7 @@ export async function prepareWorld(lab: Lab, progress: (line: string) => void): 
   return { lab, velero, source, recovery, bareSource, bareRecovery, close };
 }
 
-/** Puts a load into a namespace of the source; resolves when its controllers have come to rest. */
+/** Creates a workload in a namespace of the source, and resolves when the controllers have settled. */
 export async function loadSource(world: World, namespace: string, objects: number): Promise<void> {
   await world.bareSource.write('create', mixedLoad(namespace, objects));
   await untilSettled(world.source, namespace);

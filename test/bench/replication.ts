@@ -1,8 +1,7 @@
 /**
- * `make bench-replication`: Velero and the native engine side by side, on the
- * same clusters and the same S3 server, in turns; what a cycle without a change
- * costs; the memory of the engine. Prints tables, writes the findings and a
- * chart, and ends with 1 when a promise was missed.
+ * `make bench-replication`: compares Velero and the native engine on the same clusters and S3 server. It also measures
+ * the capture of an unchanged source, and the engine's memory. Prints tables, writes the results and a chart, and exits
+ * with 1 if a target is missed.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -18,6 +17,7 @@ import type { MemoryTask } from './replication-memory.ts';
 import {
   type Findings,
   judge,
+  labelOf,
   type Machine,
   type Memory,
   tables,
@@ -28,14 +28,14 @@ import { type Measured, measureRound } from './replication-rounds.ts';
 import { loadSource, prepareWorld, type World } from './replication-world.ts';
 
 const USAGE = `node --import tsx test/bench/replication.ts [options]
-  --sizes 200,2000   objects of each load, multiples of 8
-  --large            10,000 objects too, one round: Velero needs minutes for each
-  --rounds 3         of each size
-  --claims 10,100    claims of each load with data, measured last; 0 leaves them out
-  --memory 10000     objects for the measurement of memory; 0 leaves it out
+  --sizes 200,2000   objects per workload, in multiples of 8
+  --large            add one round with 10,000 objects, which takes Velero minutes
+  --rounds 3         rounds per size
+  --claims 10,100    PVCs per workload with volume data, measured last; 0 skips them
+  --memory 10000     objects for the memory measurement; 0 skips it
   --out docs/figures where replication.json and replication.svg are written`;
 const LARGE = 10_000;
-/** Code, connections and caches are not what is measured. */
+/** Objects in the warm-up round, which keeps compilation, connections and cold caches out of the results. */
 const WARM_UP = 80;
 
 interface Options {
@@ -74,10 +74,10 @@ function optionsOf(args: readonly string[]): Options {
   };
 }
 
-/** Never the same twice: a lab that is attached remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const run = Date.now().toString(36);
 
-/** @param keep is given what is known so far, whenever there is more */
+/** @param keep receives the partial results after each measurement */
 async function measure(
   world: World,
   options: Options,
@@ -153,9 +153,9 @@ async function measureSize(
 
 const rounded = (seconds: number): number => Math.round(seconds * 1000) / 1000;
 const described = (round: ReadonlyMap<Way, number>): string =>
-  [...round].map(([way, seconds]) => `${way} ${seconds.toFixed(2)} s`).join(', ');
+  [...round].map(([way, seconds]) => `${labelOf(way)} ${seconds.toFixed(2)} s`).join(', ');
 
-/** In a process of its own, so that nothing of this one counts. */
+/** Runs in a separate process, so that this process's memory is not counted. */
 async function measureMemory(world: World, objects: number): Promise<Memory> {
   const namespace = `memory-${run}`;
   await loadSource(world, namespace, objects);
@@ -191,7 +191,7 @@ function machine(): Machine {
 
 function write(folder: string, findings: Findings): void {
   mkdirSync(folder, { recursive: true });
-  // Figures of one series side by side, as the formatter of this project wants them.
+  // Put each series of numbers on one line, as the project's formatter requires.
   const json = JSON.stringify({ ...findings, promises: judge(findings) }, undefined, 2).replaceAll(
     /\[\s+([-\d.,\s]+?)\s+\]/g,
     (_, series: string) => `[${series.replaceAll(/\s+/g, ' ')}]`,

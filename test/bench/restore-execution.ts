@@ -1,7 +1,6 @@
 /**
- * Whole DRExecutions of a point that is kept nowhere, driven by the operator's
- * own reconciler on real clusters, with the time they took. DNS is not part of
- * it: the scenario has no names.
+ * Times complete DRExecutions of an in-memory recovery point, using the operator's reconciler on real clusters. The
+ * scenario has no DNS records.
  */
 
 import type { KubeObject } from '../../src/api/object.ts';
@@ -33,11 +32,11 @@ const ignore = (): void => undefined;
 
 export interface Measured {
   readonly status: DRExecutionStatus;
-  /** From the creation to the last pass, in milliseconds. */
+  /** From the creation to the last reconcile, in milliseconds. */
   readonly total: number;
   /** From the creation to the last object written in the recovery cluster, in milliseconds. */
   readonly written: number;
-  /** From the first Pod that probes the isolation of a test to the last look at one, in milliseconds. */
+  /** From the creation of a DR test's first isolation probe to the last read of one, in milliseconds. */
   readonly probed: number;
 }
 
@@ -45,9 +44,9 @@ export interface Measured {
 export type MeasureExecution = (kind: DRExecutionSpec['kind']) => Promise<Measured>;
 
 /**
- * One reconciler has all executions of the scenario, as in the operator, so a later one may profit from those before.
- * @param namespace of the scenario in the objective cluster, not used before; its CRDs are there
- * @param pointFor makes the point, whose scenario is given
+ * One reconciler runs all executions of the scenario, as in the operator, so later ones may benefit from its caches.
+ * @param namespace a new namespace for the scenario in the objective cluster, where the CRDs must be installed
+ * @param pointFor builds the recovery point for the scenario
  */
 export async function scenarioToMeasure(
   clusters: { readonly objective: Cluster; readonly recovery: Cluster },
@@ -66,47 +65,50 @@ export async function scenarioToMeasure(
     const spec = { scenario: 'load', kind, reason: 'measurement' };
     const execution = { apiVersion: API_VERSION, kind: 'DRExecution', metadata, spec };
     const created = performance.now();
-    const seen = recovery.begin(created);
+    const timestamps = recovery.begin(created);
     await objective.apply(execution, { fieldManager: 'test' }, never);
     for (let next = await reconcile(metadata, never); next.kind !== 'done'; ) {
       await systemClock.sleep(next.delay, never);
       next = await reconcile(metadata, never);
     }
     const total = performance.now() - created;
-    const { written, probeBegun, probeEnded } = seen;
+    const { written, probeBegun, probeEnded } = timestamps;
     const status = await statusOf(objective, metadata);
     return { status, total, written: written - created, probed: probeEnded - probeBegun };
   };
 }
 
-/** Moments of one execution, on the process's clock. */
-interface Seen {
+/** Timestamps within one execution, from `performance.now()`. */
+interface Timestamps {
   written: number;
   probeBegun: number;
   probeEnded: number;
 }
 
-/** The cluster, and what is seen of its use since the last `begin`. */
-function watched(cluster: Cluster): { readonly cluster: Cluster; readonly begin: (now: number) => Seen } {
-  const at = (now: number): Seen => ({ written: now, probeBegun: now, probeEnded: now });
-  let seen = at(0);
+/** Wraps a cluster to record the times of its calls since the last `begin`. */
+function watched(cluster: Cluster): {
+  readonly cluster: Cluster;
+  readonly begin: (now: number) => Timestamps;
+} {
+  const at = (now: number): Timestamps => ({ written: now, probeBegun: now, probeEnded: now });
+  let timestamps = at(0);
   const noting: Cluster = {
     ...cluster,
     create: async (object, signal, options) => {
-      if (object.metadata.name === probeName('open')) seen.probeBegun = performance.now();
+      if (object.metadata.name === probeName('open')) timestamps.probeBegun = performance.now();
       const created = await cluster.create(object, signal, options);
-      seen.written = performance.now();
+      timestamps.written = performance.now();
       return created;
     },
     get: async (type, key, signal) => {
       const found = await cluster.get(type, key, signal);
-      if (key.name === probeName('closed')) seen.probeEnded = performance.now();
+      if (key.name === probeName('closed')) timestamps.probeEnded = performance.now();
       return found;
     },
   };
-  const begin = (now: number): Seen => {
-    seen = at(now);
-    return seen;
+  const begin = (now: number): Timestamps => {
+    timestamps = at(now);
+    return timestamps;
   };
   return { cluster: noting, begin };
 }
@@ -151,7 +153,7 @@ async function declare(
 
 function depsOf(objective: Cluster, recovery: Cluster, engine: Engine, point: OpenPoint): ExecutionDeps {
   const unexpected = (): never => {
-    throw new Error('an execution does not need this');
+    throw new Error('an execution unexpectedly used this dependency');
   };
   const withPoint: Engine = { ...engine, open: async () => point };
   return {

@@ -1,7 +1,6 @@
 /**
- * What measurements of restoring share: an application of many small objects of
- * many kinds, a bare client to compare with, and a recovery point that needs no
- * source to be captured from.
+ * Shared by the restore benchmarks: an application with many small objects of several kinds, a bare client as the
+ * baseline, and an in-memory recovery point that needs no source cluster.
  */
 import { load } from 'js-yaml';
 import { Agent } from 'undici';
@@ -15,7 +14,7 @@ import type { ApplyOutcome } from '../../src/replication/apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../src/replication/scenario.ts';
 
-/** Objects of one workload of the load, so a load has a multiple of it (and its namespace). */
+/** Objects per workload. An application has a multiple of this, plus its Namespace. */
 export const PER_WORKLOAD = 8;
 
 /**
@@ -73,10 +72,10 @@ function workload(namespace: string, name: string): readonly KubeObject[] {
   ];
 }
 
-/** A point of these objects as a capture would have made it, but kept nowhere. */
+/** Builds an in-memory recovery point of these objects, as a capture would. */
 export function pointOf(name: string, scenario: ScenarioIdentity, objects: readonly KubeObject[]): OpenPoint {
   const result = buildGraph(objects, [], true, []);
-  if (result.kind !== 'graph') throw new Error(`the load has no order: ${result.kind}`);
+  if (result.kind !== 'graph') throw new Error(`cannot order the objects: ${result.kind}`);
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   const instant = '2026-01-01T00:00:00.000Z';
   const { units, edges, longestPath } = result.graph;
@@ -109,8 +108,8 @@ export function pointOf(name: string, scenario: ScenarioIdentity, objects: reado
 }
 
 /**
- * Restores all units, each as soon as those it needs are applied; readiness is
- * not waited for. @throws with the message of the first object not applied
+ * Restores each unit as soon as its dependencies are applied, without waiting for readiness.
+ * @throws Error with the message of the first object that is not applied
  */
 export async function restoreUnits(
   engine: Engine,
@@ -132,16 +131,16 @@ export async function restoreUnits(
   return (await Promise.all(begun.values())).flat();
 }
 
-/** Requests that a bare client has under way at once. */
+/** The bare client's number of concurrent requests. */
 const IN_FLIGHT = 32;
 
 export interface BareClient {
-  /** Writes them all, the first one before the others, as fast as the cluster takes them. */
+  /** Writes the first object, then the others as fast as the cluster accepts them. */
   write(how: 'apply' | 'create', objects: readonly KubeObject[]): Promise<void>;
   close(): Promise<void>;
 }
 
-/** HTTP and nothing else: no judgement, no order, no retries. Uses the same link as the operator. */
+/** A plain HTTP client without checks, ordering or retries. It uses the same link as the operator. */
 export async function bareClient(cluster: LabCluster, paths: Cluster): Promise<BareClient> {
   const { server, tls } = await accessOf(cluster);
   const agent = new Agent({ connections: IN_FLIGHT, connect: tls });
@@ -178,7 +177,7 @@ export async function bareClient(cluster: LabCluster, paths: Cluster): Promise<B
   };
 }
 
-/** Of a kubeconfig of the lab, whose certificates are embedded. */
+/** Reads the server address and the embedded certificates from a lab kubeconfig. */
 async function accessOf(cluster: LabCluster) {
   const config: unknown = load(await cluster.linkedKubeconfig());
   const [named] = arrayAt(config, 'clusters');

@@ -1,7 +1,6 @@
 /**
- * How fast objects come back, beside a bare client on the same cluster, each way
- * in turn. Waits for readiness are not counted, and each load is left to settle
- * before the next begins.
+ * Measures the restore rate of each method, including a bare client, on the same cluster. It excludes waiting for
+ * readiness, and lets the controllers settle between measurements.
  */
 
 import { untilEstablished } from '../../hack/harness/definitions.ts';
@@ -21,7 +20,7 @@ const signal = new AbortController().signal;
 const WAYS = ['bare apply', 'bare create', 'engine', 'execution'] as const;
 export type Way = (typeof WAYS)[number];
 
-/** Objects per second of each way, one for each round. */
+/** Returns the objects per second of each method, with one value per round. */
 export async function restoreRates(
   lab: Lab,
   count: number,
@@ -63,7 +62,7 @@ export async function restoreRates(
     return perSecond(written);
   };
   const rates = new Map<Way, number[]>(WAYS.map((way) => [way, []]));
-  // Connections, caches and compiled code are not what is measured.
+  // Warm up connections, caches and the JIT compiler.
   await bare.write('apply', mixedLoad(`warm-${run}`, 100));
   for (let round = 0; round < rounds; round += 1) {
     for (const way of WAYS) {
@@ -87,7 +86,7 @@ export async function installCrds(lab: Lab, objective: Cluster): Promise<void> {
   await objective.discover(signal, { refresh: true });
 }
 
-/** Controllers work on a load long after it is written: they must not slow down the next one. */
+/** Waits until the controllers have observed all Deployments, so that they do not slow the next measurement. */
 export async function untilSettled(cluster: Cluster, namespace: string): Promise<void> {
   const type = await cluster.typeFor({ group: 'apps', kind: 'Deployment' }, signal);
   if (type === undefined) throw new Error('Deployments are not served');

@@ -1,6 +1,6 @@
 /**
- * `node --import tsx test/bench/restore.ts [objects] [rounds]`: objects per
- * second of an engine's restore and of a whole execution, beside a bare client.
+ * `node --import tsx test/bench/restore.ts [objects] [rounds]`: compares the objects per second of the engine's restore
+ * and of a complete execution with a bare client.
  */
 import { startLab } from '../../hack/lab/lab.ts';
 import { restoreRates } from './restore-rates.ts';

@@ -1,7 +1,6 @@
 /**
- * `make bench-scenarios`: one operator with many scenarios whose applications
- * keep changing. Shows whether every RPO holds, and what that costs: memory,
- * processor time, requests. Ends with 1 when a limit is passed.
+ * `make bench-scenarios`: runs one operator with many scenarios whose applications keep changing. Reports whether every
+ * RPO is met, and the operator's memory, CPU time and requests. Exits with 1 if a limit is exceeded.
  */
 import { parseArgs } from 'node:util';
 import { bundle } from '../../hack/bundle.ts';
@@ -18,12 +17,12 @@ import { bareClient, mixedLoad } from './restore-load.ts';
 import { type Sample, sampleOf } from './scrape.ts';
 
 const USAGE = `node --import tsx test/bench/scenarios.ts [options]
-  --scenarios 50   how many
-  --objects 104    of each, a multiple of 8; and a namespace
-  --minutes 5      watched once all are protected`;
+  --scenarios 50   number of scenarios
+  --objects 104    objects per scenario besides its Namespace, a multiple of 8
+  --minutes 5      how long to measure, once all scenarios are protected`;
 const NAMESPACE = 'many-dr';
 const RPO_SECONDS = 120;
-const LOOK_EVERY = seconds(2);
+const SAMPLE_INTERVAL = seconds(2);
 const signal = new AbortController().signal;
 
 interface Options {
@@ -83,7 +82,7 @@ async function untilProtected(lab: Lab, { scenarios }: Options): Promise<void> {
   });
 }
 
-/** Changes an object at every look, so that each scenario has something new to copy once in a while. */
+/** Changes one object before each sample, so that every scenario regularly has a change to capture. */
 async function watch(
   antipode: Antipode,
   minutes: number,
@@ -93,7 +92,7 @@ async function watch(
   const until = performance.now() + minutes * 60_000;
   for (let turn = 0; performance.now() < until; turn += 1) {
     await change(turn);
-    await systemClock.sleep(LOOK_EVERY, signal);
+    await systemClock.sleep(SAMPLE_INTERVAL, signal);
     samples.push(await sampleOf(antipode.operator()));
   }
   return samples;
@@ -106,18 +105,18 @@ function figuresOf(samples: readonly Sample[], { scenarios, objects }: Options):
   const perSecond = (of: (sample: Sample) => number): number => (of(last) - of(first)) / took;
   const counted = Math.min(...samples.map(({ ages }) => ages.length));
   if (counted < scenarios)
-    throw new Error(`only ${counted} of ${scenarios} scenarios had a point all the time`);
+    throw new Error(`only ${counted} of ${scenarios} scenarios had a recovery point throughout`);
   const oldest = Math.max(...samples.flatMap(({ ages }) => ages));
   const memory = Math.max(...samples.map(({ mebibytes }) => mebibytes));
   return [
     {
-      what: `oldest newest point, ${scenarios} x ${objects} objects`,
+      what: `highest recovery point age, ${scenarios} x ${objects} objects`,
       value: oldest,
       unit: 's',
       limit: RPO_SECONDS,
     },
-    { what: 'operator memory (RSS), at most', value: memory, unit: 'MiB', limit: 400 },
-    { what: 'operator processor time', value: perSecond(({ cpu }) => cpu), unit: 'cores', limit: 1 },
+    { what: 'peak operator memory (RSS)', value: memory, unit: 'MiB', limit: 400 },
+    { what: 'operator CPU', value: perSecond(({ cpu }) => cpu), unit: 'cores', limit: 1 },
     { what: 'captures and confirmations', value: perSecond(({ captures }) => captures), unit: '/s' },
     ...[...last.requests.keys()].map(
       (cluster): Figure => ({

@@ -1,13 +1,13 @@
-/** What a running operator tells of itself, read from its metrics and from the kernel. */
+/** Samples a running operator's metrics and memory use. */
 import type { Operator } from '../../hack/harness/operator.ts';
 
 export interface Sample {
-  /** Milliseconds of the process's clock. */
+  /** The time of the sample, from `performance.now()`. */
   readonly at: number;
   readonly mebibytes: number;
-  /** Seconds of processor time since its start. */
+  /** CPU seconds since the operator started. */
   readonly cpu: number;
-  /** Seconds since the newest point of each scenario was known to be what its source has. */
+  /** For each scenario, the seconds since its newest point was last confirmed to match the source. */
   readonly ages: readonly number[];
   /** Captures that succeeded or found nothing new, since the start. */
   readonly captures: number;
@@ -15,7 +15,7 @@ export interface Sample {
   readonly requests: ReadonlyMap<string, number>;
 }
 
-/** @throws when the operator does not answer */
+/** @throws if the operator does not respond */
 export async function sampleOf(operator: Operator): Promise<Sample> {
   const series = parse(await operator.metrics());
   const of = (name: string): readonly Series[] => series.filter((one) => one.name === name);
@@ -43,7 +43,7 @@ interface Series {
 
 const sum = (series: readonly Series[]): number => series.reduce((total, { value }) => total + value, 0);
 
-/** Prometheus' text format, as far as the operator writes it. */
+/** Parses the subset of the Prometheus text format that the operator writes. */
 function parse(text: string): readonly Series[] {
   return text.split('\n').flatMap((line) => {
     const [, name, labels = '', value] = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/.exec(line) ?? [];

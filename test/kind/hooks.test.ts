@@ -1,4 +1,4 @@
-/** docs/configure/hooks.md with real Pods: what a copy of PostgreSQL has of the commands that ran around it. */
+/** Runs docs/configure/hooks.md with real Pods, and checks the hooks' effects in the restored PostgreSQL database. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { sql } from '../../hack/kind/orders.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
@@ -11,7 +11,7 @@ const inDatabase = (name: string, when: string, ...commands: readonly string[]) 
         podSelector: { app: db }
         command: ${JSON.stringify(['psql', '-h', '127.0.0.1', ...commands.flatMap((one) => ['-c', one])])}`;
 const mark = (item: string) => `INSERT INTO orders (item) VALUES ('${item}')`;
-/** The marks tell between which hooks the copy was made, the checkpoint from where PostgreSQL recovers it. */
+/** The marker rows show between which hooks the snapshot was taken. The checkpoint is where recovery starts. */
 const HOOKS = `    hooks:${[
   inDatabase('checkpoint', 'BeforeCapture', mark('before a copy'), 'CHECKPOINT'),
   inDatabase('copied', 'AfterCapture', mark('after a copy')),
@@ -30,7 +30,7 @@ beforeAll(async () => {
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
-test('commands run in the database before and after its copy, and once it is restored', async () => {
+test('hooks run in the database before and after a capture, and after a restore', async () => {
   const { source, recovery } = site.clusters;
   const marks = "SELECT item, id, extract(epoch FROM at) FROM orders WHERE item LIKE '% a %' ORDER BY id;";
   const read = async (region: Cluster) => (await sql(region, marks)).map((row) => row.split('|'));
@@ -39,15 +39,15 @@ test('commands run in the database before and after its copy, and once it is res
   const restored = await read(recovery);
 
   const copied = restored.filter(([, , at]) => Number(at) * 1000 < lostAt);
-  const [item, id, asked] = copied.at(-1) ?? [];
+  const [item, id, hookRanAt] = copied.at(-1) ?? [];
   expect(item).toBe('before a copy');
   const next = inSource.find(([, later]) => Number(later) > Number(id));
   expect(next?.[0]).toBe('after a copy');
   expect(restored.at(-1)?.[0]).toBe('after a restore');
 
-  // PostgreSQL says from which checkpoint it recovers the copy; it makes one by itself every five minutes.
+  // PostgreSQL logs the checkpoint from which it recovers. Without the hook, it could be up to five minutes old.
   const log = await recovery.kubectl(['-n', 'shop-data', 'logs', 'db-0']);
   const checkpoint = Date.parse(/last known up at (\S+ \S+ UTC)/.exec(log)?.[1] ?? '') / 1000;
-  expect(checkpoint).toBeGreaterThan(Number(asked) - 1);
-  expect(checkpoint).toBeLessThan(Number(asked) + 10);
+  expect(checkpoint).toBeGreaterThan(Number(hookRanAt) - 1);
+  expect(checkpoint).toBeLessThan(Number(hookRanAt) + 10);
 }, 1_800_000);

@@ -17,7 +17,7 @@ const WRITE_TREE = `
 const LIST_TREE = String.raw`
   { find . -printf '%p %y %U:%G %m %l\n'; find . -type f -printf '%p %n %T@\n' -exec sha256sum {} +; } | sort
   find . | sort | xargs -d '\n' getfattr -hd`;
-/** At one Pod's bandwidth, this takes eight seconds each way. */
+/** At the bandwidth limit of one mover Pod, this change takes eight seconds to upload and eight to download. */
 const CHANGE = 'head -c 40M /dev/urandom > changing';
 
 let site: Site;
@@ -40,7 +40,7 @@ const until = (what: string, accept: (status: DRScenarioStatus) => boolean) =>
     throw new Error(JSON.stringify([status.conditions, status.volumes]));
   });
 
-/** Until both PVCs are copied and pre-filled with what they hold now. */
+/** Waits until both PVCs are copied and pre-filled with their current data. */
 function untilCurrent() {
   const since = new Date().toISOString();
   return until(
@@ -50,7 +50,7 @@ function untilCurrent() {
 }
 
 const untilTransfer = (operation: string) =>
-  until(`a ${operation} of the files with figures`, ({ transfers = [] }) =>
+  until(`a ${operation} of the files PVC that reports its size`, ({ transfers = [] }) =>
     transfers.some(
       (one) => one.operation === operation && one.claim.endsWith('/files') && (one.bytesTotal ?? 0) > 0,
     ),
@@ -158,7 +158,7 @@ test('a region that is lost during a copy fails over, returns and fails back', {
   await inFiles(recovery, 'echo changed > photos/7.jpg && setfattr -x user.origin private');
   await startNode(source.name, address);
   await until(
-    'protected in the other direction',
+    'reversed replication',
     ({ phase, volumes = [] }) =>
       phase === 'Protected' && volumes.every(({ restored }) => restored?.region === source.name),
   );

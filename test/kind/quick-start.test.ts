@@ -1,4 +1,4 @@
-/** docs/getting-started/quick-start.md, run word for word until the region is lost and its orders are counted in the other one. */
+/** Runs docs/getting-started/quick-start.md verbatim, kills the source region, and counts the recovered orders. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loseRegion, makeSite, type Site } from './site.ts';
 
@@ -10,7 +10,7 @@ beforeAll(async () => {
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
-test('whoever follows the quick start gets the orders back after the loss of the region, but for what the report calls lost', async () => {
+test('the quick start recovers all orders after a region outage, except for the reported data loss', async () => {
   const began = performance.now();
   for (const section of ['1', '2', '3']) await site.follow('getting-started/quick-start', section);
   console.log(`protected after ${Math.round((performance.now() - began) / 1000)} s`);

@@ -1,7 +1,6 @@
 /**
- * What the tests with real Pods have in common: three kind clusters that have nothing of Antipode but a shop to
- * protect, a clean clone, a user who types what the documentation says, and the count of the orders that a lost
- * region has cost. See hack/kind/README.md.
+ * Shared setup for the tests with real Pods: three kind clusters with a shop but without Antipode, and a clean clone in
+ * which the commands from the docs are run. Also measures the orders lost in a region outage. See hack/kind/README.md.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,12 +17,12 @@ const say = (line: string) => console.log(line);
 
 export interface Site {
   readonly clusters: Clusters;
-  /** Does what a section of a page in docs says; see `follow`. */
+  /** Runs the commands in one section of a page in docs; see `follow`. */
   follow(page: string, heading: string, change?: (text: string) => string): Promise<void>;
   remove(): Promise<void>;
 }
 
-/** @param storage whether both regions see each other's volumes and snapshots */
+/** @param storage whether the regions share their volumes and snapshots */
 export async function makeSite(storage: 'shared' | 'apart'): Promise<Site> {
   const clusters = await upClusters(say, storage);
   const cwd = await mkdtemp(join(tmpdir(), 'antipode-kind-'));
@@ -39,24 +38,24 @@ export async function makeSite(storage: 'shared' | 'apart'): Promise<Site> {
   };
 }
 
-/** In milliseconds. */
+/** The result of a region outage. Times are in milliseconds. */
 export interface Loss {
-  /** Since 1970. */
+  /** When the region was killed, as a Unix time. */
   readonly lostAt: number;
-  /** Of the 10,000 orders that the shop had from the first. */
+  /** How many of the shop's 10,000 initial orders were recovered. */
   readonly first: number;
-  /** From the first order that is not there again to the last that was taken. */
+  /** The time from the first missing order to the last order placed. */
   readonly missing: number;
-  /** What the report of the execution calls lost. */
+  /** The data loss in the execution's report. */
   readonly reported: number;
 }
 
-/** Loses the region while the shop takes orders, fails over as the quick start says, and counts. */
+/** Kills the source region while the shop takes orders, fails over as in the quick start, and counts the orders. */
 export async function loseRegion(site: Site): Promise<Loss> {
   const { source, recovery, objective } = site.clusters;
   await source.kill();
   const lostAt = Date.now();
-  await waitFor({ what: 'the region to be judged Failed', seconds: 180 }, async () => {
+  await waitFor({ what: 'the region to be marked Failed', seconds: 180 }, async () => {
     const verdict = await objective.kubectl(['get', 'rh', source.name, '-o', 'jsonpath={.status.verdict}']);
     return verdict === 'Failed' ? true : undefined;
   });

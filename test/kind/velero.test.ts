@@ -1,4 +1,4 @@
-/** docs/configure/velero.md with real Pods: Velero's own data mover carries the orders between regions that share no storage. */
+/** Runs docs/configure/velero.md with real Pods: Velero's data mover copies between regions with separate storage. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash } from '../../hack/kind/bash.ts';
 import { s3Endpoint } from '../../hack/kind/clusters.ts';
@@ -13,7 +13,7 @@ beforeAll(async () => {
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
-test("orders that Velero's data mover has copied are there after the loss of the region, but for what the report calls lost", async () => {
+test("Velero's data mover recovers all orders after a region outage, except for the reported data loss", async () => {
   const endpoint = await s3Endpoint();
   // The bucket is not on AWS.
   const change = (text: string) =>

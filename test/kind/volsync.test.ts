@@ -1,4 +1,4 @@
-/** docs/configure/volume-replication.md with real Pods: VolSync carries the orders between regions that share no storage. */
+/** Runs docs/configure/volume-replication.md with real Pods: VolSync copies between regions with separate storage. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash } from '../../hack/kind/bash.ts';
 import { loseRegion, makeSite, type Site } from './site.ts';
@@ -12,7 +12,7 @@ beforeAll(async () => {
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
-test('orders that VolSync has copied are there after the loss of the region, but for what the report calls lost', async () => {
+test('VolSync recovers all orders after a region outage, except for the reported data loss', async () => {
   for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
   await site.follow('configure/volume-replication', 'VolSync, step by step');
   await site.follow('getting-started/quick-start', '3', (text) =>
@@ -26,7 +26,7 @@ test('orders that VolSync has copied are there after the loss of the region, but
 
   const { first, missing, reported } = await loseRegion(site);
 
-  // What has copied the claim is not part of the application: it would send on what was just restored.
+  // The ReplicationSource is not part of the application. If it were restored, it would replicate the restored data.
   expect(await recovery.kubectl(['-n', 'shop-data', 'get', 'replicationsources', '-o', 'name'])).toBe('');
   expect(first).toBe(10_000);
   expect(reported).toBeGreaterThanOrEqual(missing);

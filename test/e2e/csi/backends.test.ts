@@ -1,4 +1,4 @@
-/** Storage that ends at the border of its region. */
+/** Tests the lab's CSI driver with a separate storage backend in each region. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
@@ -15,7 +15,7 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const namespace = `csi-apart-${Date.now().toString(36)}`;
 const key = (name: string) => ({ namespace, name });
 const aNamespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
@@ -31,11 +31,11 @@ beforeAll(async () => {
   await untilBound(lab.source, key('data'));
 }, ADD_ON_TIMEOUT_MS);
 afterAll(async () => {
-  const away = ['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found'];
-  await Promise.all([lab.source.kubectl(away), lab.recovery.kubectl(away)]);
+  const deleteNamespace = ['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found'];
+  await Promise.all([lab.source.kubectl(deleteNamespace), lab.recovery.kubectl(deleteNamespace)]);
 });
 
-test('the other region does not know a snapshot', async () => {
+test('a snapshot cannot be imported in the other region', async () => {
   await applyTo(lab.source, [aSnapshot(key('snap'), 'data')]);
   const { handle } = await untilReady(lab.source, key('snap'));
   await applyTo(lab.recovery, anImportedSnapshot(key('snap'), handle));

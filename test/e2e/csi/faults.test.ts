@@ -1,4 +1,4 @@
-/** What the lab's storage does wrong on demand, as a cluster's users see it. */
+/** Tests the faults that can be injected into the lab's CSI driver, as they appear in Kubernetes. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -16,7 +16,7 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const namespace = `csi-faults-${Date.now().toString(36)}`;
 const key = (name: string) => ({ namespace, name });
 const aNamespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
@@ -35,11 +35,11 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterEach(() => csi.source.setFaults({}));
 afterAll(async () => {
-  const away = ['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found'];
-  await Promise.all([lab.source.kubectl(away), lab.recovery.kubectl(away)]);
+  const deleteNamespace = ['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found'];
+  await Promise.all([lab.source.kubectl(deleteNamespace), lab.recovery.kubectl(deleteNamespace)]);
 });
 
-test('an error of the backend is told on claim and snapshot, and its end ends it', async () => {
+test('a backend error is reported on the PVC and the snapshot, and both recover when it clears', async () => {
   const message = 'the pool is full';
   csi.source.setFaults({
     error: { calls: ['CreateVolume', 'CreateSnapshot'], code: 'RESOURCE_EXHAUSTED', message },
@@ -54,21 +54,21 @@ test('an error of the backend is told on claim and snapshot, and its end ends it
   await Promise.all([untilBound(lab.source, key('refused')), untilReady(lab.source, key('refused'))]);
 });
 
-test('a slow snapshot holds the moment at which it was asked for', async () => {
+test('a slow snapshot is taken when it is requested, not when it becomes ready', async () => {
   csi.source.setFaults({ slow: { calls: ['CreateSnapshot'], milliseconds: 2500 } });
-  const asked = Date.now();
+  const requestedAt = Date.now();
   await applyTo(lab.source, [aSnapshot(key('slow'), 'data')]);
   const { cutAt } = await untilReady(lab.source, key('slow'));
   const ready = Date.now();
 
-  expect(cutAt).toBeGreaterThanOrEqual(asked);
+  expect(cutAt).toBeGreaterThanOrEqual(requestedAt);
   expect(ready - cutAt).toBeGreaterThanOrEqual(2500);
 });
 
-test('a snapshot that is never ready is cut all the same, and is ready when the backend is', async () => {
+test('a snapshot is taken before it is ready, and becomes ready when the backend reports it', async () => {
   csi.source.setFaults({ readyAfter: 'never' });
   await applyTo(lab.source, [aSnapshot(key('unready'), 'data')]);
-  const status = await waitFor({ what: 'the snapshot to be cut', seconds: 120 }, async () => {
+  const status = await waitFor({ what: 'the snapshot to be taken', seconds: 120 }, async () => {
     const read = ['-n', namespace, 'get', 'volumesnapshot/unready', '-o', 'jsonpath={.status}'];
     const text = await lab.source.kubectl(read);
     return text.includes('creationTime') ? text : undefined;
@@ -79,7 +79,7 @@ test('a snapshot that is never ready is cut all the same, and is ready when the 
   await untilReady(lab.source, key('unready'));
 });
 
-test('a handle that never was, and one that vanished, are not ready in the other region', async () => {
+test('an unknown or deleted snapshot handle does not become ready in the other region', async () => {
   await applyTo(lab.source, [aSnapshot(key('gone'), 'data')]);
   const { handle } = await untilReady(lab.source, key('gone'));
   csi.source.vanish(handle);
@@ -93,13 +93,13 @@ test('a handle that never was, and one that vanished, are not ready in the other
   await Promise.all([
     expectSnapshotError(lab.recovery, 'gone', 'can not find snapshot'),
     expectSnapshotError(lab.recovery, 'never-was', 'can not find snapshot'),
-    // The source's own object says that it is ready still.
+    // The source's VolumeSnapshot still reports that it is ready.
     expectEvent(lab.source, 'of-gone', `there is no snapshot ${handle}`),
   ]);
   await expect(csi.source.volumePath(namespace, 'of-gone')).rejects.toThrow('is not bound');
 });
 
-test('a snapshot deleted while it is restored leaves no half a volume', async () => {
+test('deleting a snapshot during a restore leaves no partial volume', async () => {
   await applyTo(lab.source, [aSnapshot(key('pulled'), 'data')]);
   const { handle } = await untilReady(lab.source, key('pulled'));
   csi.source.setFaults({ deleteWhileRestoring: true });
@@ -111,7 +111,7 @@ test('a snapshot deleted while it is restored leaves no half a volume', async ()
   await expect(csi.source.volumePath(namespace, 'of-pulled')).rejects.toThrow('is not bound');
 });
 
-test('what was asked for while driver and sidecars were dead is done when they are back', async () => {
+test('requests made while the driver and sidecars are down complete after a restart', async () => {
   await csi.source.kill();
   await applyTo(lab.source, [aClaim(key('late'), { snapshot: 'base' }), aSnapshot(key('late'), 'data')]);
 
@@ -122,21 +122,24 @@ test('what was asked for while driver and sidecars were dead is done when they a
   expect(await readFile(join(late, 'file'), 'utf8')).toBe('contents');
 });
 
-/** Waits for an Event about an object of that name. */
+/** Waits for an Event with this message on the named object. */
 async function expectEvent(cluster: LabCluster, name: string, message: string): Promise<void> {
   const about = `--field-selector=involvedObject.name=${name}`;
   const events = ['-n', namespace, 'get', 'events', about, '-o', 'jsonpath={.items[*].message}'];
-  await waitFor({ what: `an Event on ${name} that says "${message}"`, seconds: 120 }, async () =>
+  await waitFor({ what: `an Event on ${name} with "${message}"`, seconds: 120 }, async () =>
     (await cluster.kubectl(events)).includes(message) ? true : undefined,
   );
 }
 
-/** Waits for the status of a VolumeSnapshot to say it, and not to be ready. */
+/** Waits for a VolumeSnapshot's status to contain the message, and expects it not to be ready. */
 async function expectSnapshotError(cluster: LabCluster, name: string, message: string): Promise<void> {
   const read = ['-n', namespace, 'get', `volumesnapshot/${name}`, '-o', 'jsonpath={.status}'];
-  const status = await waitFor({ what: `snapshot ${name} to say "${message}"`, seconds: 120 }, async () => {
-    const text = await cluster.kubectl(read);
-    return text.includes(message) ? text : undefined;
-  });
+  const status = await waitFor(
+    { what: `snapshot ${name} to report "${message}"`, seconds: 120 },
+    async () => {
+      const text = await cluster.kubectl(read);
+      return text.includes(message) ? text : undefined;
+    },
+  );
   expect(JSON.parse(status)).toMatchObject({ readyToUse: false });
 }

@@ -1,4 +1,4 @@
-/** Volumes and snapshots of the lab through real sidecars: what the tests of recovery take for granted. */
+/** Tests the volume and snapshot behaviour that the recovery tests rely on, through the real CSI sidecars. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -20,7 +20,7 @@ import { type Acknowledged, lossOf } from '../../../hack/harness/writer-rows.ts'
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 
-/** Unique, as an attached lab remembers earlier runs. */
+/** Unique, because an attached lab keeps the objects of earlier runs. */
 const namespace = `csi-${Date.now().toString(36)}`;
 const key = (name: string) => ({ namespace, name });
 const aNamespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
@@ -38,11 +38,11 @@ afterEach(async () => {
   writers = [];
 });
 afterAll(async () => {
-  const away = ['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found'];
-  await Promise.all([lab.source.kubectl(away), lab.recovery.kubectl(away)]);
+  const deleteNamespace = ['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found'];
+  await Promise.all([lab.source.kubectl(deleteNamespace), lab.recovery.kubectl(deleteNamespace)]);
 });
 
-test('a claim made from a snapshot has the bytes of the first one', async () => {
+test('a PVC created from a snapshot has the data of the original at that time', async () => {
   await applyTo(lab.source, [aClaim(key('data'))]);
   await untilBound(lab.source, key('data'));
   const original = await csi.source.volumePath(namespace, 'data');
@@ -63,7 +63,7 @@ test('a claim made from a snapshot has the bytes of the first one', async () => 
   expect(await readFile(join(copy, 'empty'), 'utf8')).toBe('');
 });
 
-test('a snapshot holds every row that was acknowledged before its instant, and is read in the other region', async () => {
+test('a snapshot contains every row acknowledged before it was taken, and is readable in the other region', async () => {
   await applyTo(lab.source, [aClaim(key('db'))]);
   await untilBound(lab.source, key('db'));
   const writer = await write(await csi.source.volumePath(namespace, 'db'));
@@ -83,13 +83,13 @@ test('a snapshot holds every row that was acknowledged before its instant, and i
   expect(before.length).toBeGreaterThanOrEqual(50);
   expect(lossOf(before, found)).toEqual({ rows: 0, milliseconds: 0, differs: false });
   expect(found.lastRowAt).toBeLessThanOrEqual(cutAt);
-  // What came after is lost, and counted.
+  // Rows written after the snapshot are counted as lost.
   const all = writer.acknowledged;
   expect(lossOf(all, found)).toMatchObject({ rows: all.length - found.rows, differs: false });
   expect(all.length).toBeGreaterThan(found.rows);
 });
 
-test('the snapshots of a group are cut at one instant', async () => {
+test('the snapshots in a group are taken at the same instant', async () => {
   const labels = { part: 'both' };
   await applyTo(lab.source, [aClaim(key('log'), { labels }), aClaim(key('table'), { labels })]);
   await Promise.all([untilBound(lab.source, key('log')), untilBound(lab.source, key('table'))]);
@@ -125,7 +125,7 @@ test('the snapshots of a group are cut at one instant', async () => {
   for (const { lastRowAt } of found) expect(lastRowAt).toBeLessThanOrEqual(cutAt);
 });
 
-test('a claim that waits for its first consumer is bound when a pod wants it', async () => {
+test('a WaitForFirstConsumer PVC is bound when a Pod uses it', async () => {
   await applyTo(lab.recovery, [aClaim(key('late'), { storageClass: STORAGE_CLASS_WFFC })]);
   await expect(csi.recovery.volumePath(namespace, 'late')).rejects.toThrow('is not bound');
 
@@ -145,7 +145,7 @@ test('a claim that waits for its first consumer is bound when a pod wants it', a
   await lab.recovery.kubectl(['-n', namespace, 'wait', 'pod/app', '--for=condition=Ready', '--timeout=120s']);
 });
 
-test('a snapshot of a lost region is read in the other one, and the region comes back with its volumes', async () => {
+test('a snapshot from a killed region is readable in the other one, and the region restarts with its volumes', async () => {
   await applyTo(lab.source, [aClaim(key('lost'))]);
   await untilBound(lab.source, key('lost'));
   const path = await csi.source.volumePath(namespace, 'lost');

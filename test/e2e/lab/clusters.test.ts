@@ -1,4 +1,4 @@
-/** The lab itself: what the other e2e tests take for granted. */
+/** Tests the lab behaviour that the other end-to-end tests rely on. */
 import { execFileSync, spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
 import {
@@ -46,7 +46,7 @@ describe('clusters', () => {
     }
   });
 
-  test('share no etcd: what one holds the others do not', async () => {
+  test('have separate etcd storage', async () => {
     await lab.source.kubectl(['create', 'configmap', 'only-here', '-n', 'default']);
 
     const elsewhere = await lab.recovery.kubectl(['get', 'configmap', '-n', 'default', '-o', 'name']);
@@ -69,7 +69,7 @@ describe('clusters', () => {
     expect(ours.filter((inode) => everywhere.includes(inode))).toEqual([]);
   });
 
-  test('a Deployment with a claim becomes ready, and the volume is inside the lab', async () => {
+  test('a Deployment with a PVC becomes ready, and the volume is inside the lab', async () => {
     await apply(lab.source, claim('data'));
     await apply(lab.source, deployment('web', 'data'));
 
@@ -82,7 +82,7 @@ describe('clusters', () => {
     expect(existsSync(volume.spec.hostPath.path)).toBe(true);
   });
 
-  test("LoadBalancer Services get addresses of their own region's range", async () => {
+  test("LoadBalancer Services get addresses from their own region's range", async () => {
     for (const [cluster, range] of [
       [lab.source, '127.1.'],
       [lab.recovery, '127.2.'],
@@ -175,10 +175,10 @@ describe('DNS', () => {
     await lab.objective.kubectl(['delete', 'service', 'shop', '-n', 'default']);
   });
 
-  test('a record of another owner is not taken over', async () => {
+  test('a record with another owner is not taken over', async () => {
     await lab.dns.seedForeignRecord(`taken.${lab.dns.zone}`, '127.9.0.9', 'somebody-else');
     await apply(lab.objective, name('taken', '127.2.0.9'));
-    // Written by the same sync that had to decide about the other one.
+    // Once this record exists, the same sync has also processed the conflicting one.
     await apply(lab.objective, name('free', '127.2.0.9'));
 
     await vi.waitFor(async () => expect(await resolve('free')).toEqual(['127.2.0.9']), DNS_WAIT);
@@ -188,8 +188,8 @@ describe('DNS', () => {
   });
 });
 
-describe('losing things', () => {
-  test('a failed zone: its endpoint refuses, its nodes and only they become NotReady, and return', async () => {
+describe('outages', () => {
+  test('a failed zone refuses connections and only its nodes become NotReady, until it is healed', async () => {
     const [first, second] = lab.source.zones;
     if (first === undefined || second === undefined) throw new Error('the lab has fewer than two zones');
     expect(await httpStatus(first.probeUrl)).toBe(200);
@@ -208,7 +208,7 @@ describe('losing things', () => {
     await vi.waitFor(async () => expect(await unreadyZones(lab.source)).toEqual([]), ZONE_WAIT);
   });
 
-  test('a stopped control plane refuses while its zones go on serving', async () => {
+  test('a stopped control plane refuses connections while its zones keep serving', async () => {
     await lab.recovery.stopControlPlane();
 
     await expect(lab.recovery.kubectl(['get', 'nodes'])).rejects.toThrow(/refused/);
@@ -219,7 +219,7 @@ describe('losing things', () => {
     await vi.waitFor(async () => expect(await unreadyZones(lab.recovery)).toEqual([]), ZONE_WAIT);
   });
 
-  test('a killed region leaves no process and its ports refuse; started again it has its data', async () => {
+  test('a killed region has no processes, refuses connections, and keeps its data across a restart', async () => {
     await lab.source.kubectl(['create', 'configmap', 'memory', '-n', NAMESPACE, '--from-literal=is=kept']);
     const port = Number(
       /https:\/\/127\.0\.0\.1:(\d+)/.exec(readFileSync(lab.source.kubeconfig, 'utf8'))?.[1],
@@ -249,7 +249,7 @@ describe('losing things', () => {
     expect(kept).toBe('kept');
   });
 
-  test('of a lab whose owner gets SIGKILL half-way nothing is left running, and the next command clears its files', async () => {
+  test('a lab whose owner is killed during startup leaves no processes, and the next command removes its files', async () => {
     const environment = { ...process.env, ANTIPODE_LAB_DIR: scratch };
     const directory = join(scratch, 'doomed');
     const supervisor = fileURLToPath(new URL('../../../hack/lab/supervisor.ts', import.meta.url));
@@ -290,7 +290,7 @@ async function apply(cluster: LabCluster, object: object): Promise<void> {
   await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(object) });
 }
 
-/** kubectl with another kubeconfig: of two flags the later one counts. */
+/** Runs kubectl with another kubeconfig. The last `--kubeconfig` flag wins. */
 async function as(kubeconfig: string, args: readonly string[]): Promise<string> {
   const path = join(scratch, 'kubeconfig');
   writeFileSync(path, kubeconfig);
@@ -330,7 +330,7 @@ function tcp(port: number): Promise<'open' | 'refused'> {
   });
 }
 
-/** What add-ons run beside a cluster may have its kubeconfig in their command line; its own servers work in its folder. */
+/** Lists a cluster's own servers by working directory. Add-ons may also have its kubeconfig in their command line. */
 function workingIn(directory: string): readonly string[] {
   return processesOf(directory)
     .filter(({ pid }) =>
@@ -342,7 +342,7 @@ function workingIn(directory: string): readonly string[] {
     .map(({ command }) => command);
 }
 
-/** Processes that work in the folder or have it in their command line. */
+/** Lists the processes that have the directory as their working directory or in their command line. */
 function processesOf(directory: string): readonly { readonly pid: string; readonly command: string }[] {
   return readdirSync('/proc')
     .filter((entry) => /^\d+$/.test(entry))
@@ -361,10 +361,10 @@ function inside(directory: string, path: string): boolean {
   return path === directory || path.startsWith(`${directory}/`);
 }
 
-/** Empty for a process that ended while it was looked at. */
-function read(look: () => string): string {
+/** Returns an empty string if the process exited while it was being read. */
+function read(readEntry: () => string): string {
   try {
-    return look();
+    return readEntry();
   } catch {
     return '';
   }
@@ -419,7 +419,7 @@ function loadBalancer(called: string): object {
   };
 }
 
-/** A global name as the objective cluster owns it. */
+/** Builds a Service whose annotations make external-dns publish a record from the objective cluster. */
 function name(host: string, target: string): object {
   return {
     apiVersion: 'v1',

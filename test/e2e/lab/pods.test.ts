@@ -1,4 +1,4 @@
-/** Pods of the lab that are more than a status: those that run, and those that answer. */
+/** Tests the lab's Pods that are more than a simulated status: those that run a command or serve requests. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -18,7 +18,7 @@ afterAll(async () => {
   await lab.source.kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
 });
 
-test('a probe really runs, and calls nobody where a policy forbids it, unless the network ignores policies', async () => {
+test('a probe Pod runs, and a NetworkPolicy blocks its egress unless the cluster ignores policies', async () => {
   await apply(lab.source, probe('free'));
   expect(await endOf('free')).toEqual({ phase: 'Succeeded' });
 
@@ -36,7 +36,7 @@ test('a probe really runs, and calls nobody where a policy forbids it, unless th
   expect(await endOf('ignored')).toEqual({ phase: 'Succeeded' });
 });
 
-test('a Pod answers through its Service when it names a port of this machine, and refuses at once when it names none', async () => {
+test('a Pod annotated with a local port serves through its Service, and any other Pod refuses connections', async () => {
   const server = createServer((request, response) => response.end(`web at ${request.url}`));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
@@ -51,14 +51,14 @@ test('a Pod answers through its Service when it names a port of this machine, an
     });
   }
 
-  await vi.waitFor(async () => expect(await ask('services/answers:80')).toBe('web at /orders'), WAIT);
-  await vi.waitFor(() => expect(ask('services/silent:80')).rejects.toThrow(/connection refused/), WAIT);
-  expect(await ask('pods/answers:8080')).toBe('web at /orders');
+  await vi.waitFor(async () => expect(await getOrders('services/answers:80')).toBe('web at /orders'), WAIT);
+  await vi.waitFor(() => expect(getOrders('services/silent:80')).rejects.toThrow(/connection refused/), WAIT);
+  expect(await getOrders('pods/answers:8080')).toBe('web at /orders');
 
   server.close();
 });
 
-async function ask(what: string): Promise<string> {
+async function getOrders(what: string): Promise<string> {
   return lab.source.kubectl(['get', '--raw', `/api/v1/namespaces/${NAMESPACE}/${what}/proxy/orders`]);
 }
 

@@ -1,4 +1,4 @@
-/** Programs beside the clusters, through the control socket as every attached test uses it. */
+/** Tests running programs in the lab through the control socket, which every attached test uses. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { afterEach, beforeAll, expect, test } from 'vitest';
@@ -6,10 +6,10 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 
 const NAME = 'lab-test-program';
-/** Tells its environment, starts a child and waits for it. */
+/** Prints its environment, starts a child process and waits for it. */
 const SCRIPT = 'echo "$GREETING from $HOME"; sleep 600 & echo "child $!"; wait';
 
-const PATIENCE = { timeout: 60_000 };
+const WAIT = { timeout: 60_000 };
 
 let lab: Lab;
 beforeAll(async () => {
@@ -19,36 +19,36 @@ afterEach(() => lab.program(NAME).kill());
 
 const run = () => lab.run(NAME, ['/bin/sh', '-c', SCRIPT], { GREETING: 'hello' });
 
-test('a program gets its environment and nothing of ours, and its own pid is told', async () => {
+test('a program gets only its own environment, and its PID is returned', async () => {
   const { pid, logFile } = await run();
 
-  await expect.poll(() => log(logFile), PATIENCE).toContain(`hello from ${lab.directory}\n`);
+  await expect.poll(() => log(logFile), WAIT).toContain(`hello from ${lab.directory}\n`);
   expect(commandOf(pid)).toContain(SCRIPT);
   expect(environmentOf(pid).filter((name) => !['GREETING', 'HOME', 'PWD'].includes(name))).toEqual([]);
 });
 
-test('a killed program is gone with its children, and started again does the same anew', async () => {
+test('killing a program also kills its children, and it can be restarted', async () => {
   const first = await run();
-  await expect.poll(() => childrenIn(first.logFile), PATIENCE).toHaveLength(1);
+  await expect.poll(() => childrenIn(first.logFile), WAIT).toHaveLength(1);
   const earlier = greetings(first.logFile);
 
   await lab.program(NAME).kill();
 
   const gone = [first.pid, ...childrenIn(first.logFile)];
-  await expect.poll(() => gone.map(commandOf), PATIENCE).toEqual(['', '']);
+  await expect.poll(() => gone.map(commandOf), WAIT).toEqual(['', '']);
   const second = await lab.program(NAME).start();
   expect(second.pid).not.toBe(first.pid);
-  await expect.poll(() => greetings(first.logFile), PATIENCE).toBe(earlier + 1);
+  await expect.poll(() => greetings(first.logFile), WAIT).toBe(earlier + 1);
 });
 
-test('a program that runs is not started twice', async () => {
+test('a running program is not started twice', async () => {
   const { pid } = await run();
 
   expect(await lab.program(NAME).start()).toMatchObject({ pid });
   await expect(run()).rejects.toThrow(`a program called ${NAME} is running already`);
 });
 
-test('a client of a cluster starts anew when that comes back, and not while it stays up', async () => {
+test('a client of a cluster is restarted only when that cluster restarts', async () => {
   const { pid } = await lab.run(NAME, ['/bin/sh', '-c', SCRIPT, `--kubeconfig=${lab.source.kubeconfig}`]);
   await lab.source.start();
   expect(commandOf(pid)).toContain(SCRIPT);
@@ -60,13 +60,13 @@ test('a client of a cluster starts anew when that comes back, and not while it s
   await expect(run()).rejects.toThrow('is running already');
 });
 
-test('a program that ends at once is an error that shows what it said', async () => {
+test('a program that exits immediately causes an error with its output', async () => {
   const start = lab.run(NAME, [`/no/such/${basename(NAME)}`]);
 
   await expect(start).rejects.toThrow(/no such file/);
 });
 
-test('a program that was never run is named, with those that were', async () => {
+test('an unknown program name is rejected with the known names, and so is an invalid name', async () => {
   await run();
 
   await expect(lab.program('nobody').stop()).rejects.toThrow(/no program nobody: only .*lab-test-program/);
@@ -77,7 +77,7 @@ const log = (file: string): string => readFileSync(file, 'utf8');
 
 const greetings = (file: string): number => log(file).split('hello').length - 1;
 
-/** Of the last start. */
+/** Returns the child PIDs logged since the last start. */
 function childrenIn(file: string): readonly number[] {
   const last = log(file).split('hello').at(-1) ?? '';
   return [...last.matchAll(/child (\d+)/g)].map((match) => Number(match[1]));
