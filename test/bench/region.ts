@@ -1,6 +1,6 @@
 /**
- * `make bench-region`: kills a region with many shops, which fail over automatically. Compares the total time with plain
- * `kubectl apply`, and the highest-priority shops with a single failover. Exits with 1 if a limit is exceeded.
+ * `make bench-region`: kills a region with many shops, which fail over automatically. Compares the total time with
+ * plain `kubectl apply`, and the highest-priority shops with a single failover. Exits with 1 if a limit is exceeded.
  */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
