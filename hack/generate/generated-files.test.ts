@@ -27,7 +27,7 @@ describe('generated files', () => {
     expect(await findStale(root, files, directories)).toEqual([{ path: 'out/a.yaml', why: 'is missing' }]);
   });
 
-  it('are stale when changed by hand or left behind by a kind that is gone', async () => {
+  it('are stale when edited manually or left over from a removed kind', async () => {
     await writeGenerated(root, files, directories);
     await writeFile(path.join(root, 'out/a.yaml'), 'b');
     await writeFile(path.join(root, 'out/gone.yaml'), '');
@@ -38,7 +38,7 @@ describe('generated files', () => {
     ]);
   });
 
-  it('replace what was there, and leave files of another ending alone', async () => {
+  it('replace existing files, and leave files with another extension unchanged', async () => {
     await writeGenerated(root, files, directories);
     await writeFile(path.join(root, 'out/gone.yaml'), '');
     await writeFile(path.join(root, 'out/README.md'), 'mine');

@@ -15,14 +15,14 @@ describe('readinessPage', () => {
     fields: SIGNAL_FIELDS,
   });
 
-  it('has a row for each rule, and each rule a sentence', () => {
+  it('has a row for each rule, and each rule has a description', () => {
     for (const { kinds, description: sentence } of kindReadiness) {
       expect(sentence).toMatch(/^[A-Z].*\.$/);
       expect(page).toContain(`| ${kinds.map((kind) => `\`${kind}\``).join(', ')} | ${sentence} |`);
     }
   });
 
-  it('names the signs of custom resources', () => {
+  it('lists the readiness signals of custom resources', () => {
     expect(page).toContain('| `Cluster.postgresql.cnpg.io` | `status.phase` is `Cluster in healthy state` |');
     expect(page).toContain(
       '| `RabbitmqCluster.rabbitmq.com` | the conditions `AllReplicasReady`, `ClusterAvailable` |',

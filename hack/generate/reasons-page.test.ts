@@ -13,7 +13,7 @@ describe('reasonsPage', () => {
 describe.each(catalogues.map(({ kind, reasons }) => [kind, reasons] as const))(
   'The reasons of %s',
   (_kind, reasons) => {
-    it('are words that a condition may carry', () => {
+    it('are valid condition reasons', () => {
       for (const reason of Object.keys(reasons)) expect(reason).toMatch(/^[A-Z][A-Za-z0-9]{1,127}$/);
     });
 

@@ -12,16 +12,16 @@ function page(): string {
 describe('referencePage', () => {
   it('shows path, type, default, meaning and limits of a field', () => {
     expect(page()).toContain(
-      '| `replication.keep` | integer | `5` | Newest recovery points kept. Value: 1 to 100. |',
+      '| `replication.keep` | integer | `5` | Number of most recent recovery points to keep. Value: 1 to 100. |',
     );
   });
 
-  it('marks what is required and says what admission refuses', () => {
+  it('marks required fields and quotes their validation errors', () => {
     const line = page()
       .split('\n')
       .find((text) => text.startsWith('| `objectives.rpo` *'));
 
-    expect(line).toContain('Must be 1s or longer.');
+    expect(line).toContain('Validation error: "must be 1s or longer".');
   });
 
   it('does not repeat the spec where a status holds a copy of it', () => {
@@ -35,7 +35,7 @@ describe('referencePage', () => {
 });
 
 describe('table', () => {
-  it('keeps a bar in a cell from ending it', () => {
+  it('escapes a pipe character in a cell', () => {
     expect(table(['a'], [['x|y']])).toBe('| a |\n| --- |\n| x\\|y |');
   });
 });

@@ -21,7 +21,7 @@ function kindOf(spec: z.ZodType): KindDefinition {
 }
 
 describe('toCrd', () => {
-  it('makes one version, served and stored, with status subresource, columns, short names and category', () => {
+  it('generates one version, served and stored, with status subresource, columns, short names and category', () => {
     const result = toCrd(kindOf(z.object({ on: z.boolean() })));
 
     expect(result).toMatchObject({
@@ -61,7 +61,7 @@ describe('toCrd', () => {
     });
   });
 
-  it('names kind, part and field of what is not structural', () => {
+  it('reports the kind, part and path of a non-structural field', () => {
     const result = toCrd(kindOf(z.object({ size: z.number() })));
 
     expect(result).toMatchObject({ kind: 'refused', findings: [{ path: 'Widget.spec.size' }] });
@@ -69,11 +69,14 @@ describe('toCrd', () => {
 });
 
 describe.each(kinds.map((kind) => [kind.kind, kind] as const))('%s', (_name, definition) => {
-  it('explains every field of its spec and status', () => {
+  it('describes every field of its spec and status', () => {
     const schemas = schemasOf(definition);
     if (schemas.kind === 'refused') throw new Error(JSON.stringify(schemas.findings));
 
-    expect([...unexplained(schemas.spec, 'spec'), ...unexplained(schemas.status, 'status')]).toEqual([]);
+    expect([
+      ...undescribedFields(schemas.spec, 'spec'),
+      ...undescribedFields(schemas.status, 'status'),
+    ]).toEqual([]);
   });
 
   it('shows only columns whose path begins at metadata, spec or status', () => {
@@ -81,10 +84,12 @@ describe.each(kinds.map((kind) => [kind.kind, kind] as const))('%s', (_name, def
   });
 });
 
-function unexplained(schema: StructuralSchema, path: string): string[] {
+function undescribedFields(schema: StructuralSchema, path: string): string[] {
   const children = Object.entries(schema.properties ?? {}).flatMap(([name, field]) => [
     ...(field.description === undefined ? [`${path}.${name}`] : []),
-    ...unexplained(field, `${path}.${name}`),
+    ...undescribedFields(field, `${path}.${name}`),
   ]);
-  return schema.items === undefined ? children : [...children, ...unexplained(schema.items, `${path}[]`)];
+  return schema.items === undefined
+    ? children
+    : [...children, ...undescribedFields(schema.items, `${path}[]`)];
 }

@@ -3,7 +3,7 @@ import { patternProblem } from './regular-expression.ts';
 
 describe('patternProblem', () => {
   it.each([/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/, /^(?:\d{1,3}\.){3}$/, /^\/[^\0]*$/, /^\\1$/])(
-    'finds nothing in %s',
+    'accepts %s',
     (pattern) => {
       expect(patternProblem(pattern.source)).toBeUndefined();
     },

@@ -19,7 +19,7 @@ function findings(schema: z.ZodType): string[] {
 }
 
 describe('toStructural keeps', () => {
-  it('descriptions, defaults and what is required', () => {
+  it('descriptions, defaults and required fields', () => {
     const schema = z.object({
       mode: z.enum(['Manual', 'Automatic']).default('Manual').describe('Who decides.'),
       name: z.string().max(63),
@@ -75,14 +75,14 @@ describe('toStructural keeps', () => {
     });
   });
 
-  it('a list keyed by a field that its items always have, be it by a default', () => {
+  it('a list keyed by a field that its items always have, even if through a default', () => {
     const keyed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name', 'port'] };
     const item = z.object({ name: z.string().max(63), port: z.int().default(80) });
 
     expect(accepted(z.array(item).max(8).meta(keyed))).toMatchObject({ maxItems: 8, ...keyed });
   });
 
-  it('a pattern, unless a rule says the same in words', () => {
+  it('a pattern, unless a CEL rule with a message replaces it', () => {
     const worded = { 'x-kubernetes-validations': [{ rule: "self.matches(r'^a$')", message: 'must be a' }] };
 
     expect(accepted(z.string().max(3).regex(/^a$/))).toMatchObject({ pattern: '^a$' });
@@ -95,7 +95,7 @@ describe('toStructural keeps', () => {
 });
 
 describe('toStructural, for a status,', () => {
-  it('leaves out defaults and rules, and keeps the pattern', () => {
+  it('omits defaults and rules, and keeps the pattern', () => {
     const rules = { 'x-kubernetes-validations': [{ rule: "self.matches(r'^a$')", message: 'must be a' }] };
     const schema = z.object({ name: z.string().max(3).regex(/^a$/).meta(rules).default('a') });
 
@@ -108,13 +108,13 @@ describe('toStructural, for a status,', () => {
 
 describe('toStructural refuses', () => {
   it.each([
-    ['a text without a limit', z.string(), 'is a text without maxLength'],
+    ['a string without a limit', z.string(), 'is a text without maxLength'],
     ['a map without a limit', z.record(z.string(), z.string().max(1)), 'is a map without maxProperties'],
     ['a list without a limit', z.array(z.boolean()).meta(list), 'is a list without maxItems'],
-    ['a list that does not say how it is merged', z.array(z.boolean()).max(1), 'how it is merged'],
+    ['a list without a list type', z.array(z.boolean()).max(1), 'how it is merged'],
     ['floating point', z.number(), 'is a floating point number'],
     ['alternatives', z.union([z.object({}), z.boolean()]), 'anyOf has no place in a structural schema'],
-    ['two patterns on one text', z.string().max(9).regex(/^a$/).regex(/^b$/), 'allOf has no place'],
+    ['two patterns on one string', z.string().max(9).regex(/^a$/).regex(/^b$/), 'allOf has no place'],
     ['closed objects', z.strictObject({}), 'additionalProperties: false is not structural'],
     ['an exclusive bound', z.int().gt(0), 'exclusiveMinimum has no place'],
     ['a format that is not checked', z.url().max(9), 'has the format uri, which API servers ignore'],
@@ -159,7 +159,7 @@ describe('toStructural refuses', () => {
     expect(findings(schema)).toContainEqual(expect.stringContaining('has no place in a structural schema'));
   });
 
-  it('naming every finding with its path, also inside lists and maps', () => {
+  it('and reports every finding with its path, also inside lists and maps', () => {
     const schema = z.object({
       probes: z
         .array(z.object({ url: z.string() }))

@@ -10,14 +10,14 @@ const utf16 = (mark: string, order: 'LE' | 'BE'): Buffer => {
 test.each([
   ['UTF-8', Buffer.from(text)],
   ['UTF-8 with a byte order mark and CR LF', Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`)],
-  ['UTF-16, little end first, with a mark', utf16('\uFEFF', 'LE')],
-  ['UTF-16, big end first, with a mark', utf16('\uFEFF', 'BE')],
-  ['UTF-16, little end first', utf16('', 'LE')],
-  ['UTF-16, big end first', utf16('', 'BE')],
-])('a text saved as %s is read as it was written', (_, bytes) => {
+  ['UTF-16LE with a byte order mark', utf16('\uFEFF', 'LE')],
+  ['UTF-16BE with a byte order mark', utf16('\uFEFF', 'BE')],
+  ['UTF-16LE', utf16('', 'LE')],
+  ['UTF-16BE', utf16('', 'BE')],
+])('text saved as %s is decoded unchanged', (_, bytes) => {
   expect(decodeText(bytes)).toBe(text);
 });
 
-test('an empty file is an empty text', () => {
+test('an empty file decodes to an empty string', () => {
   expect(decodeText(new Uint8Array())).toBe('');
 });

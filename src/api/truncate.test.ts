@@ -11,13 +11,13 @@ const anyText = fc
   .tuple(fc.constantFrom('E', '🦌', 'é'), fc.nat({ max: 9000 }))
   .map(([one, times]) => one.repeat(times));
 
-it('leaves a status as it is when all its texts have room', () => {
+it('leaves a status unchanged when all its strings fit', () => {
   const status = { phase: 'Protected' as const, replication: { lastMessage: 'all well' } };
 
   expect(truncateToSchema(drScenarioStatus, status)).toEqual(status);
 });
 
-it('cuts a text that is too long, and shows that it did', () => {
+it('truncates a string that is too long, and adds an ellipsis', () => {
   const { replication } = truncateToSchema(drScenarioStatus, {
     replication: { lastMessage: 'E'.repeat(5000) },
   });
@@ -25,7 +25,7 @@ it('cuts a text that is too long, and shows that it did', () => {
   expect(replication?.lastMessage).toBe(`${'E'.repeat(4095)}…`);
 });
 
-it('cuts no name, time or fixed value: it would mean another one', () => {
+it('never truncates a name, timestamp or enum value, which would change its meaning', () => {
   const schema = z.object({
     name: z
       .string()
@@ -39,12 +39,12 @@ it('cuts no name, time or fixed value: it would mean another one', () => {
   expect(truncateToSchema(schema, strange)).toEqual(strange);
 });
 
-it('cuts no character in halves', () => {
+it('never splits a surrogate pair', () => {
   expect(truncate(`${'a'.repeat(8)}🦌b`, 10)).toBe(`${'a'.repeat(8)}…`);
   expect(truncate(`${'a'.repeat(7)}🦌bc`, 10)).toBe(`${'a'.repeat(7)}🦌…`);
 });
 
-it('makes of texts of any length a status that is within its schema', () => {
+it('produces a valid status from strings of any length', () => {
   fc.assert(
     fc.property(anyText, (message) => {
       const conditions = [

@@ -15,8 +15,8 @@ describe('completion', () => {
   it.each<[string, readonly string[], readonly string[]]>([
     ['commands', ['re'], ['restore', 'resume', 'retry', 'report', 'restic', ':4']],
     ['scenarios', ['status', ''], ['shop', 'blog', ':4']],
-    ['scenarios that begin so', ['test', '--reason', 'audit', 'b'], ['blog', ':4']],
-    ['none of another namespace', ['test', '-n', 'other', ''], [':4']],
+    ['scenarios with the typed prefix', ['test', '--reason', 'audit', 'b'], ['blog', ':4']],
+    ['no scenarios from another namespace', ['test', '-n', 'other', ''], [':4']],
     ['options', ['points', 'shop', '--kub'], ['--kubeconfig', ':4']],
     ['values of an option', ['graph', 'shop', '-o', 'm'], ['mermaid', ':4']],
     ['files', ['report', 'verify', ''], [':0']],
@@ -25,7 +25,7 @@ describe('completion', () => {
     expect(await candidates(...words)).toEqual(expected);
   });
 
-  it('says nothing when the cluster cannot be asked', async () => {
+  it('offers nothing and prints no error when the cluster cannot be queried', async () => {
     const world = { objective, options: { forbidden: ['DRScenario'] } };
 
     expect(await run(['__complete', 'status', ''], world)).toMatchObject({

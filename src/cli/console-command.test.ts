@@ -39,7 +39,7 @@ function start(options: ConsoleOptions, pages: readonly string[] = ['index.html'
 }
 
 describe('console', () => {
-  it('prints its address, opens the browser with another that works once, and runs until it is stopped', async () => {
+  it('prints its URL, opens the browser with a one-time URL, and runs until it is stopped', async () => {
     const { url, opened, outcome, stop } = start({ open: true });
 
     const statuses: number[] = [];
@@ -52,7 +52,7 @@ describe('console', () => {
     expect(await outcome).toMatchObject({ kind: 'done' });
   });
 
-  it('opens no browser with --no-open, and says when its port is taken', async () => {
+  it('opens no browser with --no-open, and reports a port that is in use', async () => {
     const first = start({ open: false });
     const port = Number(new URL(await first.url).port);
 
@@ -65,14 +65,14 @@ describe('console', () => {
     await first.outcome;
   });
 
-  it('says when its pages are not there', async () => {
+  it('reports that its files are not installed', async () => {
     expect(await start({ open: true }, []).outcome).toMatchObject({
       kind: 'problem',
       message: expect.stringContaining('npm run build'),
     });
   });
 
-  it.each(['x', '-1', '65536', ''])('does not take "%s" for a port', async (port) => {
+  it.each(['x', '-1', '65536', ''])('rejects "%s" as a port', async (port) => {
     expect(await run(['console', `--port=${port}`])).toMatchObject({ code: 2 });
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { run, scenario } from '../../test/support/cli/program.ts';
 import { anObject } from '../../test/support/objects.ts';
+import { plan } from '../../test/support/report/execution.ts';
 import type { KubeObject } from '../api/object.ts';
 
 const step = { id: 'restore/Deployment.apps/shop/web', kind: 'Restore', phase: 'Running' };
@@ -12,10 +13,10 @@ const execution = (name: string, status: object, spec: object = {}): KubeObject 
   });
 const running = execution('shop-1', { phase: 'Running', steps: [step] }, { control: { retry: 2 } });
 
-const say = (args: readonly string[], ...executions: readonly KubeObject[]) =>
+const runWith = (args: readonly string[], ...executions: readonly KubeObject[]) =>
   run(args, { objective: [scenario(), ...executions] });
 
-describe('people in control', () => {
+describe('execution control commands', () => {
   it.each([
     [['pause', 'shop'], { paused: true }],
     [['resume', 'shop-1'], { paused: false }],
@@ -26,30 +27,40 @@ describe('people in control', () => {
       { skip: [{ step: step.id, comment: 'not needed' }] },
     ],
   ])('antipode %j', async (args, control) => {
-    const { code, stderr, objective } = await say(args, execution('old', { phase: 'Failed' }), running);
+    const { code, stderr, objective } = await runWith(args, execution('old', { phase: 'Failed' }), running);
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(objective.patches).toEqual([{ spec: { control } }]);
   });
 
-  it('approve lets an execution begin that waits for it, and no other', async () => {
+  it('approve applies only to an execution that requires approval', async () => {
     const waiting = execution('shop-2', { phase: 'Pending' }, { approval: 'Required' });
 
-    expect((await say(['approve', 'shop'], waiting)).objective.patches).toEqual([
+    expect((await runWith(['approve', 'shop'], waiting)).objective.patches).toEqual([
       { spec: { control: { approved: true } } },
     ]);
-    expect(await say(['approve', 'shop'], running)).toMatchObject({
+    expect(await runWith(['approve', 'shop'], running)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('needs no approval'),
+      stderr: expect.stringContaining('does not require approval'),
     });
   });
 
+  it.each(['switch-dns', 'move-names'])('%s approves the DNS cutover', async (command) => {
+    const waiting = execution('shop-2', { phase: 'Running', plan: { ...plan, namesOnRequest: true } });
+
+    const { code, stdout, stderr, objective } = await runWith([command, 'shop'], waiting);
+
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+    expect(stdout).toContain('shop-2 will switch each DNS record');
+    expect(objective.patches).toEqual([{ spec: { control: { moveNames: true } } }]);
+  });
+
   it.each([
-    [['pause', 'crm'], 'there is no execution of that name or scenario'],
-    [['retry', 'old'], 'a new one goes on from what is there'],
-    [['skip', 'shop', 'prepare', '--comment', 'x'], `these are: ${step.id}`],
-  ])('antipode %j says what can be done instead', async (args, message) => {
-    const { code, stderr, objective } = await say(args, execution('old', { phase: 'Failed' }), running);
+    [['pause', 'crm'], 'no execution has that name or scenario'],
+    [['retry', 'old'], 'Start a new execution; it continues from the current state'],
+    [['skip', 'shop', 'prepare', '--comment', 'x'], `Steps that can: ${step.id}`],
+  ])('antipode %j fails with an explanation', async (args, message) => {
+    const { code, stderr, objective } = await runWith(args, execution('old', { phase: 'Failed' }), running);
 
     expect(code).toBe(1);
     expect(stderr).toContain(message);

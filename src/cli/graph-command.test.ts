@@ -15,12 +15,12 @@ describe('antipode graph', () => {
     expect(objective).toMatchObject({ writes: [], dryRuns: [], closed: true });
   });
 
-  it('shows that of a later point, which has the same, and refuses that of an earlier one', async () => {
+  it('shows the unchanged graph for a later point, and rejects an earlier or unknown point', async () => {
     const later = await run(['graph', 'shop', '--point', 'later']);
     const earlier = await run(['graph', 'shop', '--point', 'earlier']);
     const none = await run(['graph', 'shop', '--point', 'other']);
 
-    expect(later).toMatchObject({ code: 0, stderr: expect.stringContaining('has not changed since') });
+    expect(later).toMatchObject({ code: 0, stderr: expect.stringContaining('is unchanged since') });
     expect(earlier).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('antipode/points/earlier.json'),
@@ -31,7 +31,7 @@ describe('antipode graph', () => {
     });
   });
 
-  it('tells later from earlier by their count, where a clock that was ahead has dated them otherwise', async () => {
+  it('orders points by sequence number when clock skew has reversed their timestamps', async () => {
     const counts: Readonly<Record<string, number>> = { later: 1, [point.name]: 2, earlier: 3 };
     const recoveryPoints = status.recoveryPoints.map((one) => ({ ...one, sequence: counts[one.name] }));
     const objects = [scenario({ status: { ...status, recoveryPoints } }), await published({ sequence: 2 })];
@@ -42,7 +42,7 @@ describe('antipode graph', () => {
     expect([refused.code, shown.code]).toEqual([1, 0]);
   });
 
-  it('says when the published graph is older than the newest point', async () => {
+  it('warns when the published graph is older than the newest point', async () => {
     const graph = { ...status.graph, objects: 12 };
     const objects = [scenario({ status: { ...status, graph } }), await published()];
 
@@ -52,7 +52,7 @@ describe('antipode graph', () => {
     expect(stderr).toContain('note: the newest recovery point has 12 objects');
   });
 
-  it('passes on what the operator warns of', async () => {
+  it("prints the operator's warnings", async () => {
     const graph = { ...status.graph, warnings: ['a doubtful dependency was not followed'] };
     const objects = [scenario({ status: { ...status, graph } }), await published()];
 

@@ -14,7 +14,7 @@ const choose = (environment: { KUBECONFIG?: string; HOME?: string }, kubeconfig?
   chooseConnection({ kubeconfig, context, environment, read: async (path) => files[path] }, now);
 
 describe('the kubeconfig', () => {
-  it('is the one of the command line, else the first of KUBECONFIG that exists, else that of the home', async () => {
+  it('comes from --kubeconfig, else the first existing file in KUBECONFIG, else the home directory', async () => {
     const found = { kind: 'connection', connection: { host: 'objective.example:6443' }, namespace: 'dr' };
 
     expect(await choose({}, '/second')).toMatchObject(found);
@@ -22,7 +22,7 @@ describe('the kubeconfig', () => {
     expect(await choose({ KUBECONFIG: '', HOME: '/home/me' })).toMatchObject(found);
   });
 
-  it('is used with the context of the command line, and its namespace', async () => {
+  it('is used with the context from --context and the namespace of that context', async () => {
     expect(await choose({}, '/second', 'elsewhere')).toMatchObject({
       context: 'elsewhere',
       namespace: 'other',
@@ -30,11 +30,15 @@ describe('the kubeconfig', () => {
   });
 
   it.each<[string, Parameters<typeof choose>, string]>([
-    ['not there', [{ KUBECONFIG: '/first' }], 'no kubeconfig at /first: pass --kubeconfig FILE'],
-    ['nowhere to be looked for', [{}], 'no kubeconfig: pass --kubeconfig FILE'],
+    ['missing', [{ KUBECONFIG: '/first' }], 'no kubeconfig at /first: pass --kubeconfig FILE'],
+    ['not configured anywhere', [{}], 'no kubeconfig: pass --kubeconfig FILE'],
     ['not YAML', [{}, '/broken'], 'kubeconfig /broken: not valid YAML (line 1)'],
-    ['without that context', [{}, '/second', 'x'], 'kubeconfig /second: current-context names a context'],
-  ])('is a problem with a remedy when it is %s', async (_, args, message) => {
+    [
+      'missing the requested context',
+      [{}, '/second', 'x'],
+      'kubeconfig /second: current-context names a context',
+    ],
+  ])('is reported with a remedy when it is %s', async (_, args, message) => {
     expect(await choose(...args)).toMatchObject({
       kind: 'problem',
       message: expect.stringContaining(message),

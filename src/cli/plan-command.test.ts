@@ -18,7 +18,7 @@ const bothNamespaces = { resources: { namespaces: ['shop', 'shop-data'] } };
 describe('antipode plan', () => {
   const planned = ['plan', '-f', 'new.yaml'];
 
-  it('says what a further namespace would add, and writes nothing anywhere', async () => {
+  it('shows the objects that another namespace would add, and writes to no cluster', async () => {
     const { code, stdout, stderr, objective, source } = await run(planned, { files: fileOf(bothNamespaces) });
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -35,22 +35,22 @@ describe('antipode plan', () => {
         + Namespace/shop-data           70 B   holds 3 objects of the plan
 
       Dependencies: +5, -0
-        + ConfigMap/shop-data/settings needs Namespace/shop-data, being in it
+        + ConfigMap/shop-data/settings needs Namespace/shop-data (its namespace)
         + Deployment/shop-data/second needs ConfigMap/shop-data/settings
             Deployment/shop-data/second spec.template.spec.volumes[0].configMap.name (volume-config-map)
-        + Deployment/shop-data/second needs Namespace/shop-data, being in it
+        + Deployment/shop-data/second needs Namespace/shop-data (its namespace)
         + Deployment/shop-data/worker needs ConfigMap/shop-data/settings
             Deployment/shop-data/worker spec.template.spec.volumes[0].configMap.name (volume-config-map)
-        + Deployment/shop-data/worker needs Namespace/shop-data, being in it
+        + Deployment/shop-data/worker needs Namespace/shop-data (its namespace)
 
       Longest path: 2 units -> 3 units
         before: Namespace/shop → Deployment/shop/web
         after: Namespace/shop-data → ConfigMap/shop-data/settings → Deployment/shop-data/second
 
       Objectives
-        RPO 5m: a capture would take about 5s, going by the last one: short enough
-        RTO 10m: predicted now 22s (p50), 1m41s (p95), then 22s (p50), 1m42s (p95); this rests on what is
-          usual for such objects: nothing was measured yet
+        RPO 5m: a capture would take about 5s, based on the last one: short enough
+        RTO 10m: predicted now 22s (p50), 1m41s (p95), then 22s (p50), 1m42s (p95); based on built-in
+          estimates: nothing was measured yet
       "
     `);
     expect(objective).toMatchObject({ writes: [], closed: true });
@@ -58,7 +58,7 @@ describe('antipode plan', () => {
     expect(source).toMatchObject({ writes: [], dryRuns: [], closed: true });
   });
 
-  it('says what an exclusion would drop, and who will miss it', async () => {
+  it('shows the objects that an exclusion would drop, with the reason', async () => {
     const files = fileOf({ resources: { namespaces: ['shop'], exclude: ['Secret/shop/token'] } });
 
     const { code, stdout } = await run(planned, { files });
@@ -67,7 +67,7 @@ describe('antipode plan', () => {
     expect(stdout).toMatch(/^ {2}- Secret\/shop\/token .*excluded by spec\.resources/m);
   });
 
-  it('says that what is planned is too large for one execution, and what to do', async () => {
+  it('reports a scenario that is too large for one execution, with a remedy', async () => {
     const source = [
       anObject('Namespace', 'shop'),
       ...Array.from({ length: 2100 }, (_, index) => aWorkload('Deployment', `shop/w${index}`)),
@@ -77,18 +77,18 @@ describe('antipode plan', () => {
 
     expect(code).toBe(0);
     expect(stdout).toContain(
-      'No failover could be started: spec.resources: an execution would have 2103 steps, more than the 2048 that one can hold (split the scenario',
+      'A failover could not start: spec.resources: an execution would have 2103 steps, more than the limit of 2048 (split the scenario',
     );
   });
 
-  it('says that nothing would change, when nothing would', async () => {
+  it('reports no change for an identical spec', async () => {
     const { stdout } = await run(planned, { files: fileOf({}) });
 
     expect(stdout).toContain('Spec: no change');
     expect(stdout).toContain('the same objects in the same order');
   });
 
-  it('shows the change of the spec only, and says so, when the kubeconfig of the source may not be read', async () => {
+  it('shows only the spec changes, with a note, when reading the source kubeconfig is forbidden', async () => {
     const world = { files: fileOf(bothNamespaces), options: { forbidden: ['Secret'] } };
 
     const { code, stdout, stderr } = await run(planned, world);
@@ -96,7 +96,7 @@ describe('antipode plan', () => {
     expect(code).toBe(0);
     expect(stdout).toContain('resources.namespaces  + shop-data');
     expect(stdout).not.toContain('Objects');
-    expect(stderr).toContain('is not known, because the source cannot be read from here');
+    expect(stderr).toContain('is unknown, because the source cannot be read from here');
   });
 
   it('counts everything as new for a scenario that does not exist yet', async () => {
@@ -109,7 +109,7 @@ describe('antipode plan', () => {
     expect(stdout).toMatch(/^Objects: 0 -> 3/m);
   });
 
-  it('compares with the published graph, and says so, when what is in force cannot be found any more', async () => {
+  it('compares with the published graph, with a note, when the current source region no longer exists', async () => {
     const old = scenario({ spec: { ...spec, source: { region: 'gone' } } });
     const objective = [old, region('eu-west'), region('eu-north'), secret, await published()];
 
@@ -120,7 +120,7 @@ describe('antipode plan', () => {
     expect(stderr).toContain(`compared with recovery point ${point.name}`);
   });
 
-  it('exits with 1 for a spec that could not be put in order', async () => {
+  it('exits with 1 for a spec whose dependencies form a cycle', async () => {
     const edges = [{ before: 'Secret/shop/token', after: 'Namespace/shop' }];
 
     const { code, stdout, stderr } = await run(planned, { files: fileOf({ dependencies: { edges } }) });
@@ -130,23 +130,23 @@ describe('antipode plan', () => {
     expect(stderr).toContain('this would not be accepted: dependencies form a cycle');
   });
 
-  it('exits with 1 and the words of the API server when that refuses', async () => {
+  it('exits with 1 and the message of the API server when it rejects the scenario', async () => {
     const onApply = new KubeError('Invalid', 'spec.dns: no such zone', { cluster: 'objective' });
 
     const { code, stderr } = await run(planned, { files: fileOf({}), options: { onApply } });
 
     expect(code).toBe(1);
-    expect(stderr).toContain('the API server refuses this scenario: spec.dns: no such zone');
+    expect(stderr).toContain('the API server rejected this scenario: spec.dns: no such zone');
   });
 
-  it('goes on without validation by the API server when the user may not ask for it', async () => {
+  it('continues without server-side validation when the user lacks the permission', async () => {
     const denied = { cluster: 'objective', denial: 'rbac' } as const;
     const onApply = new KubeError('Forbidden', 'you may not patch drscenarios', denied);
 
     const { code, stderr } = await run(planned, { files: fileOf({}), options: { onApply } });
 
     expect(code).toBe(0);
-    expect(stderr).toContain('was not asked to validate');
+    expect(stderr).toContain('was not validated by the API server');
   });
 
   it.each<[string, Files, RegExp]>([
@@ -159,16 +159,16 @@ describe('antipode plan', () => {
     ['it is not YAML', { 'new.yaml': 'a: [' }, /not valid YAML \(line 1\)/],
     ['it has no scenario', { 'new.yaml': 'kind: ConfigMap' }, /has no DRScenario/],
     [
-      'its version is another',
+      'its apiVersion is different',
       fileOf({}, { apiVersion: 'antipode.dev/v2' }),
       /apiVersion: is antipode\.dev\/v2/,
     ],
     [
-      'the namespace is another',
+      'the namespace differs from --namespace',
       fileOf({}, { metadata: { name: 'shop', namespace: 'x' } }),
       /is x, but --namespace is dr/,
     ],
-  ])('exits with 1 and names what is wrong, when %s', async (_, files, message) => {
+  ])('exits with 1 and reports the problem when %s', async (_, files, message) => {
     const { code, stdout, stderr, objective } = await run([...planned, '-n', 'dr'], { files });
 
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
@@ -209,7 +209,7 @@ describe('antipode plan', () => {
     );
   });
 
-  it('has what transforms do in its JSON', async () => {
+  it('includes the effects of transforms in its JSON', async () => {
     const files = fileOf({ replication: { transforms } });
 
     const { stdout } = await run([...planned, '-o', 'json'], { files });
@@ -257,14 +257,18 @@ describe('antipode plan', () => {
       'spec.recovery.region is "eu-west", the same as spec.source.region',
     ],
     ['an objective of zero', { objectives: { rpo: '5m', rto: '0s' } }, 'spec.objectives.rto is "0s"'],
-    ['a rule that cannot be read', { dependencies: { rules: [brokenRule] } }, 'rules[0] ("queue"), match'],
+    ['a rule that cannot be parsed', { dependencies: { rules: [brokenRule] } }, 'rules[0] ("queue"), match'],
     ['edges that form a cycle', { dependencies: { edges: cycle } }, 'spec.dependencies.edges form a cycle'],
     [
       'an unknown time zone',
       { replication: { schedule: { exclusionWindows: [window] } } },
-      'there is no time zone Mars/Base',
+      'unknown time zone Mars/Base',
     ],
-    ['what the engine cannot do', { replication: velero }, 'spec.replication.volumes.strategy is VolSync'],
+    [
+      'a strategy that the engine does not support',
+      { replication: velero },
+      'spec.replication.volumes.strategy is VolSync',
+    ],
   ])(
     'exits with 1 for %s, as the operator would refuse it, whether or not the source can be read',
     async (_, changes, message) => {
@@ -281,18 +285,18 @@ describe('antipode plan', () => {
     },
   );
 
-  it('compares with what was published when the rules of the scenario that is there cannot be read', async () => {
+  it('compares with the published graph when the rules of the existing scenario cannot be parsed', async () => {
     const refused = scenario({ spec: { ...spec, dependencies: { rules: [brokenRule] } } });
     const objective = [refused, region('eu-west'), region('eu-north'), secret, await published()];
 
     const { code, stderr } = await run(planned, { files: fileOf({}), objective });
 
     expect(code).toBe(0);
-    expect(stderr).toContain(`compared with recovery point ${point.name}, not with the source of now (`);
+    expect(stderr).toContain(`compared with recovery point ${point.name} instead of the current source (`);
     expect(stderr).toContain('rules[0] ("queue"), match');
   });
 
-  it('has everything in its JSON', async () => {
+  it('prints the whole plan as JSON', async () => {
     const { code, stdout } = await run([...planned, '-o', 'json'], { files: fileOf(bothNamespaces) });
 
     expect(code).toBe(0);

@@ -51,7 +51,7 @@ describe('antipode points', () => {
   it.each([
     ['shop', 'has no recovery point yet'],
     ['nothing', 'no DRScenario dr/nothing'],
-  ])('exits with 1 where there is none: %s', async (name, message) => {
+  ])('exits with 1 if there is no recovery point: %s', async (name, message) => {
     const { code, stderr } = await run(['points', name], { objective: [scenario()] });
 
     expect(code).toBe(1);

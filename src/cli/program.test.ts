@@ -6,9 +6,9 @@ describe('antipode', () => {
     ['an unknown command', ['graphs']],
     ['an unknown option', ['graph', 'shop', '--colour']],
     ['no scenario', ['graph']],
-    ['an unknown form of output', ['graph', 'shop', '-o', 'svg']],
+    ['an unknown output format', ['graph', 'shop', '-o', 'svg']],
     ['no file', ['plan']],
-  ])('exits with 2 and says why, for %s', async (_, args) => {
+  ])('exits with 2 and prints an error for %s', async (_, args) => {
     const { code, stdout, stderr } = await run(args);
 
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
@@ -30,19 +30,23 @@ describe('antipode', () => {
     ],
     ['the context is unknown', { args: ['--context', 'x'] }, /current-context names a context that is not/],
     ['there is no such scenario', { objective: [] }, /no DRScenario dr\/shop .*choose its namespace with -n/],
-    ['there is no recovery point yet', { objective: [scenario({ status: {} })] }, /no recovery point yet/],
+    [
+      'there is no recovery point yet',
+      { objective: [scenario({ status: {} })] },
+      /no graph yet; it is published with the first recovery point/,
+    ],
     [
       'the graph was not published',
       { objective: [scenario()] },
       /ConfigMap dr\/antipode-graph-shop is missing/,
     ],
-    ['the user may not read it', { options: { forbidden: ['ConfigMap'] } }, /ask an administrator/],
+    ['the user may not read it', { options: { forbidden: ['ConfigMap'] } }, /ask a cluster administrator/],
     [
       'the context names another namespace',
       { args: ['--context', 'elsewhere'] },
       /no DRScenario other\/shop/,
     ],
-  ])('exits with 1 and says what to do, when %s', async (_, { args = [], ...world }, message) => {
+  ])('exits with 1 and explains the problem when %s', async (_, { args = [], ...world }, message) => {
     const { code, stdout, stderr } = await run(['graph', 'shop', ...args], world);
 
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });

@@ -5,13 +5,13 @@ import { anObject } from '../../test/support/objects.ts';
 import { anEnded } from '../../test/support/report/execution.ts';
 
 const { object, spec, status } = anEnded();
-const of = (changes: object = {}) => ({
+const withStatus = (changes: object = {}) => ({
   objective: [{ ...object, spec, status: { ...status, ...changes } }],
 });
 
 describe('antipode report', () => {
   it('prints the outcome of an execution', async () => {
-    const { code, stdout } = await run(['report', 'fire'], of());
+    const { code, stdout } = await run(['report', 'fire'], withStatus());
 
     expect(code).toBe(0);
     expect(stdout).toMatchInlineSnapshot(`
@@ -41,7 +41,7 @@ describe('antipode report', () => {
   });
 
   it('prints JSON, with secrets redacted', async () => {
-    const { stdout } = await run(['report', 'fire', '-o', 'json'], of());
+    const { stdout } = await run(['report', 'fire', '-o', 'json'], withStatus());
 
     expect(JSON.parse(stdout)).toMatchObject({
       execution: { name: 'fire' },
@@ -51,8 +51,8 @@ describe('antipode report', () => {
   });
 
   it.each([
-    ['fire', of({ phase: 'Running', progress: '3/9' }), /has not finished: 3\/9 steps/],
-    ['nothing', of(), /no DRExecution dr\/nothing/],
+    ['fire', withStatus({ phase: 'Running', progress: '3/9' }), /has not finished: 3\/9 steps/],
+    ['nothing', withStatus(), /no DRExecution dr\/nothing/],
   ])('exits with 1 if there is no report: %s', async (name, world, message) => {
     const { code, stderr } = await run(['report', name], world);
 
@@ -63,7 +63,7 @@ describe('antipode report', () => {
 
 describe('antipode report --download', () => {
   const stored = { state: 'Written', json: 'reports/fire.json', html: 'reports/fire.html' };
-  const execution = of({ evidence: { ...stored, configMap: 'antipode-report-fire' } });
+  const execution = withStatus({ evidence: { ...stored, configMap: 'antipode-report-fire' } });
   const pack = (text: string): string => gzipSync(text).toString('base64');
   const configMap = anObject('ConfigMap', 'dr/antipode-report-fire', {
     binaryData: { 'report.json.gz': pack('{"signed":1}'), 'report.html.gz': pack('<p>report</p>') },
@@ -86,11 +86,15 @@ describe('antipode report --download', () => {
   });
 
   it.each([
-    ['the execution is running', of({ phase: 'Running' }), /has not finished/],
-    ['an earlier release wrote the report', of({ evidence: stored }), /earlier release.*reports\/fire\.json/],
+    ['the execution is running', withStatus({ phase: 'Running' }), /has not finished/],
+    [
+      'an earlier release wrote the report',
+      withStatus({ evidence: stored }),
+      /earlier release.*reports\/fire\.json/,
+    ],
     [
       'the report is too large',
-      of({ evidence: { ...stored, message: 'it is too large' } }),
+      withStatus({ evidence: { ...stored, message: 'it is too large' } }),
       /too large.*reports\/fire\.json/,
     ],
     ['the ConfigMap was deleted', execution, /antipode-report-fire has been deleted/],

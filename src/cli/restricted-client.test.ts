@@ -8,8 +8,8 @@ const object = anObject('Secret', 'shop/a');
 const [SECRETS] = await fakeCluster('any', [object]).cluster.discover(signal);
 const types = SECRETS === undefined ? [] : [SECRETS];
 
-describe('a harmless cluster', () => {
-  it.each(types)('reads and dry-runs', async (type) => {
+describe('a restricted client', () => {
+  it.each(types)('allows reads and dry runs', async (type) => {
     const fake = fakeCluster('objective', [object]);
     const cluster = restrictedClient(fake.cluster);
 
@@ -19,7 +19,7 @@ describe('a harmless cluster', () => {
     expect(fake.dryRuns).toEqual([object]);
   });
 
-  it.each(types)('refuses whatever would change something, before it is sent', async (type) => {
+  it.each(types)('refuses every write before it is sent', async (type) => {
     const fake = fakeCluster('objective', [object]);
     const cluster = restrictedClient(fake.cluster);
     const key = { namespace: 'shop', name: 'a' };

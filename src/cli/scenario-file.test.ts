@@ -17,7 +17,7 @@ const scenario = (metadata: object, more: object = {}) => ({
 const read = (text: string, namespace?: string) =>
   readScenarioFile(text, { name: 'new.yaml', namespace, fallback: 'of-context' });
 
-describe('the scenario of a file', () => {
+describe('the scenario in a file', () => {
   it('is found among other documents and in a List', () => {
     const config = dump({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' } });
     const list = dump({ apiVersion: 'v1', kind: 'List', items: [scenario({ name: 'shop' })] });
@@ -26,7 +26,7 @@ describe('the scenario of a file', () => {
     expect(read(list)).toMatchObject({ kind: 'scenario' });
   });
 
-  it('is in its own namespace, else that of the command line, else that of the context', () => {
+  it('takes its namespace from the file, else from --namespace, else from the context', () => {
     const namespaceOf = (text: string, namespace?: string) => {
       const found = read(text, namespace);
       return found.kind === 'scenario' ? found.object.metadata.namespace : found.message;
@@ -37,7 +37,7 @@ describe('the scenario of a file', () => {
     expect(namespaceOf(dump(scenario({ name: 'shop' })))).toBe('of-context');
   });
 
-  it('leaves behind what a cluster has written into it', () => {
+  it('is stripped of status and server-generated metadata', () => {
     const metadata = {
       name: 'shop',
       resourceVersion: '1',
@@ -57,7 +57,7 @@ describe('the scenario of a file', () => {
     expect(found.kind === 'scenario' && Object.keys(found.object)).not.toContain('status');
   });
 
-  it('has its defaults filled in for comparing, and is left as written for the API server', () => {
+  it('has its defaults applied for comparison, and is left as written for the API server', () => {
     const found = read(dump(scenario({ name: 'shop' })));
 
     expect(found).toMatchObject({ spec: { failover: { mode: 'Manual' } } });
@@ -66,7 +66,7 @@ describe('the scenario of a file', () => {
 
   it.each<[string, string, string]>([
     [
-      'several',
+      'more than one',
       [scenario({ name: 'a' }), scenario({ name: 'b' })].map((one) => dump(one)).join('---\n'),
       '2 DRScenarios',
     ],

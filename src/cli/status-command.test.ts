@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { region, run, scenario, status } from '../../test/support/cli/program.ts';
 import { anObject } from '../../test/support/objects.ts';
 
-const because = (type: string, reason: string, message: string) => ({
+const falseCondition = (type: string, reason: string, message: string) => ({
   type,
   status: 'False',
   reason,
@@ -10,8 +10,8 @@ const because = (type: string, reason: string, message: string) => ({
   lastTransitionTime: '2026-03-01T12:00:00Z',
 });
 
-const slow = because('Feasible', 'RTOTooShort', 'predicted 12m\u001b[2J\nFine');
-const manual = because('AutomaticFailover', 'ManualMode', 'failover.mode is Manual');
+const slow = falseCondition('Feasible', 'RTOTooShort', 'predicted 12m\u001b[2J\nFine');
+const manual = falseCondition('AutomaticFailover', 'ManualMode', 'failover.mode is Manual');
 const proven = { at: '2026-03-01T09:02:00Z', execution: 'audit', recoveryPoint: 'later' };
 const objective = [
   scenario({ status: { ...status, proven, conditions: [manual] } }),
@@ -20,7 +20,7 @@ const objective = [
     status: { ...status, proven, rto: { predictedP95Millis: 720_000 }, conditions: [slow] },
   }),
   anObject('DRScenario', 'other/wiki', { spec: {}, status: {} }),
-  // The console is looking at a source.
+  // A draft that the console created to preview a source region.
   scenario({ metadata: { name: 'antipode-draft-x7k2p' } }),
   region('eu-west'),
   anObject('DRExecution', 'dr/audit', {
@@ -31,7 +31,7 @@ const objective = [
 ];
 
 describe('antipode status', () => {
-  it('shows regions, then scenarios, those that need somebody first', async () => {
+  it('shows regions, then scenarios with the most urgent first', async () => {
     const { code, stdout, stderr, objective: cluster } = await run(['status'], { objective });
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -39,26 +39,26 @@ describe('antipode status', () => {
       "REGION   VERDICT  SINCE  ZONES
       eu-west  Unknown  -      -
 
-      SCENARIO  REGION   STATE                        LOSS / RPO  RECOVERY / RTO  PROVEN
-      blog      eu-west  Would not recover as agreed  2m / 5m     12m / 10m       3h
+      SCENARIO  REGION   STATE                    LOSS / RPO  RECOVERY / RTO  PROVEN
+      blog      eu-west  Preflight checks failed  2m / 5m     12m / 10m       3h
         why:   predicted 12m�[2J Fine
-        to do: see status.feasibility
-      shop      eu-west  Protected                    2m / 5m     - / 10m         3h
+        next:  see status.feasibility
+      shop      eu-west  Protected                2m / 5m     - / 10m         3h
       "
     `);
     expect(cluster).toMatchObject({ writes: [], closed: true });
   });
 
-  it('shows one with what is not well and its last test', async () => {
+  it('shows one scenario with its unhealthy conditions and its last DR test', async () => {
     const blog = await run(['status', 'blog'], { objective });
     const shop = await run(['status', 'shop'], { objective });
 
     expect(blog.stdout).toContain('Feasible  RTOTooShort  predicted 12m');
-    expect(shop.stdout).toContain('All conditions are well.');
-    expect(shop.stdout).toContain('Last test: audit succeeded 3h ago: proven');
+    expect(shop.stdout).toContain('All conditions are healthy.');
+    expect(shop.stdout).toContain('Last DR test: audit succeeded 3h ago: proven');
   });
 
-  it('prints JSON in which nothing can command a terminal', async () => {
+  it('prints JSON without terminal control characters', async () => {
     const { stdout } = await run(['status', '-o', 'json'], { objective });
 
     expect(JSON.parse(stdout)).toMatchObject({
@@ -68,7 +68,17 @@ describe('antipode status', () => {
     expect(stdout).not.toContain('\u001b');
   });
 
-  it('says what it cannot show, and goes on', async () => {
+  it('keeps the released values of state in JSON, and puts the displayed text in label', async () => {
+    const list = JSON.parse((await run(['status', '-o', 'json'], { objective })).stdout);
+    const detail = JSON.parse((await run(['status', 'blog', '-o', 'json'], { objective })).stdout);
+
+    const blog = { name: 'blog', state: 'Would not recover as agreed', label: 'Preflight checks failed' };
+    expect(list.scenarios).toMatchObject([blog, { name: 'shop', state: 'Protected', label: 'Protected' }]);
+    expect(detail.scenario).toMatchObject(blog);
+    expect(JSON.stringify([list, detail])).not.toContain('jsonState');
+  });
+
+  it('prints a note for objects that it cannot read, and continues', async () => {
     const all = await run(['status', '-A'], { objective });
     const team = await run(['status'], { objective, options: { forbidden: ['RegionHealth'] } });
 
@@ -79,7 +89,7 @@ describe('antipode status', () => {
     expect(team).toMatchObject({ code: 0, stderr: expect.stringContaining('may not read regionhealths') });
   });
 
-  it('exits with 1 for one that is not there, also when it is to be watched', async () => {
+  it('exits with 1 for a scenario that does not exist, also with --watch', async () => {
     for (const args of [[], ['--watch']])
       expect(await run(['status', 'nothing', ...args], { objective })).toMatchObject({
         code: 1,
@@ -88,7 +98,7 @@ describe('antipode status', () => {
       });
   });
 
-  it('is written over the last one on a terminal, and elsewhere only when it differs', async () => {
+  it('with --watch, redraws on a terminal and otherwise prints only changed output', async () => {
     const watched = ['status', '--watch'];
     const terminal = await run(watched, { objective, isTerminal: true, pauses: 3 });
     const file = await run(watched, { objective, pauses: 3 });

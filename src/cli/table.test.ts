@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { table } from './table.ts';
 
-test('columns are aligned, two blanks apart, and no line ends in blanks', () => {
+test('columns are aligned, two spaces apart, without trailing whitespace', () => {
   expect(
     table(
       [

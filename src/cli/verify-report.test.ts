@@ -23,7 +23,7 @@ const files = {
 const verify = (...args: readonly string[]) => run(['report', 'verify', ...args], { files });
 
 describe('antipode report verify', () => {
-  it('says what a genuine report is about, who signed it, and exits with 0', async () => {
+  it('prints the summary and the signing key of a genuine report, and exits with 0', async () => {
     const { code, stdout, stderr } = await verify('fire.json', '--key', 'public.pem');
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -34,43 +34,46 @@ describe('antipode report verify', () => {
     );
   });
 
-  it('lets no text of a user begin a line or command the terminal', async () => {
+  it('prevents user text from starting a line or controlling the terminal', async () => {
     const { stdout } = await verify('fire.json', '--key', 'public.pem');
 
     expect(stdout.match(/^Genuine/gm)).toHaveLength(1);
     expect(stdout).not.toContain('\u001B');
   });
 
-  it('says that nothing is proven without a key, and how to get it', async () => {
+  it('reports an unverified signature without --key, and explains how to get the key', async () => {
     const { code, stdout, stderr } = await verify('fire.json');
 
     expect(code).toBe(1);
     expect(stdout).toContain('Failover of shop succeeded');
-    expect(stderr).toMatch(/nothing is proven.*\n.*get secret antipode-report-key/);
+    expect(stderr).toMatch(/the signature was not verified.*\n.*get secret antipode-report-key/);
   });
 
   it.each([
     ['signed with another key', ['fire.json', '--key', 'other.pem'], /NOT genuine/],
     ['that was changed', ['changed.json', '--key', 'public.pem'], /NOT genuine|damaged/],
-    ['that is the page for people', ['fire.html', '--key', 'public.pem'], /verify the \.json beside it/],
+    ['that is the HTML page', ['fire.html', '--key', 'public.pem'], /verify the \.json file instead/],
     ['that is empty', ['empty.json'], /is empty/],
-    ['that is something else', ['drx.json'], /is no signed report/],
-    ['that is not there', ['none.json'], /does not exist/],
+    ['that is something else', ['drx.json'], /is not a signed report/],
+    ['that does not exist', ['none.json'], /does not exist/],
     ['with a private key', ['fire.json', '--key', 'private.pem'], /private\.pem is a private key/],
-    ['with a key that is not there', ['fire.json', '--key', 'none.pem'], /none\.pem does not exist/],
-  ])('exits with 1 for a report %s, shows nothing of it and says why', async (_, args, message) => {
-    const { code, stdout, stderr } = await verify(...args);
+    ['with a key that does not exist', ['fire.json', '--key', 'none.pem'], /none\.pem does not exist/],
+  ])(
+    'exits with 1 for a report %s, prints none of its content and gives the reason',
+    async (_, args, message) => {
+      const { code, stdout, stderr } = await verify(...args);
 
-    expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
-    expect(stderr).toMatch(message);
-  });
+      expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
+      expect(stderr).toMatch(message);
+    },
+  );
 
-  it('exits with 2 when it is not told what to verify', async () => {
+  it('exits with 2 without a file argument', async () => {
     expect(await verify()).toMatchObject({ code: 2 });
   });
 });
 
-it('a file that never ends is read no further than it may be long', async () => {
+it('reading an endless file stops at the size limit', async () => {
   async function* endless() {
     for (;;) yield Buffer.alloc(1024);
   }

@@ -4,7 +4,7 @@ import { sampleMetrics } from '../../test/support/metrics/sample-metrics.ts';
 import { instant, millis, minutes } from '../domain/time.ts';
 import { createMetrics } from './metrics.ts';
 
-test('of a scenario that is forgotten, no gauge is left', async () => {
+test('forgetting a scenario removes all its gauges', async () => {
   const metrics = sampleMetrics(manualClock());
   const gauges = async () =>
     (await metrics.render()).body
@@ -17,7 +17,7 @@ test('of a scenario that is forgotten, no gauge is left', async () => {
   expect(await gauges()).toEqual([]);
 });
 
-test('the age of a proof grows, and is absent before the first', async () => {
+test('the age of a DR test result grows, and is absent before the first result', async () => {
   const clock = manualClock();
   const metrics = createMetrics(clock);
   metrics.drTest('dr/new', { interval: minutes(24 * 60), provenAt: undefined, succeeded: undefined });
@@ -25,10 +25,10 @@ test('the age of a proof grows, and is absent before the first', async () => {
 
   await clock.advance(millis(90_000));
 
-  const proofs = (await metrics.render()).body
+  const series = (await metrics.render()).body
     .split('\n')
     .filter((line) => line.startsWith('antipode_proof'));
-  expect(proofs).toEqual([
+  expect(series).toEqual([
     'antipode_proof_age_seconds{scenario="dr/shop"} 90',
     'antipode_proof_interval_seconds{scenario="dr/new"} 86400',
     'antipode_proof_succeeded{scenario="dr/shop"} 1',

@@ -1,4 +1,4 @@
-/** What is said of metrics, in the chart and the manual, is true: they exist, and each alert has what a person needs. */
+/** Checks that the chart and the docs refer only to existing metrics, and that every alert is documented and tested. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
@@ -11,7 +11,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const RUNBOOKS = join(ROOT, 'docs/runbooks');
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const alertsFile = read('charts/antipode/files/alerts.yaml');
-const manual = read('docs/operate/monitoring.md');
+const guide = read('docs/operate/monitoring.md');
 
 const rules = arrayAt(load(alertsFile), 'groups').flatMap((group) => arrayAt(group, 'rules'));
 const alerts = rules.flatMap((rule) => {
@@ -19,7 +19,7 @@ const alerts = rules.flatMap((rule) => {
   return name === undefined ? [] : [{ name, rule }];
 });
 
-/** `antipode_rpo_seconds{kind="target"}`, as it stands in an expression, in YAML, JSON or Markdown. */
+/** Matches a series such as `antipode_rpo_seconds{kind="target"}` in YAML, JSON or Markdown. */
 const SERIES = /\b(antipode_\w+)(?:\{([^}]*)\})?/g;
 const MATCHER = /(\w+)=~?\\?"([\w|]+)\\?"/g;
 
@@ -28,50 +28,50 @@ beforeAll(async () => {
   lines = (await sampleMetrics(manualClock()).render()).body.split('\n');
 });
 
-/** What a text names and no operator would ever tell. */
+/** Returns the series in `text` that the operator never exports. */
 function unknownIn(text: string): readonly string[] {
   return [...text.matchAll(SERIES)].flatMap(([series, name = '', matchers = '']) => {
-    const ofName = lines.filter((line) => line.startsWith(`${name}{`) || line.startsWith(`${name} `));
+    const samples = lines.filter((line) => line.startsWith(`${name}{`) || line.startsWith(`${name} `));
     const isMissing = [...matchers.matchAll(MATCHER)].some(([, label = '', values = '']) =>
-      values.split('|').some((value) => !ofName.some((line) => line.includes(`${label}="${value}"`))),
+      values.split('|').some((value) => !samples.some((line) => line.includes(`${label}="${value}"`))),
     );
-    return ofName.length === 0 || isMissing ? [series] : [];
+    return samples.length === 0 || isMissing ? [series] : [];
   });
 }
 
-test('alerts are about what is measured', () => {
+test('alerts use only exported metrics', () => {
   expect(unknownIn(alertsFile)).toEqual([]);
 });
 
-test('the dashboard shows what is measured', () => {
+test('the dashboard uses only exported metrics', () => {
   expect(unknownIn(read('charts/antipode/files/dashboard.json'))).toEqual([]);
 });
 
-test('the manual lists every metric, and none that does not exist', () => {
+test('the monitoring guide lists every metric, and none that does not exist', () => {
   const types = lines.flatMap((line) => /^# TYPE (antipode_\S+) (\w+)/.exec(line)?.slice(1, 3) ?? []);
-  const told = types.filter((name) => name.startsWith('antipode_') && !isOfNode(name));
-  const named = [...manual.matchAll(SERIES)].map(([, name = '']) => name);
+  const exported = types.filter((name) => name.startsWith('antipode_') && !isNodeMetric(name));
+  const documented = [...guide.matchAll(SERIES)].map(([, name = '']) => name);
 
-  expect(told.filter((name) => !named.includes(name))).toEqual([]);
-  expect(named.filter((name) => !told.includes(name))).toEqual([]);
+  expect(exported.filter((name) => !documented.includes(name))).toEqual([]);
+  expect(documented.filter((name) => !exported.includes(name))).toEqual([]);
 });
 
-/** Those that every Node.js process has. */
-const isOfNode = (name: string): boolean => /^antipode_(process|nodejs)_/.test(name);
+/** Whether this is one of the default Node.js process metrics. */
+const isNodeMetric = (name: string): boolean => /^antipode_(process|nodejs)_/.test(name);
 
 describe.each(alerts)('$name', ({ name, rule }) => {
-  const note = (key: string): string => textAt(rule, 'annotations', key) ?? '';
+  const annotation = (key: string): string => textAt(rule, 'annotations', key) ?? '';
 
-  test('says how bad it is, what is wrong and what to do', () => {
+  test('has a severity, a summary and a description', () => {
     expect(textAt(rule, 'labels', 'severity')).toMatch(/^(critical|warning)$/);
-    expect(note('summary')).not.toBe('');
-    expect(note('description')).toMatch(/\.$/);
+    expect(annotation('summary')).not.toBe('');
+    expect(annotation('description')).toMatch(/\.$/);
   });
 
-  test('has a runbook, which the manual links to', () => {
-    expect(note('runbook_url')).toBe(`https://antipode.dev/docs/runbooks/${name}.md`);
+  test('has a runbook, which the monitoring guide links to', () => {
+    expect(annotation('runbook_url')).toBe(`https://antipode.dev/docs/runbooks/${name}.md`);
     expect(readFileSync(join(RUNBOOKS, `${name}.md`), 'utf8')).toContain(`# ${name}\n`);
-    expect(manual).toContain(`[\`${name}\`](../runbooks/${name}.md)`);
+    expect(guide).toContain(`[\`${name}\`](../runbooks/${name}.md)`);
   });
 
   test('is tested', () => {
@@ -81,7 +81,7 @@ describe.each(alerts)('$name', ({ name, rule }) => {
   });
 });
 
-test('every runbook is that of an alert', () => {
+test('every runbook belongs to an alert', () => {
   const pages = readdirSync(RUNBOOKS).map((file) => file.replace(/\.md$/, ''));
   expect(pages.toSorted()).toEqual(alerts.map(({ name }) => name).toSorted());
 });

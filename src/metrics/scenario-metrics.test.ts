@@ -15,7 +15,7 @@ const facts: ScenarioFacts = {
   lastCapture: undefined,
 };
 
-test('the age of a point is absent while a clock has dated it ahead, and never below zero', async () => {
+test('the age of a point is absent while its timestamp is in the future, and is never negative', async () => {
   const registry = new Registry();
   const clock = manualClock();
   const metrics = scenarioMetrics(registry, clock);
@@ -29,7 +29,7 @@ test('the age of a point is absent while a clock has dated it ahead, and never b
   expect(text).not.toMatch(/age_seconds\{scenario="dr\/ahead"|scenario="dr\/ahead",kind="current"/);
 });
 
-test('the predicted RTO stands beside its target, and is absent while there is none', async () => {
+test('the predicted RTO is exported with its target, and is absent without a prediction', async () => {
   const registry = new Registry();
   const metrics = scenarioMetrics(registry, manualClock());
 
@@ -42,7 +42,7 @@ test('the predicted RTO stands beside its target, and is absent while there is n
   expect(text).not.toContain('scenario="dr/new",kind="predicted"');
 });
 
-test('claims are counted by whether their data is in the newest point', async () => {
+test('PVCs are counted by whether their data is in the newest point', async () => {
   const registry = new Registry();
   const metrics = scenarioMetrics(registry, manualClock());
 

@@ -5,7 +5,7 @@ import { recordOf } from './build-report.ts';
 import { executionReport } from './report.ts';
 import { describeRequester } from './text.ts';
 
-test('a report says what was asked, by which program, and what came of it, and keeps to its schema', () => {
+test('a report records the request, the requesting program and the outcome, and matches its schema', () => {
   const record = recordOf(anEnded(), '1.2.3');
 
   expect(record).toMatchObject({
@@ -18,7 +18,7 @@ test('a report says what was asked, by which program, and what came of it, and k
   expect(executionReport.parse(JSON.parse(JSON.stringify(record)))).toEqual(record);
 });
 
-test('commands of hooks and values of patches stay out of it', () => {
+test('hook commands and patch values are omitted', () => {
   const record = recordOf(anEnded(), '1');
 
   expect(JSON.stringify(record)).not.toContain('hunter2');
@@ -27,32 +27,32 @@ test('commands of hooks and values of patches stay out of it', () => {
 
 test.each<[string, DRExecutionStatus, string, string]>([
   [
-    'data that came back empty',
+    'a PVC that was restored empty',
     { report: { ...report, lost: '41s, 1 claim' } },
     'Missed',
-    '1 claim did not come back',
+    'the data of 1 PVC was not restored',
   ],
   [
     'a loss that may grow',
     { report: { ...report, lost: 'over 41s, growing' } },
     'Unknown',
-    'not known to be lost',
+    'not confirmed to be down',
   ],
-  ['more lost than allowed', { report: { ...report, achievedRpoMillis: 301_000 } }, 'Missed', ''],
-])('the objective for %s is judged with its reason', (_, status, result, why) => {
+  ['more data loss than allowed', { report: { ...report, achievedRpoMillis: 301_000 } }, 'Missed', ''],
+])('the objective for %s is evaluated with its reason', (_, status, result, why) => {
   const { rpo } = recordOf(anEnded(status), '1').objectives;
 
   expect(rpo?.result).toBe(result);
   expect(rpo?.why ?? '').toContain(why);
 });
 
-test('what failed has missed its time, however short it was', () => {
+test('a failed execution misses its RTO, however short it was', () => {
   const failed = { phase: 'Failed', report: { ...report, achievedRtoMillis: 1 } } as const;
 
   expect(recordOf(anEnded(failed), '1').objectives.rto).toMatchObject({ result: 'Missed' });
 });
 
-test('a test is held to the objectives too, and its time counts although a check failed', () => {
+test('a DR test is compared with the objectives, and its duration counts even if a check failed', () => {
   const drill = { id: '1', namespaces: ['shop'], checks: [], customResources: [], withoutIsolation: false };
   const failed = {
     phase: 'Failed',
@@ -66,7 +66,7 @@ test('a test is held to the objectives too, and its time counts although a check
   });
 });
 
-test('checks are told by name, since what they run may hold a password', () => {
+test('checks are listed only by name, because their commands may contain a password', () => {
   const exec = {
     namespace: 'shop',
     podSelector: { app: 'db' },
@@ -85,13 +85,13 @@ test('checks are told by name, since what they run may hold a password', () => {
   expect(JSON.stringify(record)).not.toContain('tiger');
 });
 
-test('what was put back where the application runs has no objectives', () => {
+test('a restore in the active region has no objectives', () => {
   const restore = { plan: { ...plan, recoveryRegion: plan.sourceRegion } };
 
   expect(recordOf(anEnded(restore), '1').objectives).toEqual({});
 });
 
-test('one that was refused has a report without plan and steps', () => {
+test('a refused execution has a report without plan and steps', () => {
   const { object, spec } = anEnded();
   const record = recordOf({ object, spec, status: { phase: 'Refused', message: 'refused: why' } }, '1');
 
@@ -99,7 +99,7 @@ test('one that was refused has a report without plan and steps', () => {
   expect(executionReport.safeParse(record).success).toBe(true);
 });
 
-test('a step of a kind that looks at what was restored is a check', () => {
+test('a step that checks the restored application is listed as a check', () => {
   const step = { id: 'check/orders', kind: 'Check', phase: 'Failed', message: 'no orders' };
   // A kind that this version does not know.
   const status = JSON.parse(JSON.stringify({ steps: [step] }));
@@ -111,13 +111,13 @@ test('a step of a kind that looks at what was restored is a check', () => {
   });
 });
 
-test('it is Antipode that asked only when label and program agree', () => {
+test('Antipode is the requester only when the label and the field manager agree', () => {
   const record = recordOf(anEnded(), '1');
   const by = (fieldManager: string) =>
     describeRequester({ ...record, requestedBy: { automatic: true, fieldManager } });
 
   expect([by('antipode'), by('kubectl-create')]).toEqual([
-    expect.stringContaining('by itself'),
+    expect.stringContaining('Antipode (automatic failover'),
     expect.stringContaining('kubectl-create'),
   ]);
 });

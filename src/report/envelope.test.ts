@@ -20,7 +20,7 @@ const VECTOR = {
 const coordinate = (value: bigint): string =>
   Buffer.from(value.toString(16).padStart(64, '0'), 'hex').toString('base64url');
 
-test('the test vector of the specification is opened, and its signature is over what is signed here', () => {
+test('the DSSE test vector is parsed, and its signature verifies against our encoding', () => {
   const opened = openEnvelope(VECTOR.text);
   const { payload = Buffer.of(), payloadType = '', signatures = [] } = opened ?? {};
   const signed = preAuthEncoding(payloadType, payload);
@@ -33,11 +33,11 @@ test('the test vector of the specification is opened, and its signature is over 
   ).toBe(true);
 });
 
-test('lengths are those in bytes, not in characters', () => {
+test('lengths are counted in bytes, not characters', () => {
   expect(Buffer.from(preAuthEncoding('é', Buffer.from('ü!'))).toString()).toBe('DSSEv1 2 é 3 ü!');
 });
 
-test('URL-safe base64 is read too, as verifiers must', () => {
+test('URL-safe base64 is accepted, as DSSE requires of verifiers', () => {
   const text = seal('t', Buffer.from('??>>~~'), privateKey);
   const urlSafe = text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   const opened = openEnvelope(urlSafe);
@@ -45,7 +45,7 @@ test('URL-safe base64 is read too, as verifiers must', () => {
   expect(opened && isSignedBy(opened, publicKey.key)).toBe(true);
 });
 
-test('whatever character of an envelope is changed, it is refused or still says the same', () => {
+test('an envelope with any one character changed is rejected or has the same content', () => {
   const payload = Buffer.from('{"formatVersion":1,"lost":"41s"}');
   const text = seal('application/x', payload, privateKey);
   fc.assert(
@@ -63,7 +63,7 @@ test('whatever character of an envelope is changed, it is refused or still says 
   );
 });
 
-test('any change of a byte of payload, type or signature breaks the proof', () => {
+test('changing any byte of the payload, type or signature fails verification', () => {
   const opened = openEnvelope(seal('application/x', Buffer.from('lost 41s'), privateKey));
   if (opened === undefined) throw new Error('it cannot be opened');
   const [signature = { sig: Buffer.of() }] = opened.signatures;

@@ -1,4 +1,4 @@
-/** What is parsed of others' texts and bytes gets them damaged and oversized: each parser answers, or says what is wrong. */
+/** Feeds damaged and oversized input to the parsers of external data. Each must return a result or an error message. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { textAt } from '../../src/api/fields.ts';
@@ -20,9 +20,9 @@ const SEED = 20_261_221;
 
 interface Parser {
   readonly name: string;
-  /** Something that it accepts, of which damaged texts are made. */
+  /** Valid input from which the damaged variants are derived. */
   readonly sample: string;
-  /** Whether it gives an answer, or words for what is wrong. */
+  /** Returns true if the parser produced a result or an error message. */
   readonly parse: (text: string) => boolean;
 }
 
@@ -36,53 +36,57 @@ clusters:
 users: [{ name: admin, user: { token: abc } }]
 `;
 
-const saysWhatIsWrong = (result: { readonly kind: string }): boolean => {
+const isValidOrExplained = (result: { readonly kind: string }): boolean => {
   const message = textAt(result, 'message') ?? textAt(result, 'problem', 'message');
   return !['invalid', 'problem'].includes(result.kind) || /\w/.test(message ?? '');
 };
-const isNumberOrNothing = (value: number | undefined): boolean =>
+const isFiniteOrUndefined = (value: number | undefined): boolean =>
   value === undefined || Number.isFinite(value);
-/** Of one that answers undefined for what it does not know: that it comes to an end. */
-const isEnding = (_answer: unknown): boolean => true;
+/** For parsers that return undefined for unknown input, only termination is checked. */
+const terminates = (_answer: unknown): boolean => true;
 
 const PARSERS: readonly Parser[] = [
   {
     name: 'a kubeconfig',
     sample: KUBECONFIG,
-    parse: (text) => saysWhatIsWrong(parseKubeconfig(text, { kind: 'secret' }, instant(0))),
+    parse: (text) => isValidOrExplained(parseKubeconfig(text, { kind: 'secret' }, instant(0))),
   },
   {
-    name: 'an expression of CEL',
+    name: 'a CEL expression',
     sample: "object.kind == 'Deployment' && other.metadata.name in object.spec.names.map(n, n + '-db')",
-    parse: (text) => saysWhatIsWrong(parseExpression(text, true, 'bool')),
+    parse: (text) => isValidOrExplained(parseExpression(text, true, 'bool')),
   },
-  { name: 'a duration', sample: '1d12h30m5s250ms', parse: (text) => isNumberOrNothing(parseDuration(text)) },
+  {
+    name: 'a duration',
+    sample: '1d12h30m5s250ms',
+    parse: (text) => isFiniteOrUndefined(parseDuration(text)),
+  },
   {
     name: 'an instant',
     sample: '2026-03-01T11:00:00.123Z',
-    parse: (text) => isNumberOrNothing(fromRfc3339(text)),
+    parse: (text) => isFiniteOrUndefined(fromRfc3339(text)),
   },
-  { name: 'a quantity', sample: '1.5e3Mi', parse: (text) => isNumberOrNothing(parseQuantity(text)) },
-  { name: 'an address', sample: '2001:db8::1', parse: (text) => isEnding(parseTarget(text)) },
+  { name: 'a quantity', sample: '1.5e3Mi', parse: (text) => isFiniteOrUndefined(parseQuantity(text)) },
+  { name: 'an address', sample: '2001:db8::1', parse: (text) => terminates(parseTarget(text)) },
   {
-    name: 'a record of external-dns',
+    name: 'an external-dns TXT record',
     sample: '"heritage=external-dns,external-dns/owner=dr,external-dns/resource=service/dr/shop"',
-    parse: (text) => isEnding(parseTxtOwnership('a-shop.test', text)),
+    parse: (text) => terminates(parseTxtOwnership('a-shop.test', text)),
   },
   {
     name: 'a regular expression',
     sample: '^(a|b[c-e]{1,3})+\\.test$',
-    parse: (text) => isEnding(patternProblem(text)),
+    parse: (text) => terminates(patternProblem(text)),
   },
   {
-    name: 'the error of an API server',
+    name: 'an API server error',
     sample: '{"kind":"Status","reason":"Forbidden","message":"no","details":{"causes":[{"message":"x"}]}}',
     parse: (text) =>
       errorFromResponse(403, text, { cluster: 'west', verb: 'get', kind: 'Pod' }).message.includes('west'),
   },
 ];
 
-/** `text` with pieces cut out, doubled, or replaced by what people and machines put there. */
+/** Generates variants of `text` with parts removed or replaced by typical stray characters. */
 const damaged = (text: string): fc.Arbitrary<string> =>
   fc
     .array(
@@ -117,14 +121,14 @@ const damaged = (text: string): fc.Arbitrary<string> =>
     );
 
 describe.each(PARSERS)('$name', ({ sample, parse }) => {
-  test('is read or refused with words when it is damaged', () => {
+  test('is parsed or rejected with a message when it is damaged', () => {
     expect(parse(sample)).toBe(true);
     fc.assert(fc.property(damaged(sample), parse), { seed: SEED, numRuns: 500 });
   });
 
-  // Whoever needs more than linear time for these does not come to an end within the limit of a test.
+  // A parser that needs more than linear time for these inputs exceeds the test timeout.
   test.each(['9', '(', '[', ' ', 'a.', '!', '- a\n', '"', '\\'])(
-    'ends when it is a million characters of %j',
+    'is handled in time when it is a million characters of %j',
     (piece) => {
       const long = piece.repeat(1_000_000 / piece.length);
       expect([parse(long), parse(sample + long)]).toEqual([true, true]);
@@ -157,7 +161,7 @@ test('arbitrary exec messages never throw, and the kept output is bounded', () =
   );
 });
 
-test('an archive with flipped bytes is read or said to be damaged', async () => {
+test('an archive with flipped bytes is read or reported as damaged', async () => {
   const type = {
     group: '',
     version: 'v1',

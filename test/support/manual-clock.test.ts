@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { seconds } from '../../src/domain/time.ts';
 import { manualClock } from './manual-clock.ts';
 
-test('sleepers wake in the order of their moments, including those that started on the way', async () => {
+test('sleepers wake in deadline order, including those that start during the advance', async () => {
   const clock = manualClock();
   const { signal } = new AbortController();
   const woken: [string, number][] = [];
@@ -24,7 +24,7 @@ test('sleepers wake in the order of their moments, including those that started 
   await Promise.all(sleepers);
 });
 
-test('a sleeper that is called off rejects with the reason and is forgotten', async () => {
+test('an aborted sleep rejects with the abort reason and is removed', async () => {
   const clock = manualClock();
   const stop = new AbortController();
   const sleeping = clock.sleep(seconds(5), stop.signal);

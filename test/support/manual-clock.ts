@@ -1,14 +1,13 @@
 /**
- * A clock that a test moves by hand. Sleepers wake in the order of their
- * moments, each with the clock standing exactly at its own, and everything a
- * sleeper starts has settled before the next one wakes. So a test of hours runs
- * in milliseconds and always the same way.
+ * A clock that a test advances manually. Sleepers wake in deadline order, each with the clock set exactly to its
+ * deadline, and the work that one starts settles before the next one wakes. A test that spans hours therefore runs
+ * deterministically in milliseconds.
  */
 import { setMaxListeners } from 'node:events';
 import { type Clock, type Instant, instant, type Millis, tick } from '../../src/domain/time.ts';
 
 export interface ManualClock extends Clock {
-  /** Moves both clocks forward, waking on the way whoever sleeps. */
+  /** Advances the wall clock and the monotonic clock, and wakes the sleepers that become due. */
   advance(by: Millis): Promise<void>;
   /** Moves only the wall clock, as when an administrator sets it. */
   setWall(to: Instant): void;
@@ -21,7 +20,7 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/** Lets everything that is already resolved run on. */
+/** Runs all pending promise callbacks. */
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export function manualClock(start: Instant = instant(1_800_000_000_000)): ManualClock {

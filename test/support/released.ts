@@ -1,4 +1,4 @@
-/** What released versions have written, by the commit of the version: every later one has to go on with it. */
+/** Fixtures written by released versions, keyed by commit. Every later version must be able to read them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { load } from 'js-yaml';

@@ -1,4 +1,4 @@
-/** For tests that are not about what is logged. */
+/** A logger that discards everything, for tests that do not check logs. */
 import type { Log } from '../../src/kube/log.ts';
 
 const ignore = (): void => undefined;

@@ -16,7 +16,7 @@ describe('the recovery point that a DRExecution names', () => {
   });
 
   it.each([['2026-11-23T13:05:59Z'], ['point-1 '], ['Point-1'], ['../point-1']])(
-    'is not %j, which says what to write instead',
+    'may not be %j, and the error points to the valid names',
     (recoveryPoint) => {
       const result = drExecutionSpec.safeParse({ scenario: 'shop', kind: 'Failover', recoveryPoint });
 

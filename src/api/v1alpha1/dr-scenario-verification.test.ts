@@ -11,8 +11,8 @@ test.each([
   ['/%2e%2E/secrets', false],
   ['/./a', false],
   ['healthz', false],
-])('a check asks a Service for %s: %s', (path, isTaken) => {
-  expect(parse({ path }).success).toBe(isTaken);
+])('a check may request the path %s: %s', (path, isValid) => {
+  expect(parse({ path }).success).toBe(isValid);
 });
 
 test.each([
@@ -21,11 +21,11 @@ test.each([
   ['authorization', false],
   ['Impersonate-User', false],
   ['X-Remote-User', false],
-])('a check sends a header %s: %s', (name, isTaken) => {
-  expect(parse({ headers: [{ name, value: 'x' }] }).success).toBe(isTaken);
+])('a check may send the header %s: %s', (name, isValid) => {
+  expect(parse({ headers: [{ name, value: 'x' }] }).success).toBe(isValid);
 });
 
-test('an expression that is none is refused with what to do', () => {
+test('an invalid regular expression is rejected with an explanation', () => {
   const { error } = parse({ expect: { bodyMatches: '(' } });
   expect(error?.issues[0]?.message).toContain('must be a regular expression');
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { drScenarioSpec } from './dr-scenario.ts';
 
-const smallest = {
+const minimal = {
   source: { region: 'eu-west' },
   recovery: { region: 'eu-north' },
   objectives: { rpo: '5m', rto: '10m' },
@@ -9,9 +9,9 @@ const smallest = {
 };
 
 describe('the spec of a DRScenario', () => {
-  it('fills in everything that the smallest one leaves out', () => {
-    expect(drScenarioSpec.parse(smallest)).toEqual({
-      ...smallest,
+  it('applies all defaults to a minimal spec', () => {
+    expect(drScenarioSpec.parse(minimal)).toEqual({
+      ...minimal,
       dependencies: { infer: true, edges: [], rules: [], readiness: [] },
       replication: {
         engine: 'native',
@@ -33,8 +33,8 @@ describe('the spec of a DRScenario', () => {
     });
   });
 
-  it('fills in the rest of a part that is given in part', () => {
-    const spec = drScenarioSpec.parse({ ...smallest, failover: { mode: 'Automatic' } });
+  it('applies the remaining defaults to a partly specified section', () => {
+    const spec = drScenarioSpec.parse({ ...minimal, failover: { mode: 'Automatic' } });
 
     expect(spec.failover).toEqual({ mode: 'Automatic', allowEmptyVolumes: false, stepTimeout: '5m' });
   });
@@ -48,10 +48,10 @@ describe('the spec of a DRScenario', () => {
     ['192.0.2.53:65536', false],
     [':53', false],
     ['2001:db8::53:53 ', false],
-  ])('takes %s for a DNS server: %s', (address, taken) => {
+  ])('accepts %s as a DNS server: %s', (address, isValid) => {
     const dns = { authoritativeServers: [address] };
 
-    expect(drScenarioSpec.safeParse({ ...smallest, dns }).success).toBe(taken);
+    expect(drScenarioSpec.safeParse({ ...minimal, dns }).success).toBe(isValid);
   });
 
   it.each([
@@ -62,27 +62,27 @@ describe('the spec of a DRScenario', () => {
     ['Deployment/shop/', false],
     ['apps/v1/Deployment/shop', false],
     ['Deployment/Shop/web', false],
-  ])('takes %s for the name of an object: %s', (key, taken) => {
+  ])('accepts %s as an object key: %s', (key, isValid) => {
     const resources = { namespaces: ['shop'], exclude: [key] };
 
-    expect(drScenarioSpec.safeParse({ ...smallest, resources }).success).toBe(taken);
+    expect(drScenarioSpec.safeParse({ ...minimal, resources }).success).toBe(isValid);
   });
 
   it.each([
-    ['a rule of its own', {}, true],
-    ['a name that is none', { name: 'Queue First' }, false],
+    ['valid fields', {}, true],
+    ['an invalid name', { name: 'Queue First' }, false],
     ['an expression of 1024 characters', { match: 'x'.repeat(1024) }, true],
     ['an expression of 1025 characters', { match: 'x'.repeat(1025) }, false],
     ['no expression', { match: '' }, false],
-  ])('takes %s in a rule', (_what, changes, taken) => {
+  ])('validates %s in a rule', (_what, changes, isValid) => {
     const rules = [{ name: 'queue-first', match: 'true', needs: { match: 'true' }, ...changes }];
 
-    expect(drScenarioSpec.safeParse({ ...smallest, dependencies: { rules } }).success).toBe(taken);
+    expect(drScenarioSpec.safeParse({ ...minimal, dependencies: { rules } }).success).toBe(isValid);
   });
 
-  it('takes what a rule needs as necessary, unless it says otherwise', () => {
+  it('treats the dependency of a rule as required by default', () => {
     const rules = [{ name: 'queue-first', match: 'true', needs: { match: 'true' } }];
-    const spec = drScenarioSpec.parse({ ...smallest, dependencies: { rules } });
+    const spec = drScenarioSpec.parse({ ...minimal, dependencies: { rules } });
 
     expect(spec.dependencies).toEqual({
       infer: true,
@@ -95,10 +95,10 @@ describe('the spec of a DRScenario', () => {
   it.each([
     [64, true],
     [65, false],
-  ])('takes %i rules: %s', (count, taken) => {
+  ])('accepts %i rules: %s', (count, isValid) => {
     const one = { match: 'true', needs: { match: 'true' } };
     const rules = Array.from({ length: count }, (_, index) => ({ ...one, name: `rule-${index}` }));
 
-    expect(drScenarioSpec.safeParse({ ...smallest, dependencies: { rules } }).success).toBe(taken);
+    expect(drScenarioSpec.safeParse({ ...minimal, dependencies: { rules } }).success).toBe(isValid);
   });
 });

@@ -6,7 +6,7 @@ describe.each(RELEASED_OBJECT_FILES)('%s/%s', async (version, file) => {
   const objects = await releasedObjects(version, file);
 
   test.each(objects.map((object) => [object.kind, object.metadata.name, object] as const))(
-    'has a %s %s whose spec and status mean the same to this version',
+    'has a %s %s whose spec and status this version parses unchanged',
     (kind, _name, object) => {
       const definition = kinds.find((candidate) => candidate.kind === kind);
       expect(definition?.spec.parse(object['spec'])).toMatchObject(object['spec'] ?? {});

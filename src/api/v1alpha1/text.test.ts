@@ -4,13 +4,13 @@ import { formatDuration, millis, parseDuration } from '../../domain/time.ts';
 import { celText, durationText, textMatching } from './text.ts';
 
 describe('textMatching', () => {
-  it('says in words what to write instead', () => {
+  it('reports a mismatch with the given message', () => {
     const result = textMatching(/^[a-z]+$/, 'must be lower-case letters', { max: 9 }).safeParse('A');
 
     expect(result.error?.issues[0]?.message).toBe('must be lower-case letters');
   });
 
-  it('carries the same pattern and words as a CEL rule', () => {
+  it('carries the same pattern and message as a CEL rule', () => {
     const text = textMatching(/^\/[a-z]+$/, 'must be a path', { max: 9 });
 
     expect(text.meta()).toEqual({
@@ -32,7 +32,7 @@ describe('celText', () => {
 });
 
 describe('durationText', () => {
-  it('accepts what the parser of durations understands', () => {
+  it('accepts every formatted duration', () => {
     const schema = durationText();
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 99_999 * 3_600_000 }), (value) => {
@@ -46,12 +46,12 @@ describe('durationText', () => {
     ['1d', 24],
     ['1d12h', 36],
     ['7d', 168],
-  ])('takes days: %s are %d hours', (text, hours) => {
+  ])('accepts days: %s are %d hours', (text, hours) => {
     expect(durationText().safeParse(text).success).toBe(true);
     expect(parseDuration(text)).toBe(hours * 3_600_000);
   });
 
-  it('accepts nothing that the parser of durations does not understand', () => {
+  it('accepts nothing that the duration parser rejects', () => {
     const schema = durationText();
     fc.assert(
       fc.property(fc.stringMatching(/^[0-9dhms.\- ]{0,8}$/), (text) => {
@@ -60,7 +60,7 @@ describe('durationText', () => {
     );
   });
 
-  it('names the shortest and the longest that are allowed', () => {
+  it('states the minimum and maximum in its validation messages', () => {
     const rules = durationText('1s', '5m').meta()?.['x-kubernetes-validations'];
 
     expect(rules).toContainEqual(expect.objectContaining({ message: 'must be 1s or longer' }));

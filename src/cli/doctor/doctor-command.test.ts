@@ -6,11 +6,11 @@ import type { KubeObject } from '../../api/object.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
 
-const definitions = kinds.flatMap((kind): readonly KubeObject[] => {
-  const made = toCrd(kind);
-  if (made.kind !== 'crd') return [];
+const crds = kinds.flatMap((kind): readonly KubeObject[] => {
+  const generated = toCrd(kind);
+  if (generated.kind !== 'crd') return [];
   const established = { conditions: [{ type: 'Established', status: 'True' }] };
-  return [anObject('CustomResourceDefinition', made.name, { ...made.crd, status: established })];
+  return [anObject('CustomResourceDefinition', generated.name, { ...generated.crd, status: established })];
 });
 
 const lease = (renewTime: string) =>
@@ -31,7 +31,7 @@ const condition = (type: string, state: string, reason: string, message = `words
   message,
   lastTransitionTime: '2026-03-01T12:00:00Z',
 });
-const reached = (name: string, ...conditions: readonly object[]) => ({
+const checkedRegion = (name: string, ...conditions: readonly object[]) => ({
   ...region(name),
   status: {
     verdict: 'Healthy',
@@ -42,71 +42,76 @@ const reached = (name: string, ...conditions: readonly object[]) => ({
 const NOW = '2026-03-01T12:02:00Z';
 const RENEWED = '2026-03-01T12:01:58.000000Z';
 const installation = [
-  ...definitions,
+  ...crds,
   lease(RENEWED),
   operator(ANTIPODE_VERSION),
-  reached('eu-west'),
+  checkedRegion('eu-west'),
   scenario(),
 ];
-const examine = (objective: readonly KubeObject[], options: World['options'] = {}, ...args: string[]) =>
+const runDoctor = (objective: readonly KubeObject[], options: World['options'] = {}, ...args: string[]) =>
   run(['doctor', ...args], { objective, options: { time: NOW, ...options } });
 const without = (kind: string) => installation.filter((object) => object.kind !== kind);
 
 describe('antipode doctor', () => {
-  it('has a line for each thing that is well, and stores nothing', async () => {
-    const { code, stdout, stderr, objective } = await examine(installation);
+  it('prints a line for each passed check, and writes nothing', async () => {
+    const { code, stdout, stderr, objective } = await runDoctor(installation);
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout.replaceAll(ANTIPODE_VERSION, 'X')).toMatchInlineSnapshot(`
-      "ok     versions: command line X, operator X, Kubernetes v1.35.0
-      ok     definitions: 4 kinds as this version has them
-      ok     operator: antipode-7c9 leads
-      ok     clocks: ours and that of the API server agree
-      ok     region eu-west: Healthy, reached with credentials that last
-      ok     scenarios: 1 scenario without anything to say
+      "ok     versions: CLI X, operator X, Kubernetes v1.35.0
+      ok     definitions: 4 CRDs match this version
+      ok     operator: antipode-7c9 is the leader
+      ok     clocks: the local clock matches that of the API server
+      ok     region eu-west: Healthy; the API server is reachable and the credentials are valid
+      ok     scenarios: 1 scenario without findings
       "
     `);
     expect(objective.writes).toEqual([]);
   });
 
-  const [first, ...others] = definitions;
+  const [first, ...others] = crds;
   const older = first && JSON.parse(JSON.stringify(first).replaceAll('"probeTimeout"', '"laterField"'));
 
   it.each<[string, readonly KubeObject[], string, string]>([
     [
-      'a definition is missing',
+      'a CRD is missing',
       installation.filter((object) => object !== first),
       'regionhealths.antipode.dev is not installed',
-      'upgrade the chart',
+      "upgrade the operator's Helm chart",
     ],
     [
-      'a definition is old',
+      'a CRD is outdated',
       [...without('CustomResourceDefinition'), ...others, older],
       'earlier version: it lacks spec.probeTimeout',
-      'upgrade the chart',
+      "upgrade the operator's Helm chart",
     ],
-    ['no operator was ever there', without('Lease'), 'none leads in namespace', '--operator-namespace'],
+    [
+      'no operator has ever run',
+      without('Lease'),
+      'no operator holds the leader lease in namespace',
+      '--operator-namespace',
+    ],
     [
       'the operator is gone',
       [...without('Lease'), lease('2026-03-01T11:00:00Z')],
       'has not renewed its lease for 1h2m',
-      'log of the operator',
+      "the operator's log",
     ],
-    ['there are no regions', without('RegionHealth'), 'there is no RegionHealth', 'declare'],
+    ['there are no regions', without('RegionHealth'), 'there is no RegionHealth', 'create a RegionHealth'],
     [
-      'a region does not answer',
-      [...installation, reached('eu-north', condition('Reachable', 'False', 'NoAnswer'))],
+      'a region is unreachable',
+      [...installation, checkedRegion('eu-north', condition('Reachable', 'False', 'NoAnswer'))],
       'region eu-north: Reachable: words of NoAnswer',
-      'bring the API server back',
+      'restore the API server',
     ],
     [
-      'credentials end soon',
+      'credentials expire soon',
       [
         ...installation,
-        reached('eu-north', condition('CredentialsCurrent', 'False', 'CredentialsExpireSoon')),
+        checkedRegion('eu-north', condition('CredentialsCurrent', 'False', 'CredentialsExpireSoon')),
       ],
       'words of CredentialsExpireSoon',
-      'make a new kubeconfig',
+      'create a new kubeconfig',
     ],
     [
       'a scenario is not feasible',
@@ -123,10 +128,10 @@ describe('antipode doctor', () => {
         }),
       ],
       'scenario dr/shop: Feasible: words of RTOTooShort',
-      'to do: allow 12m',
+      'fix:   allow 12m',
     ],
-  ])('exits with 1 and says what to do, when %s', async (_, objective, message, remedy) => {
-    const { code, stdout } = await examine(objective);
+  ])('exits with 1 and suggests a fix when %s', async (_, objective, message, remedy) => {
+    const { code, stdout } = await runDoctor(objective);
 
     expect(code).toBe(1);
     expect(stdout).toContain(message);
@@ -134,35 +139,35 @@ describe('antipode doctor', () => {
   });
 
   it('compares clocks', async () => {
-    const { code, stdout } = await examine(installation, { time: '2026-03-01T12:00:00Z' });
+    const { code, stdout } = await runDoctor(installation, { time: '2026-03-01T12:00:00Z' });
 
     expect(code).toBe(1);
-    expect(stdout).toContain('clocks: ours is 2m ahead of that of the API server');
+    expect(stdout).toContain('clocks: the local clock is 2m ahead of that of the API server');
   });
 
-  it('names the version that another operator has', async () => {
-    const { code, stdout } = await examine([...without('Deployment'), operator('9.9.9')]);
+  it('warns if the operator has a different version', async () => {
+    const { code, stdout } = await runDoctor([...without('Deployment'), operator('9.9.9')]);
 
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^look .*operator 9\.9\.9/m);
+    expect(stdout).toMatch(/^warn .*operator 9\.9\.9/m);
   });
 
-  it('goes on without what may not be read, and says which right is missing', async () => {
-    const { code, stdout } = await examine(installation, { forbidden: ['Lease', 'RegionHealth'] });
+  it('continues past forbidden resources, and reports the missing RBAC permission', async () => {
+    const { code, stdout } = await runDoctor(installation, { forbidden: ['Lease', 'RegionHealth'] });
 
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^\? .*may not read leases\n.*ask an administrator/m);
+    expect(stdout).toMatch(/^\? .*may not read leases\n.*ask a cluster administrator/m);
     expect(stdout).toMatch(/^\? .*may not read regionhealths/m);
   });
 
-  it('can be pasted into a ticket', async () => {
-    const told = 'https://me:hunter2@api.example/x?token=hunter2 refuses eyJhbGciOi.eyJzdWIi.c2ln';
+  it('redacts credentials, so that its output can be pasted into a ticket', async () => {
+    const message = 'https://me:hunter2@api.example/x?token=hunter2 refuses eyJhbGciOi.eyJzdWIi.c2ln';
     const objective = [
       ...installation,
-      reached('eu-north', condition('Reachable', 'False', 'NoAnswer', told)),
+      checkedRegion('eu-north', condition('Reachable', 'False', 'NoAnswer', message)),
     ];
 
-    const { stdout } = await examine(objective, {}, '-o', 'json');
+    const { stdout } = await runDoctor(objective, {}, '-o', 'json');
 
     const { findings } = JSON.parse(stdout);
     expect(findings).toContainEqual(

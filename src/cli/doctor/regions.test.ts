@@ -17,20 +17,20 @@ it('doctor counts the observers of a region', () => {
   expect(findingsWith('Counts', 'Counts', 'Counts')).toContainEqual({
     state: 'Good',
     about: 'observers of eu-west',
-    message: '3 of 3 count, 2 must agree',
+    message: '3 of 3 can vote, 2 required',
   });
 });
 
-it('doctor names an observer that is missing while there are still enough', () => {
+it('doctor warns about a missing observer while there is still a quorum', () => {
   expect(findingsWith('Counts', 'Stale', 'Counts').at(-1)).toMatchObject({
     state: 'Look',
-    message: 'o1 is stale; 2 of 3 count, 2 must agree',
+    message: 'o1 is stale; 2 of 3 can vote, 2 required',
     remedy: 'start it',
   });
 });
 
-it('doctor finds it wrong, once, that there are too few observers', () => {
+it('doctor reports a single error when there are too few observers', () => {
   expect(findingsWith('Counts', 'Stale', 'CutOff')).toMatchObject([
-    { state: 'Wrong', remedy: expect.stringContaining('only a person starts a failover') },
+    { state: 'Wrong', remedy: expect.stringContaining('failover must be started manually') },
   ]);
 });

@@ -33,7 +33,7 @@ it('lists scenarios that need a manual failover, with the least time left first'
   const scenarios = [
     shop(),
     shop({ rto: { predictedP95Millis: 300_000 } }, [], 'slow'),
-    shop({}, [['AutomaticFailover', 'Armed', 'True']], 'by-itself'),
+    shop({}, [['AutomaticFailover', 'Armed', 'True']], 'automatic'),
     shop({ activeRegion: 'north' }, [], 'back'),
   ];
 
@@ -53,33 +53,33 @@ const north = (status: RegionObject['status']): readonly RegionObject[] =>
 
 interface Row {
   readonly when: string;
-  readonly against: string | undefined;
+  readonly concern: string | undefined;
   readonly status?: DRScenarioStatus;
   readonly conditions?: readonly ConditionShorthand[];
   readonly executions?: readonly ExecutionObject[];
   readonly seen?: readonly RegionObject[];
 }
 const rows: readonly Row[] = [
-  { when: 'only its region is down', against: undefined },
+  { when: 'only its region is down', concern: undefined },
   {
     when: 'a safety rule blocks it',
     conditions: [['AutomaticFailover', 'FailoverDenied']],
-    against: 'words of FailoverDenied',
+    concern: 'words of FailoverDenied',
   },
   {
     when: 'it has no eligible recovery point',
     status: { recoveryPoint: undefined, recoveryPoints: [] },
-    against: expect.stringContaining('shop has no verified recovery point'),
+    concern: expect.stringContaining('shop has no verified recovery point'),
   },
   {
     when: 'it would lose more than twice its RPO',
     status: { recoveryPoint: late, recoveryPoints: [late] },
-    against: '11m20s of data would be lost, which exceeds failover.maxDataLoss (10m)',
+    concern: '11m20s of data would be lost, which exceeds failover.maxDataLoss (10m)',
   },
   {
     when: 'its recovery region is unreachable',
     seen: north({ verdict: 'Unreachable', message: 'no route' }),
-    against: 'recovery region north is Unreachable: no route',
+    concern: 'recovery region north is Unreachable: no route',
   },
   {
     when: 'no probe has passed yet in its recovery region',
@@ -95,35 +95,35 @@ const rows: readonly Row[] = [
         },
       ],
     }),
-    against: undefined,
+    concern: undefined,
   },
   {
     when: 'its failover has failed',
     executions: [
       anExecution('Failover', { phase: 'Failed', message: 'db did not start', startedAt: ago(50) }),
     ],
-    against: 'run: db did not start',
+    concern: 'run: db did not start',
   },
   {
     when: 'a Restore is running',
     executions: [anExecution('Restore', { phase: 'Running' })],
-    against: 'run is still running',
+    concern: 'run is still running',
   },
   {
     when: 'a DR test is running',
     executions: [anExecution('Test', { phase: 'Running' })],
-    against: undefined,
+    concern: undefined,
   },
   {
     when: 'a mass deletion was detected',
     conditions: [['SourceIntact', 'MuchVanished']],
-    against: 'words of MuchVanished',
+    concern: 'words of MuchVanished',
   },
 ];
 
 it.each(rows)(
   'reports the concern, if any, when $when',
-  ({ status, conditions, executions, seen, against }) => {
-    expect(due([shop(status, conditions)], executions, seen)).toMatchObject([{ against }]);
+  ({ status, conditions, executions, seen, concern }) => {
+    expect(due([shop(status, conditions)], executions, seen)).toMatchObject([{ concern }]);
   },
 );

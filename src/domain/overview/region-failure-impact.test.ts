@@ -16,11 +16,11 @@ it('counts the scenarios that would need action or be unrecoverable, and names t
 
   expect(regionFailureImpact('west', facts)).toEqual({
     scenarios: 3,
-    waiting: 2,
-    forGood: 1,
+    needingAction: 2,
+    unrecoverable: 1,
     worst: { name: 'billing', lossMillis: 90_000 },
   });
-  expect(regionFailureImpact('north', facts)).toEqual({ scenarios: 0, waiting: 0, forGood: 0 });
+  expect(regionFailureImpact('north', facts)).toEqual({ scenarios: 0, needingAction: 0, unrecoverable: 0 });
 });
 
 it('does not count a scenario as recoverable if it has moved or would lose its volume data', () => {

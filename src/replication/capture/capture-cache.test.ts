@@ -51,10 +51,10 @@ describe('a point has the same content', () => {
       },
       'an object is gone': { objects: [] },
       'an object is new': { objects: [object(), object({ key: 'Secret/shop/new' })] },
-      'the order is another': { units: [{ id: 'x', objects: [] }] },
+      'the order differs': { units: [{ id: 'x', objects: [] }] },
       'a namespace is missing': { missingNamespaces: ['mail'] },
-      'there is something to be told': { warnings: ['a doubt'] },
-      'data of another claim is not in it': { volumesWithoutData: ['PersistentVolumeClaim/shop/new'] },
+      'there is a new warning': { warnings: ['a doubt'] },
+      'the data of another PVC is missing': { volumesWithoutData: ['PersistentVolumeClaim/shop/new'] },
     }),
   )('but not when %s', (_what, changes) => {
     expect(isSameContent(manifest, { ...manifest, ...changes })).toBe(false);
@@ -86,23 +86,23 @@ test('copied volume data prevents reuse of a point, but an excluded PVC does not
 });
 
 test('the inputs key changes with the selection and the served kinds, but not with the store', () => {
-  const question = captureInputsKey(spec, 'kinds');
-  expect(captureInputsKey({ ...spec, resources: { namespaces: ['mail'] } }, 'kinds')).not.toBe(question);
-  expect(captureInputsKey(spec, 'other kinds')).not.toBe(question);
+  const inputsKey = captureInputsKey(spec, 'kinds');
+  expect(captureInputsKey({ ...spec, resources: { namespaces: ['mail'] } }, 'kinds')).not.toBe(inputsKey);
+  expect(captureInputsKey(spec, 'other kinds')).not.toBe(inputsKey);
   expect(captureInputsKey({ ...spec, replication: { ...spec.replication, keep: 99 } }, 'kinds')).toBe(
-    question,
+    inputsKey,
   );
 });
 
 test('only the exact point that was verified is marked as verified', () => {
   const point = { manifest, digest: 'sha256:m' };
-  const seen = { included: new Map(), chosen: new Set<string>() };
+  const sourceObjects = { included: new Map(), chosen: new Set<string>() };
   const { namespace, name } = manifest.scenario;
   const key = `${namespace}/${name}`;
-  const remembered = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES, seen };
-  const cache: CaptureCache = new Map([[key, { ...remembered, verifiedAt: undefined }]]);
+  const cached = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES, sourceObjects };
+  const cache: CaptureCache = new Map([[key, { ...cached, verifiedAt: undefined }]]);
   markVerified(cache, { ...point, digest: 'sha256:other' }, tick(7));
-  expect(cache.get(key)).toMatchObject({ verifiedAt: undefined, seen });
+  expect(cache.get(key)).toMatchObject({ verifiedAt: undefined, sourceObjects });
   markVerified(cache, point, tick(7));
-  expect(cache.get(key)).toMatchObject({ provenAt: 7, seen: undefined });
+  expect(cache.get(key)).toMatchObject({ verifiedAt: 7, sourceObjects: undefined });
 });

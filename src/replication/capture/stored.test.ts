@@ -24,9 +24,14 @@ let clock: ManualClock;
 let store: Store;
 let cache: CaptureCache;
 let point: PublishedPoint;
-const told: unknown[] = [];
+const logged: unknown[] = [];
 const ignore = () => undefined;
-const log = { debug: ignore, info: ignore, warn: (fields: unknown) => void told.push(fields), error: ignore };
+const log = {
+  debug: ignore,
+  info: ignore,
+  warn: (fields: unknown) => void logged.push(fields),
+  error: ignore,
+};
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), 'antipode-stored-'));
@@ -34,14 +39,14 @@ beforeEach(async () => {
   store = directoryStore(root);
   const objects = [{ object: anObject('Secret', 'shop/db'), type: { resource: 'secrets', version: 'v1' } }];
   point = await publish({ draft, objects, namespaces: ['shop'] }, store, log, signal);
-  const remembered = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES };
-  cache = new Map([[key, { ...remembered, verifiedAt: undefined }]]);
+  const cached = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES };
+  cache = new Map([[key, { ...cached, verifiedAt: undefined }]]);
   markVerified(cache, point, clock.tick());
-  told.length = 0;
+  logged.length = 0;
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-const recalled = () => loadLastCapture({ store, cache, clock, log }, draft.scenario, signal);
+const loadLast = () => loadLastCapture({ store, cache, clock, log }, draft.scenario, signal);
 
 async function flipAByte(file: string): Promise<void> {
   const path = join(root, file);
@@ -58,29 +63,29 @@ test.each(['archive', 'manifest'] as const)(
     await flipAByte(part === 'archive' ? archiveKey(name) : manifestKey(name));
     expect(await isStored(store, point, signal)).toBe(true);
     await clock.advance(millis(REVERIFY_INTERVAL - 1));
-    expect(await recalled()).toMatchObject({ last: { point }, warnings: [] });
+    expect(await loadLast()).toMatchObject({ last: { point }, warnings: [] });
 
     await clock.advance(millis(1));
-    const { last, warnings } = await recalled();
+    const { last, warnings } = await loadLast();
     expect(last).toBeUndefined();
     expect(warnings.join()).toContain(`recovery point ${name} in ${store.location}: its ${part}`);
     expect(cache.size).toBe(0);
-    expect(told).toEqual([{ point: name, store: store.location }]);
+    expect(logged).toEqual([{ point: name, store: store.location }]);
   },
 );
 
 test('an intact point is kept and is not read again until the next interval', async () => {
   await clock.advance(REVERIFY_INTERVAL);
-  expect(await recalled()).toMatchObject({ last: { point, provenAt: clock.tick() }, warnings: [] });
+  expect(await loadLast()).toMatchObject({ last: { point, verifiedAt: clock.tick() }, warnings: [] });
   await flipAByte(archiveKey(point.manifest.name));
-  expect(await recalled()).toMatchObject({ last: { point } });
+  expect(await loadLast()).toMatchObject({ last: { point } });
   await clock.advance(REVERIFY_INTERVAL);
-  expect(await recalled()).toMatchObject({ last: undefined });
+  expect(await loadLast()).toMatchObject({ last: undefined });
 });
 
 test('a deleted point stays cached, and the reuse check detects that it is missing', async () => {
   await store.remove(archiveKey(point.manifest.name), signal);
   await clock.advance(REVERIFY_INTERVAL);
-  expect(await recalled()).toMatchObject({ last: { point }, warnings: [] });
+  expect(await loadLast()).toMatchObject({ last: { point }, warnings: [] });
   expect(await isStored(store, point, signal)).toBe(false);
 });

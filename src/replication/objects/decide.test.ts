@@ -31,10 +31,10 @@ test('an object that Antipode owns is updated', () => {
 
 test('an object of another owner or scenario is foreign, even if it is identical', () => {
   const captured = make('ConfigMap', 'web', { data: { a: '1' } });
-  expect(decide(captured, captured, shop)).toEqual({ kind: 'foreign', whose: { kind: 'user' } });
+  expect(decide(captured, captured, shop)).toEqual({ kind: 'foreign', owner: { kind: 'user' } });
   expect(decide(captured, ours(captured, 'dr.other'), shop)).toEqual({
     kind: 'foreign',
-    whose: { kind: 'scenario', name: 'dr.other' },
+    owner: { kind: 'scenario', name: 'dr.other' },
   });
 });
 
@@ -223,13 +223,13 @@ describe('a namespaced object that Antipode does not own', () => {
   });
 
   test('is reported with its owner', () => {
-    const whose = (existing: KubeObject, known: OwnershipContext = {}) => {
+    const ownerOf = (existing: KubeObject, known: OwnershipContext = {}) => {
       const decided = decide(existing, existing, shop, known);
       return decided.kind === 'foreign' ? decided.owner : undefined;
     };
-    expect(whose(managedBy(['helm']))).toEqual({ kind: 'user' });
-    expect(whose(managedBy(['operator']))).toEqual({ kind: 'controller', name: 'operator' });
-    expect(whose(managedBy(['operator']), { owners: [database] })).toEqual({
+    expect(ownerOf(managedBy(['helm']))).toEqual({ kind: 'user' });
+    expect(ownerOf(managedBy(['operator']))).toEqual({ kind: 'controller', name: 'operator' });
+    expect(ownerOf(managedBy(['operator']), { owners: [database] })).toEqual({
       kind: 'controller',
       name: 'Database guests',
     });

@@ -7,37 +7,37 @@ import { reportPage } from './page.ts';
 const SIGNED = { json: 'antipode/reports/dr.shop/fire.json', keyId: 'sha256:ab' };
 const HOSTILE = `"><script>alert(1)</script><img src=x onerror='alert(1)'><!-- &lt; \u202Egnp.exe \u001B[2J`;
 
-test('the page begins with what was asked and whether it worked, then what it cost against the objectives', () => {
+test('the page starts with the request and its result, then compares data loss and duration with the objectives', () => {
   const page = reportPage(recordOf(anEnded(), '1'), SIGNED);
-  const places = [
+  const landmarks = [
     'Failover of shop succeeded',
     'fire in eu-west',
-    '✓ met</span>: <span class="soft">at most 5m',
-    '✗ missed</span>: <span class="soft">at most 10s',
+    '✓ met</span>: <span class="soft">the objective was 5m',
+    '✗ missed</span>: <span class="soft">the objective was 10s',
     'Steps',
     'Checks',
     'Warnings',
     'Details',
   ];
-  const order = places.map((text) => page.indexOf(text));
+  const order = landmarks.map((text) => page.indexOf(text));
 
   expect(order).not.toContain(-1);
   expect(order).toEqual(order.toSorted((a, b) => a - b));
 });
 
-test('measurements are told in words, with the objective beside the result', () => {
+test('measurements are described in words, with the objective beside the result', () => {
   const text = reportPage(recordOf(anEnded(), '1'), SIGNED)
     .replaceAll(/<[^>]+>/g, ' ')
     .replaceAll(/\s+/g, ' ');
 
-  expect(text).toContain('newest data missing: 51s, at most 5m was the objective');
+  expect(text).toContain('data loss: 51s, the objective was 5m');
   expect(text).toContain('7s restore/Deployment.apps/shop/web');
-  expect(text).toContain('All in all it took 12s. ✗ missed : at most 10s was the objective');
-  expect(text).toContain('From the operator to the API server of eu-north 24ms until it answers');
+  expect(text).toContain('The total duration was 12s. ✗ missed : the objective was 10s');
+  expect(text).toContain('From the operator to the API server of eu-north 24ms round trip');
   expect(text).toContain('From s3://points/ to the operator 85 MiB/s 2026-03-01 12:00:00 UTC');
 });
 
-test('whatever users and clusters say stays text', () => {
+test('text from users and clusters is escaped', () => {
   const step: StepStatus = {
     id: `restore/${HOSTILE}`,
     kind: 'Restore',
@@ -80,7 +80,7 @@ test('the page loads nothing, runs nothing, and allows no style but its own', ()
   expect(page).not.toMatch(/\s(src|style|on\w+)=|url\(|@import|href="(?!#)/);
 });
 
-test('each step has a bar where it was at work, within the drawing', () => {
+test('each step has a bar for the time it ran, within the chart', () => {
   const page = reportPage(recordOf(anEnded(), '1'), SIGNED);
   const bars = [...page.matchAll(/x="([\d.]+)" width="([\d.]+)"/g)].map(([, x, width]) => [
     Number(x),
@@ -100,6 +100,6 @@ test('an execution that was refused is shown without figures and steps', () => {
   const refused = { object, spec, status: { phase: 'Refused', message: 'refused (Busy): wait' } as const };
   const page = reportPage(recordOf(refused, '1'), SIGNED);
 
-  expect(page).toContain('Failover of shop was refused, and nothing was done');
+  expect(page).toContain('Failover of shop was refused; nothing was changed');
   expect(page).not.toMatch(/undefined|<h2>Steps|class="cards"/);
 });

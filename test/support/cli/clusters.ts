@@ -1,4 +1,4 @@
-/** For tests of the command line: clusters in memory that remember every call that could change something. */
+/** In-memory clusters for CLI tests. They record every write. */
 import { groupOf, type KubeObject, objectKey, refKey } from '../../../src/api/object.ts';
 import { SELF_REVIEW } from '../../../src/cli/who-am-i.ts';
 import { fromRfc3339 } from '../../../src/domain/time.ts';
@@ -9,7 +9,7 @@ import { partialCluster } from '../region.ts';
 
 export interface FakeCluster {
   readonly cluster: Cluster;
-  /** Of every call that is not a read: what it was. Dry-runs are `dry-run`, and their objects are kept. */
+  /** The verb of each apply, create and remove. Dry runs and patches are recorded separately. */
   readonly writes: string[];
   readonly dryRuns: KubeObject[];
   readonly created: KubeObject[];
@@ -18,13 +18,13 @@ export interface FakeCluster {
 }
 
 export interface FakeClusterOptions {
-  /** Kinds (`Secret`) that may not be read, and those that may not be made (`create DRExecution`). */
+  /** Kinds that may not be read (`Secret`) or created (`create DRExecution`). */
   readonly forbidden?: readonly string[];
   /** Thrown by every apply. */
   readonly onApply?: KubeError;
-  /** Statuses that a created object has, one after the other, each time it is read; `silent`: no answer. */
+  /** The statuses that successive reads of a created object return. `silent` simulates an unreachable API server. */
   readonly course?: readonly (object | 'silent')[];
-  /** RFC 3339: what the clock of the server says. */
+  /** The API server's time, in RFC 3339 format. */
   readonly time?: string;
 }
 
@@ -34,14 +34,14 @@ export function fakeCluster(
   { forbidden = [], onApply, course = [], time }: FakeClusterOptions = {},
 ): FakeCluster {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
-  const left = [...course];
-  const onCourse = (object: KubeObject | undefined): KubeObject | undefined => {
+  const remaining = [...course];
+  const withNextStatus = (object: KubeObject | undefined): KubeObject | undefined => {
     if (object === undefined || !state.created.includes(object)) return object;
-    const status = left.shift() ?? course.at(-1);
+    const status = remaining.shift() ?? course.at(-1);
     if (status === 'silent') throw new KubeError('Unreachable', `${name}: no answer`, { cluster: name });
     return { ...object, status };
   };
-  const mayRead = ({ kind, resource }: ResourceType): void => {
+  const assertReadable = ({ kind, resource }: ResourceType): void => {
     if (forbidden.includes(kind))
       throw new KubeError('Forbidden', `${name}: you may not read ${resource}`, {
         cluster: name,
@@ -57,12 +57,12 @@ export function fakeCluster(
     cluster: partialCluster(name, {
       discover: async () => typesOf(objects),
       get: async (type, { namespace, name: object }) => {
-        mayRead(type);
+        assertReadable(type);
         const ref = { group: type.group, kind: type.kind, name: object };
-        return onCourse(byKey.get(refKey(namespace === undefined ? ref : { ...ref, namespace })));
+        return withNextStatus(byKey.get(refKey(namespace === undefined ? ref : { ...ref, namespace })));
       },
       list: async (type, { namespace }) => {
-        mayRead(type);
+        assertReadable(type);
         const items = objects.filter(
           ({ apiVersion, kind, metadata }) =>
             groupOf(apiVersion) === type.group &&
@@ -72,7 +72,7 @@ export function fakeCluster(
         return { items, resourceVersion: '1' };
       },
       apply: async (object, options) => {
-        keep(state, object, options);
+        recordApply(state, object, options);
         if (onApply !== undefined) throw onApply;
         return object;
       },
@@ -106,12 +106,12 @@ export function fakeCluster(
   return state;
 }
 
-function keep({ writes, dryRuns }: FakeCluster, object: KubeObject, { dryRun }: ApplyOptions): void {
+function recordApply({ writes, dryRuns }: FakeCluster, object: KubeObject, { dryRun }: ApplyOptions): void {
   if (dryRun === true) dryRuns.push(object);
   else writes.push('apply');
 }
 
-/** The types of the objects, and those that a collection asks for. */
+/** The resource types of the objects, as API discovery would return them. */
 function typesOf(objects: readonly KubeObject[]): readonly ResourceType[] {
   const types = objects.map(({ apiVersion, kind, metadata }): ResourceType => {
     const group = groupOf(apiVersion);
@@ -127,7 +127,7 @@ function typesOf(objects: readonly KubeObject[]): readonly ResourceType[] {
   return [...new Map(types.map((type) => [`${type.kind}.${type.group}`, type])).values()];
 }
 
-/** A kubeconfig of one context `main`, in namespace `dr`. */
+/** A kubeconfig whose current context `main` has the namespace `dr`. */
 export const kubeconfigText = JSON.stringify({
   apiVersion: 'v1',
   kind: 'Config',

@@ -1,4 +1,4 @@
-/** Runs the program as somebody at a terminal would, for a scenario of a shop, with its regions in memory. */
+/** Runs the CLI as a user at a terminal would, against in-memory clusters with the scenario dr/shop. */
 import { randomBytes } from 'node:crypto';
 import { dump } from 'js-yaml';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -44,7 +44,7 @@ export const status = {
   graph: { objects: 9, units: 6, edges: 8, leftOut: 3, longestPath: [] },
 };
 
-/** The scenario dr/shop, changed by this. */
+/** The scenario dr/shop with these overrides. */
 export const scenario = (changes: object = {}): KubeObject =>
   anObject('DRScenario', 'dr/shop', { metadata: { generation: 1, uid: 'u' }, spec, status, ...changes });
 
@@ -55,12 +55,12 @@ export const region = (name: string): KubeObject =>
     spec: { clusterRef: { secretName: `${name}-kubeconfig` } },
   });
 
-/** What `region` names as the kubeconfig of the source. */
+/** The kubeconfig Secret that the RegionHealth of the source region refers to. */
 export const secret = anObject('Secret', 'antipode-system/eu-west-kubeconfig', {
   data: { kubeconfig: Buffer.from(kubeconfigText).toString('base64') },
 });
 
-/** The ConfigMap with the graph of `point`, changed by this. */
+/** The ConfigMap with the graph of `point`, with these overrides. */
 export const published = async (changes: Partial<typeof shopRecord> = {}): Promise<KubeObject> => {
   const packed = await pack({ ...shopRecord, ...changes });
   if (packed.kind !== 'packed') throw new Error('it does not fit');
@@ -91,10 +91,10 @@ const sourceObjects = [
   }),
 ];
 
-/** Text by path. */
+/** File contents by path. */
 export type Files = Readonly<Record<string, string>>;
 
-/** What is other than usual around the program. */
+/** Overrides for the default environment of the CLI. */
 export interface World {
   readonly objective?: readonly KubeObject[];
   readonly source?: readonly KubeObject[];
@@ -102,13 +102,13 @@ export interface World {
   readonly files?: Files;
   readonly isTerminal?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
-  /** What the user answers when asked. Default: nobody is there to answer. */
+  /** The user's answer to a prompt. Default: prompting is not possible. */
   readonly answer?: string;
-  /** The user interrupts when the program has paused so often. Default: never. */
+  /** The number of sleeps after which the user interrupts the program. Default: never. */
   readonly pauses?: number;
 }
 
-/** Runs the program with these arguments; says what it wrote and did, and its code. */
+/** Runs the CLI and returns its exit code, its output, and the resulting clusters and files. */
 export async function run(args: readonly string[], world: World = {}) {
   const objective = fakeCluster('objective', world.objective ?? (await objectiveObjects()), world.options);
   const source = fakeCluster('eu-west', world.source ?? sourceObjects);
@@ -149,7 +149,7 @@ export async function run(args: readonly string[], world: World = {}) {
           },
     clock: {
       ...manualClock(NOW),
-      // Time does not pass, so nothing is waited for.
+      // Time does not advance, and every sleep returns immediately.
       sleep: async () => {
         pauses += 1;
         if (pauses === world.pauses) stop.abort();
@@ -161,7 +161,7 @@ export async function run(args: readonly string[], world: World = {}) {
   return { code, stdout, stderr, objective, source, files };
 }
 
-/** The file `new.yaml`: the scenario with these changes to its spec, and to the rest. */
+/** The file `new.yaml`: the scenario with `changes` applied to its spec and `more` to its top-level fields. */
 export const fileOf = (changes: object, more: object = {}): Files => ({
   'new.yaml': dump({
     apiVersion: 'antipode.dev/v1alpha1',

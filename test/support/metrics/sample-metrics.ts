@@ -1,4 +1,4 @@
-/** Metrics as an operator has them that has seen everything: each one has a value, and counters grow with each `work`. */
+/** Sample metrics in which every metric has a value. Each call to `work` increments the counters. */
 import { type Clock, instant, millis, minutes, seconds } from '../../../src/domain/time.ts';
 import { createMetrics, type Metrics } from '../../../src/metrics/metrics.ts';
 
@@ -7,7 +7,7 @@ const CONDITIONS = ['Accepted', 'Replicated', 'SourceIntact', 'Feasible', 'DNSRe
 const UNFENCED = ['RegionClosing', 'RegionSilent', 'PersonDecides', 'GateClosed'];
 
 export interface SampleMetrics extends Metrics {
-  /** Lets everything happen once more that is counted. */
+  /** Records every counted event once more. */
   work(): void;
 }
 

@@ -1,4 +1,4 @@
-/** For tests: an execution that has ended, with all that a report can tell of one. */
+/** A finished execution with the data for every section of a report. */
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { EndedExecution } from '../../../src/report/build-report.ts';
 import { anObject } from '../objects.ts';
@@ -48,7 +48,7 @@ export const report: NonNullable<DRExecutionStatus['report']> = {
   ],
 };
 
-/** @param more of the status */
+/** @param more overrides for the status */
 export function anEnded(more: DRExecutionStatus = {}, reason = 'fire in eu-west'): EndedExecution {
   return {
     object: anObject('DRExecution', 'dr/fire', {

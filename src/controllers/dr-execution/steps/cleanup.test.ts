@@ -24,7 +24,10 @@ async function cleanUp(source: Cluster['raw'], step = cleanup) {
     ['eu-north', region('eu-north', () => clock.sleep(seconds(0.02), never).then(() => 'ok'))],
   ]);
   const objective = partialCluster('objective', {});
-  const engine = { ...engineOf({}), prove: async () => new Map([[CLAIM, { kind: 'proven' } as const]]) };
+  const engine = {
+    ...engineOf({}),
+    verifyVolumes: async () => new Map([[CLAIM, { kind: 'proven' } as const]]),
+  };
   const deps = depsOf({
     clock,
     engine: () => engine,

@@ -193,7 +193,11 @@ describe('a scenario that was recreated or has lost its status', () => {
       },
     });
 
-    expect(decision).toMatchObject({ activeRegion: 'eu-north', away: [], capture: { kind: 'now' } });
+    expect(decision).toMatchObject({
+      activeRegion: 'eu-north',
+      divertedRecords: [],
+      capture: { kind: 'now' },
+    });
   });
 
   it('uses the journal of its predecessor if the Service of the record is gone', () => {

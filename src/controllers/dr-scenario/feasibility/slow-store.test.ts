@@ -21,20 +21,20 @@ const recoveryPoint = {
 };
 
 /** Runs one check of a protected scenario with a slow store and a fast recovery cluster. */
-function reviewing(takes: Millis) {
+function startCheck(takes: Millis) {
   const clock = manualClock();
   const inputs = aScenarioInputs({ status: { recoveryPoint, acceptedSpec: shopSpec } });
   const decision = decide(inputs, NO_PAST_CAPTURES, { tick: clock.tick(), instant: clock.now() });
-  const question = feasibilityRequestOf(inputs, decision, undefined);
-  if (question === undefined) throw new Error('nothing is asked');
-  const answer = { done: 0, total: 0, accepted: 0, notRehearsed: new Map(), findings: [], added: [] };
+  const request = feasibilityRequestOf(inputs, decision, undefined);
+  if (request === undefined) throw new Error('no feasibility check was requested');
+  const answer = { done: 0, total: 0, accepted: 0, unchecked: new Map(), findings: [], added: [] };
   const engine = {
     ...engineOf({}),
     open: async (_name: string, signal: AbortSignal) => {
       await clock.sleep(takes, signal);
       return openPoint();
     },
-    rehearse: async () => answer,
+    dryRun: async () => answer,
   };
   const cluster = partialCluster('eu-north', {
     list: async () => ({ items: [], resourceVersion: '1' }),
@@ -42,17 +42,17 @@ function reviewing(takes: Millis) {
   });
   const clusters = { objective: cluster, region: () => ({ kind: 'available' as const, cluster }) };
   const deps = { clock, engine: () => engine, clusters, log: silent };
-  return { clock, reviewed: checkFeasibility(question, undefined, deps, never) };
+  return { clock, reviewed: checkFeasibility(request, undefined, deps, never) };
 }
 
 test('the time to read a point does not count towards the deadline for the recovery cluster', async () => {
-  const { clock, reviewed } = reviewing(minutes(4));
+  const { clock, reviewed } = startCheck(minutes(4));
   await clock.advance(minutes(5));
   expect((await reviewed)?.answer.kind).toBe('rehearsed');
 });
 
 test('a read timeout is attributed to the store, not the recovery region', async () => {
-  const { clock, reviewed } = reviewing(minutes(100_000));
+  const { clock, reviewed } = startCheck(minutes(100_000));
   await clock.advance(minutes(30));
   await clock.advance(seconds(1));
   expect((await reviewed)?.answer).toEqual({
