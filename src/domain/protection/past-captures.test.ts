@@ -32,6 +32,20 @@ const ages = (runs: ReturnType<typeof follow>): readonly Millis[] =>
 const many = (run: Run, times = 12): readonly Run[] => Array.from({ length: times }, () => run);
 
 describe('a scenario with an RPO of 15 minutes', () => {
+  it('captures again right after a slow initial copy of a volume, and does not use it as a sample', () => {
+    const [startedAt, took] = [tick(0), minutes(180)];
+    const now = tick(took);
+
+    const past = afterAttempt(
+      NO_PAST_CAPTURES,
+      { kind: 'succeeded', startedAt, took, isInitialCopy: true },
+      now,
+    );
+
+    expect(nextCapture({ ...past, rpo: minutes(15), spread: 0, now }).delay).toBe(seconds(2));
+    expect(past.durations).toEqual([]);
+  });
+
   const rpo = minutes(15);
 
   it('meets it as soon as a slow capture, such as the first, is followed by a short one', () => {

@@ -12,6 +12,8 @@ export interface Attempt {
   readonly endedAt: Tick;
   /** The duration from the actual start. */
   readonly took: Millis;
+  /** It copied a volume for the first time, so its duration says little about the incremental captures after it. */
+  readonly isInitialCopy?: boolean;
 }
 
 export interface PastCaptures {
@@ -47,7 +49,7 @@ export function afterSourceCheck(
 const MAX_SAMPLES = 20;
 
 /** The result of an attempt. */
-export interface Ended extends Pick<Attempt, 'startedAt' | 'took'> {
+export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'isInitialCopy'> {
   readonly kind: 'succeeded' | 'unchanged' | 'failed';
   /** See {@link PastCaptures.missing}. */
   readonly missing?: readonly string[] | undefined;
@@ -59,10 +61,11 @@ export interface Ended extends Pick<Attempt, 'startedAt' | 'took'> {
  */
 export function afterAttempt(
   { durations, consecutiveFailures }: PastCaptures,
-  { kind, startedAt, took, missing = [] }: Ended,
+  { kind, startedAt, took, missing = [], isInitialCopy = false }: Ended,
   endedAt: Tick,
 ): PastCaptures {
   const last = { startedAt, endedAt, took };
+  if (isInitialCopy) return { last: { ...last, isInitialCopy }, durations, consecutiveFailures: 0, missing };
   switch (kind) {
     case 'succeeded':
       return { last, durations: [...durations, took].slice(-MAX_SAMPLES), consecutiveFailures: 0, missing };

@@ -48,7 +48,7 @@ export function nextCapture(history: CaptureHistory): NextCapture {
   const { last, now, consecutiveFailures, spread, isExpected } = history;
   if (last === undefined) return { delay: millis(0), because: 'nothing was captured yet' };
   const sinceEnd = between(last.endedAt, now);
-  const rest = pauseAfter(last.took);
+  const rest = pauseAfterAttempt(last);
   if (isExpected === true)
     return {
       delay: waitFor(rest, sinceEnd),
@@ -71,7 +71,7 @@ export function nextCapture(history: CaptureHistory): NextCapture {
 export function soonestCapture(history: CaptureHistory): NextCapture {
   const { last, now, consecutiveFailures } = history;
   if (last === undefined || consecutiveFailures > 0) return nextCapture(history);
-  const delay = waitFor(pauseAfter(last.took), between(last.endedAt, now));
+  const delay = waitFor(pauseAfterAttempt(last), between(last.endedAt, now));
   return { delay, because: 'the edited spec needs a trial capture' };
 }
 
@@ -131,6 +131,10 @@ function expectedDuration({ rpo, durations }: CaptureHistory, last: Millis): Mil
 
 /** At most half of the time is spent capturing. */
 const pauseAfter = (took: Millis): number => Math.max(MIN_PAUSE, took);
+
+/** An initial copy can take hours, and its point is already that old, so the next capture must not wait as long. */
+const pauseAfterAttempt = ({ took, isInitialCopy }: Attempt): number =>
+  isInitialCopy === true ? MIN_PAUSE : pauseAfter(took);
 
 /** Doubles from the normal pause, so that the first retry happens when the schedule planned for it. */
 function backoff({ rpo, consecutiveFailures }: CaptureHistory, rest: number): number {

@@ -40,6 +40,7 @@ export type CaptureAttempt =
       readonly point: PublishedPoint;
       readonly verifiedAt: Instant;
       readonly restored: readonly string[];
+      readonly isInitialCopy: boolean;
       /** Checks that verification could not perform. */
       readonly warnings: readonly string[];
       readonly stored: StoreContents;
@@ -91,7 +92,9 @@ async function captureAndVerify(
   const comparison = { world: inputs, spec, engine, outlines: deps.outlines, now: verifiedAt };
   const vanished = await holdOnMassDeletion(point.manifest, comparison, signal);
   const stored = await prune(point, vanished);
-  return { kind: 'succeeded', point, verifiedAt, restored, warnings, stored, vanished };
+  const copiedBefore = inputs.parsed.status.recoveryPoint?.claimsWithData ?? 0;
+  const isInitialCopy = (summaryOf(point).claimsWithData ?? 0) > copiedBefore;
+  return { kind: 'succeeded', point, verifiedAt, restored, isInitialCopy, warnings, stored, vanished };
 }
 
 async function verifyPoint(

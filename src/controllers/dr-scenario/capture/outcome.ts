@@ -29,6 +29,8 @@ type CaptureResultByKind =
       readonly verifiedAt: Instant;
       /** Keys of the PVCs for whose method the recovery region has restored a volume. Default: none. */
       readonly restored?: readonly string[];
+      /** Whether the point has the data of more PVCs than the previous one. */
+      readonly isInitialCopy?: boolean;
       /** A mass deletion since an earlier point, if one was detected. */
       readonly vanished?: MassDeletion | undefined;
       readonly stored: StoreContents;
