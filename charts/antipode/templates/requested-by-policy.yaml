@@ -18,7 +18,7 @@ spec:
         operations: [CREATE]
   validations:
     - expression: "!has(object.spec.requestedBy) || object.spec.requestedBy == request.userInfo.username"
-      messageExpression: "'spec.requestedBy must be ' + request.userInfo.username + ', who asks for this, or be left out'"
+      messageExpression: "'spec.requestedBy must be ' + request.userInfo.username + ' (the requesting user) or be omitted'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -21,7 +21,7 @@ spec:
       expression: request.userInfo.username == {{ $user | squote }}
   validations:
     - expression: has(oldObject.metadata.labels) && 'antipode.dev/drill' in oldObject.metadata.labels
-      message: this account removes no namespaces but those that its tests have made
+      message: this ServiceAccount may only delete the namespaces of its own DR tests
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -55,7 +55,7 @@ spec:
       expression: request.userInfo.username == {{ $user | squote }}
   validations:
     - expression: "false"
-      message: this account asks Services and runs commands in the namespaces of its tests only
+      message: this ServiceAccount may only proxy to Services and run commands in DR test namespaces
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

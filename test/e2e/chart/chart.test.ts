@@ -104,7 +104,7 @@ describe('The installed operator', () => {
     // An admission policy takes effect shortly after it is created.
     await expect
       .poll(() => attempt('grace'), { timeout: 60_000 })
-      .toContain('spec.requestedBy must be ada, who asks for this, or be left out');
+      .toContain('spec.requestedBy must be ada (the requesting user) or be omitted');
     expect(await attempt('ada')).toContain('created (server dry run)');
   });
 
@@ -218,8 +218,8 @@ describe('The ServiceAccount for a recovery region', () => {
     // An admission policy takes effect shortly after it is created.
     await expect
       .poll(() => attempt('delete', 'namespace', 'at-work', '--dry-run=server'), { timeout: 60_000 })
-      .toContain('removes no namespaces but those that its tests have made');
-    expect(await proxyToService('at-work')).toContain('in the namespaces of its tests only');
+      .toContain('may only delete the namespaces of its own DR tests');
+    expect(await proxyToService('at-work')).toContain('in DR test namespaces');
     expect(await proxyToService('of-a-test')).toContain('not found');
     expect(await attempt('delete', 'namespace', 'of-a-test', '--wait=false')).toContain('deleted');
     await lab.recovery.kubectl(['delete', 'namespace', 'at-work', '--wait=false']);
