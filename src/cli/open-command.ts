@@ -6,7 +6,7 @@ import type { Cluster } from '../kube/cluster.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
-import { readScenario, SCENARIOS, type Scenario, type ScenarioKey } from './read-scenario.ts';
+import { readScenario, SCENARIOS, type ScenarioKey } from './read-scenario.ts';
 import { progressPrinter } from './start-execution.ts';
 import { json } from './terminal-escape.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';

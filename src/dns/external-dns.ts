@@ -4,7 +4,7 @@
  * provider. This module deletes nothing and never changes a Service that Antipode does not own.
  */
 import { createHash } from 'node:crypto';
-import { textAt } from '../api/fields.ts';
+import { arrayAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { parseTarget, type Target } from '../domain/dns/address.ts';
@@ -18,7 +18,6 @@ import {
 } from '../domain/dns/desired.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
 import { SERVICES } from '../kube/resource-types.ts';
-import { loadBalancerAddresses } from './load-balancer.ts';
 
 /**
  * external-dns reads only one prefix: by default the first up to 0.21 and the second from 0.22, with no fallback.
@@ -226,4 +225,27 @@ function publishedTargets(existing: KubeObject): readonly Target[] {
     .split(',')
     .map(parseTarget)
     .filter((target) => target !== undefined);
+}
+
+type LoadBalancerAddresses =
+  | { readonly kind: 'addresses'; readonly addresses: readonly string[] }
+  /** The Service has no address yet, does not exist yet, or its cluster is unavailable. */
+  | { readonly kind: 'waiting'; readonly message: string };
+
+/** @throws KubeError */
+async function loadBalancerAddresses(
+  region: ClusterAccess,
+  service: { readonly namespace: string; readonly name: string },
+  signal: AbortSignal,
+): Promise<LoadBalancerAddresses> {
+  if (region.kind === 'unavailable') return { kind: 'waiting', message: region.message };
+  const object = await region.cluster.get(SERVICES, service, signal);
+  const name = `Service ${service.namespace}/${service.name} in ${region.cluster.name}`;
+  if (object === undefined) return { kind: 'waiting', message: `${name} does not exist` };
+  const addresses = arrayAt(object, 'status', 'loadBalancer', 'ingress')
+    .map((ingress) => textAt(ingress, 'ip') ?? textAt(ingress, 'hostname'))
+    .filter((address) => address !== undefined);
+  return addresses.length > 0
+    ? { kind: 'addresses', addresses }
+    : { kind: 'waiting', message: `${name} has no load balancer address yet` };
 }

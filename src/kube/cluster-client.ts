@@ -1,6 +1,7 @@
 /** Implements the Cluster interface by mapping object operations to API requests, which `transport.ts` sends. */
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
+import { type Instant, instant } from '../domain/time.ts';
 import type { ApiRequest } from './api-request.ts';
 import type { ApplyOptions, RemoveOptions, ResourceType } from './cluster.ts';
 import { createDiscovery, type Discovery } from './discovery.ts';
@@ -11,7 +12,6 @@ import { DEFAULT_INFORMER_TIMING, type InformerTiming } from './informer-state.t
 import type { Connection } from './kubeconfig.ts';
 import { listAll, PAGE_SIZE } from './list.ts';
 import type { Log } from './log.ts';
-import { raw, serverTime } from './raw.ts';
 import type { Key } from './reconciler.ts';
 import type { RenewableCluster } from './renewable-cluster.ts';
 import { proxyToService } from './service-proxy.ts';
@@ -265,4 +265,29 @@ function keyOf(type: ResourceType, object: KubeObject, { transport: { cluster } 
 function subject(type: ResourceType, key: Key): { readonly kind: string; readonly name: string } {
   const name = key.namespace === undefined || !type.namespaced ? key.name : `${key.namespace}/${key.name}`;
   return { kind: type.kind, name };
+}
+
+/** @throws KubeError */
+async function raw(
+  transport: Transport,
+  path: string,
+  signal: AbortSignal,
+  options: { readonly attempts?: number } = {},
+): Promise<string> {
+  const answer = await transport.call(
+    { verb: 'get', method: 'GET', path, kind: path, accept: '*/*', repeat: 'repeatable', ...options },
+    signal,
+  );
+  if (answer.kind === 'ok') return answer.text;
+  const { cluster } = transport;
+  throw new KubeError('NotFound', `${cluster}: cannot get ${path}: no such object`, { cluster, status: 404 });
+}
+
+/** Reads the Date header, which every response has whatever its status. @throws KubeError if there is no response */
+async function serverTime(transport: Transport, signal: AbortSignal): Promise<Instant | undefined> {
+  const path = '/version';
+  const request = { verb: 'get', method: 'GET', path, kind: path, repeat: 'once' } as const;
+  const { date = '' } = await transport.pass(request, 1, signal);
+  const moment = Date.parse(date);
+  return Number.isNaN(moment) ? undefined : instant(moment);
 }

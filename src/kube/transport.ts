@@ -27,7 +27,6 @@ import type { KubeError } from './errors.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
 import type { ClientObserver } from './observers.ts';
-import { neverSent, retryAfter, worthRetrying } from './retries.ts';
 import { errorFromFailure, errorFromResponse, isObjectMissing } from './status-error.ts';
 import { connectWebSocket } from './websocket.ts';
 
@@ -311,4 +310,20 @@ function openWebSocket(
     const handshake = { url: `${origin}${path}`, protocol, headers, tls };
     return connectWebSocket(handshake, contextOf(options.cluster, request), [bounded, pool.closed]);
   });
+}
+
+/** A 429 is returned before the request is processed. A 503 or 504 may come from a proxy after the server acted. */
+function worthRetrying(status: number, request: { readonly repeat: 'repeatable' | 'once' }): boolean {
+  return status === 429 || (request.repeat === 'repeatable' && (status === 503 || status === 504));
+}
+
+/** Whether the failure guarantees that the server never received the request. */
+function neverSent(failure: unknown): boolean {
+  return failure instanceof Error && 'code' in failure && failure.code === 'ECONNREFUSED';
+}
+
+/** Parses a Retry-After header. API servers send whole seconds. */
+function retryAfter(header: string | string[] | undefined): Millis | undefined {
+  const value = typeof header === 'string' ? Number(header) : Number.NaN;
+  return Number.isFinite(value) && value >= 0 ? seconds(value) : undefined;
 }

@@ -2,7 +2,7 @@
  * Transforms one object for the recovery region and records every changed field. Transforms are applied in the order
  * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
  */
-import { fieldsAt, isFields, textAt } from '../../api/fields.ts';
+import { at, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectMeta, objectKey } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
 import { kindOf } from '../graph/kinds.ts';
@@ -22,7 +22,6 @@ import {
 import { namespaces, renamedMetadata } from './namespaces.ts';
 import { applyOperation, type Operation } from './patch.ts';
 import { type Path, pathText, type Report, type Rewriter, rewrite } from './rewrite.ts';
-import { mergeStringData } from './string-data.ts';
 
 export interface FieldChange {
   readonly transform: string;
@@ -192,4 +191,21 @@ const MAX_VALUE_LENGTH = 120;
 function formatValue(value: unknown): string {
   if (value === undefined) return '(none)';
   return truncate(typeof value === 'string' ? value : JSON.stringify(value), MAX_VALUE_LENGTH);
+}
+
+/**
+ * Merges a patched Secret's `stringData` into `data`, as the API server does, so that it compares equal to the live one.
+ * @returns `object` itself if it has no `stringData`, or has invalid content that the API server should reject
+ */
+function mergeStringData(object: KubeObject): KubeObject {
+  const texts = fieldsAt(object, 'stringData');
+  if (texts === undefined || kindOf(object) !== 'Secret') return object;
+  const encoded = Object.entries(texts).flatMap(([name, text]) =>
+    typeof text === 'string' ? [[name, Buffer.from(text).toString('base64')] as const] : [],
+  );
+  const data = at(object, 'data') ?? {};
+  if (typeof data !== 'object' || encoded.length < Object.keys(texts).length) return object;
+  const { stringData: _, ...others } = object;
+  // `stringData` takes precedence, as in the API server.
+  return { ...others, data: { ...data, ...Object.fromEntries(encoded) } };
 }

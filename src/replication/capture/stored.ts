@@ -74,7 +74,7 @@ export async function loadLastCapture(
     log.warn({ point: name, store: store.location }, error.message);
     return { last: undefined, warnings: [`this recovery point replaces a damaged one: ${error.message}`] };
   }
-  const reverified = { ...last, provenAt: now };
+  const reverified = { ...last, verifiedAt: now };
   cache.set(scenarioKey(scenario), reverified);
   return { last: reverified, warnings: [] };
 }

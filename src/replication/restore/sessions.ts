@@ -3,13 +3,12 @@
  * do not repeat the same requests. Losing it costs only requests. It expires quickly, because namespaces, kinds and
  * owners can disappear while an execution waits.
  */
-import { between, type Clock, seconds, type Tick } from '../../domain/time.ts';
+import { between, type Clock, type Millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
 import { type PvcDataSources, pvcDataSources } from '../volumes/fill/pvc-data-sources.ts';
 import type { PointOwner } from '../volumes/kinds.ts';
 import { type SharedLists, sharedLists } from '../volumes/verify/shared-lists.ts';
-import { createOperatorTimers, type OperatorTimers } from './operator-timers.ts';
 import { Target } from './target.ts';
 
 export interface Session {
@@ -57,5 +56,27 @@ export function sessions(clock: Pick<Clock, 'tick'>): Sessions {
       clusters.set(cluster, session);
       return session;
     },
+  };
+}
+
+/** Tracks how long custom resources have existed in the target, as observed by this process. */
+interface OperatorTimers {
+  /** Starts the timer for a key, unless it is already running. */
+  begin(key: string): void;
+  /** Returns the elapsed time. Starts the timer if necessary. */
+  elapsed(key: string): Millis;
+}
+
+/** Measures how long a restore has waited for operators in the target. */
+function createOperatorTimers(clock: Pick<Clock, 'tick'>): OperatorTimers {
+  const startedAt = new Map<string, Tick>();
+  const since = (key: string): Tick => {
+    const start = startedAt.get(key) ?? clock.tick();
+    startedAt.set(key, start);
+    return start;
+  };
+  return {
+    begin: (key) => void since(key),
+    elapsed: (key) => between(since(key), clock.tick()),
   };
 }

@@ -2,10 +2,10 @@
  * The target cluster as seen by restores and preflights: its served kinds and versions, its namespaces, and lookups
  * that many objects share. Results are cached, and sessions.ts decides for how long.
  */
-import { textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { arrayAt, textAt } from '../../api/fields.ts';
+import { groupOf, type KubeObject } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
-import { kindOf } from '../../domain/graph/kinds.ts';
+import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
 import { crdKeysByKind } from '../objects/crds.ts';
@@ -19,7 +19,6 @@ import {
 } from './blockers.ts';
 import { Owners } from './owners.ts';
 import { Presence } from './presence.ts';
-import { type ServedType, servedType } from './served-type.ts';
 
 export type Served =
   /** `apiVersion` is the version to write. It differs from the captured one only if the two are interchangeable. */
@@ -137,4 +136,43 @@ function isTerminating(namespace: KubeObject): boolean {
     namespace.metadata.deletionTimestamp !== undefined ||
     textAt(namespace, 'status', 'phase') === 'Terminating'
   );
+}
+
+type ServedType =
+  | { readonly kind: 'served'; readonly type: ResourceType; readonly apiVersion: string }
+  /** The kind is served only in a version that cannot replace the captured one. */
+  | { readonly kind: 'otherwise'; readonly apiVersion: string }
+  | { readonly kind: 'not-at-all' };
+
+/**
+ * Chooses the apiVersion to write. If the CRD lists the captured version but no longer serves it, a served version is
+ * used, provided that the conversion strategy is `None`. Any other substitution would be a guess, so it is refused.
+ * @throws KubeError
+ */
+async function servedType(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<ServedType> {
+  const { apiVersion, kind } = object;
+  const type = await cluster.typeFor(object, signal);
+  if (type !== undefined) return { kind: 'served', type, apiVersion };
+  const group = groupOf(apiVersion);
+  const other = await cluster.typeFor({ group, kind }, signal);
+  if (other === undefined) return { kind: 'not-at-all' };
+  const otherVersion = group === '' ? other.version : `${group}/${other.version}`;
+  return isCustom(group) && (await differsByNameOnly(cluster, object, other, signal))
+    ? { kind: 'served', type: other, apiVersion: otherVersion }
+    : { kind: 'otherwise', apiVersion: otherVersion };
+}
+
+async function differsByNameOnly(
+  cluster: Cluster,
+  { apiVersion }: KubeObject,
+  { group, resource }: ResourceType,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const crdKind = { group: 'apiextensions.k8s.io', kind: 'CustomResourceDefinition' };
+  const type = await cluster.typeFor(crdKind, signal);
+  const crd = type && (await cluster.get(type, { name: `${resource}.${group}` }, signal));
+  if (crd === undefined) return false;
+  const version = apiVersion.slice(group.length + 1);
+  const isKnown = arrayAt(crd, 'spec', 'versions').some((candidate) => textAt(candidate, 'name') === version);
+  return isKnown && (textAt(crd, 'spec', 'conversion', 'strategy') ?? 'None') === 'None';
 }

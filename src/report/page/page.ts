@@ -11,7 +11,6 @@ import type { ExecutionRecord, ReportObjective } from '../report.ts';
 import { describeRequester, headline, moment } from '../text.ts';
 import { against, mark } from './marks.ts';
 import { html, type Markup, toText, trusted } from './markup.ts';
-import { criticalPathList, networkTable } from './measured.ts';
 import { stepsTable } from './steps.ts';
 import { STYLE } from './style.ts';
 
@@ -135,4 +134,27 @@ function details(
   ])}
 <h3>Plan</h3>
 ${facts(Object.entries(plan).map(([name, value]) => [name, html`<code>${text(value)}</code>`] as const))}`;
+}
+
+/** Undefined when nothing was restored. */
+function criticalPathList({
+  criticalPath = [],
+  outcome: { took },
+  objectives: { rto },
+}: ExecutionRecord): Markup | undefined {
+  if (criticalPath.length === 0) return undefined;
+  return html`<p>Each of these steps waited for the one before it. Only speeding up these steps shortens the recovery; all others ran in parallel.</p>
+<table><tbody>${criticalPath.map(({ id, took: its }) => html`<tr><td class="time">${its}</td><td>${id}</td></tr>`)}</tbody></table>
+<p>The total duration was ${took}.${rto && html` ${against(rto)}`}</p>`;
+}
+
+/** Undefined when nothing was measured. */
+function networkTable({ network = [] }: ExecutionRecord): Markup | undefined {
+  if (network.length === 0) return undefined;
+  const rows = network.map(({ from, to, latency, bandwidth, measuredAt }) => {
+    const figure = [latency && `${latency} round trip`, bandwidth].filter(Boolean).join(', ');
+    return html`<tr><td>From ${from} to ${to}</td><td>${figure}</td><td>${moment(measuredAt)}</td></tr>`;
+  });
+  return html`<table><tbody>${rows}</tbody></table>
+<p class="soft">Measured from the objective cluster. The link between the two regions was not measured.</p>`;
 }

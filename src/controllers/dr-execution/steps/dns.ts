@@ -2,6 +2,7 @@
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { listPublishedRecords } from '../../../dns/external-dns.ts';
 import { aliasOf, type Hosts } from '../../../domain/dns/alias.ts';
 import {
   addressesServed,
@@ -16,8 +17,10 @@ import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { between, type Millis, seconds } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { ScenarioName } from '../../../replication/scenario.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';
-import { unlessSwitched } from './dns-rollback-guard.ts';
 import type { StepActions } from './step.ts';
 
 /**
@@ -128,3 +131,39 @@ async function hostsOf(
   const isBalancer = record.recovery.service !== undefined;
   return { desired: host, left, before: cache.servedBefore.get(record.hostname), isBalancer };
 }
+
+interface SwitchingRecord {
+  readonly scenario: ScenarioName;
+  readonly hostname: string;
+  /** The region that the record should point to. */
+  readonly region: string;
+}
+
+/**
+ * Returns the attempt's result, but reports a failure as `applied` if the record is or may be switched. An earlier
+ * attempt may have switched it without updating the journal, and a rollback would then fence the region that
+ * receives traffic.
+ */
+async function unlessSwitched(
+  attempt: Promise<Observation>,
+  { scenario, hostname, region }: SwitchingRecord,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const observation = await attempt.catch(reportErrorAs('blocked'));
+  if (observation.kind !== 'blocked' && observation.kind !== 'failed') return observation;
+  return listPublishedRecords(objective, scenario, signal).then(
+    (names): Observation =>
+      names.some((name) => name.hostname === hostname && name.region === region)
+        ? { ...observation, kind: 'applied' }
+        : observation,
+    reportErrorAs('applied'),
+  );
+}
+
+const reportErrorAs =
+  (kind: 'blocked' | 'applied') =>
+  (error: unknown): Observation => {
+    if (!(error instanceof KubeError)) throw error;
+    return { kind, message: error.message };
+  };

@@ -1,9 +1,10 @@
 /** Decides when the next capture of a scenario is due. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { Length } from '../../../domain/protection/earliest-deadline.ts';
+import { captureDeadline, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
 import { closedSince, firstOpen, type Window } from '../../../domain/protection/exclusion-windows.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
+import { currentAsOf } from '../../../domain/protection/point-age.ts';
 import {
   type CaptureHistory,
   captureBefore,
@@ -13,6 +14,7 @@ import {
 } from '../../../domain/protection/schedule.ts';
 import {
   elapsed,
+  fromRfc3339,
   type Instant,
   instant,
   type Millis,
@@ -20,10 +22,10 @@ import {
   minutes,
   parseDuration,
   type Tick,
+  tick,
 } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
-import { type ScenarioInputs } from '../inputs.ts';
-import { captureRank } from './capture-rank.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
 export type CaptureDecision =
   /** Due now. `deadline` and `length` determine its position in the queue. */
@@ -85,4 +87,33 @@ function spreadOf(uid: string): number {
   let hash = 0x81_1c_9d_c5;
   for (const character of uid) hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 0x01_00_01_93) >>> 0;
   return hash / 0xff_ff_ff_ff;
+}
+
+/** Ranks a due capture by when the current recovery point exceeds the RPO and by its expected duration. */
+function captureRank(
+  inputs: ScenarioInputs,
+  history: PastCaptures,
+  rpo: Millis,
+  now: { readonly tick: Tick; readonly instant: Instant },
+): { readonly deadline: Tick; readonly length: Length } {
+  const expires = tick(now.tick + rpo - ageOfPoint(inputs, rpo, now.instant));
+  return { deadline: captureDeadline(history, rpo, expires), length: expectedLength(inputs, history) };
+}
+
+/** Only used for ranking, so wall-clock time will do. Without a point, the RPO counts as missed since creation. */
+function ageOfPoint({ object, parsed }: ScenarioInputs, rpo: Millis, now: Instant): Millis {
+  const { recoveryPoint } = parsed.status;
+  const current = recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint);
+  // A point dated in the future must not delay the next capture, which will establish its real age.
+  if (current !== undefined) return millis(Math.max(0, elapsed(current, now)));
+  const created = fromRfc3339(object.metadata.creationTimestamp ?? '') ?? now;
+  return millis(rpo + Math.max(0, elapsed(created, now)));
+}
+
+/** Until this process has attempted a capture, uses the durations that an earlier process wrote to the status. */
+function expectedLength({ parsed }: ScenarioInputs, { last, durations }: PastCaptures): Length {
+  if (last !== undefined) return lengthOf(last.took, durations);
+  const { lastDurationMillis, lastCaptureMillis } = parsed.status.replication ?? {};
+  const known = lastCaptureMillis === undefined ? [] : [millis(lastCaptureMillis)];
+  return lengthOf(lastDurationMillis === undefined ? undefined : millis(lastDurationMillis), known);
 }

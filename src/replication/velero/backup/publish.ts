@@ -1,10 +1,13 @@
 /** Waits for a requested Backup to finish, and publishes its manifest if the recovery point is complete. */
 import { numberAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, fromRfc3339, type Millis } from '../../../domain/time.ts';
 import { previouslyCopiedPvcs } from '../../../domain/volumes/previously-copied.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
+import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Collection } from '../../capture/collect.ts';
@@ -25,8 +28,8 @@ import type { VeleroSettings } from '../settings.ts';
 import type { Stage } from '../stage.ts';
 import { type Ended, untilEnded, type WaitOptions } from '../until-ended.ts';
 import { type Assembled, assemble } from './assemble.ts';
+import { copyOf } from './backup-request.ts';
 import { missingObjects } from './completeness.ts';
-import { copyBackupObject } from './copy.ts';
 import { withErrorWarning } from './partially-failed.ts';
 import type { Requested } from './request.ts';
 import { dataLossMessages, omittedVolumes, unmetRequests } from './requested-volumes.ts';
@@ -183,4 +186,25 @@ interface FollowOptions {
   readonly stopAt?: (stage: Stage) => boolean;
   /** How long it may stay in Velero's queue. Default: an hour. */
   readonly queued?: Millis;
+}
+
+/**
+ * Copies the Backup object to the recovery cluster, because Velero's own sync takes up to two minutes.
+ * A failure is only logged, because a missing copy only delays users of the `velero` CLI.
+ */
+async function copyBackupObject(
+  backup: KubeObject,
+  recovery: Cluster,
+  { log }: { readonly log: Log },
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await createIfAbsent(copyOf(backup), recovery, signal);
+  } catch (error) {
+    if (!(error instanceof KubeError) || signal.aborted) throw error;
+    log.warn(
+      { cluster: recovery.name, backup: backup.metadata.name, problem: error.message },
+      'failed to copy the Backup object; Velero will sync it to this cluster automatically',
+    );
+  }
 }

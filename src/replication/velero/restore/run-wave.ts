@@ -2,12 +2,13 @@
  * Runs one wave: a Velero Restore of the selected objects of a point that are missing from the target. Returns
  * Velero's result for each object.
  */
-import type { KubeObject } from '../../../api/object.ts';
+import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/time.ts';
 import { awaitsDataMover } from '../../../domain/volumes/velero-data-mover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import type { Log } from '../../../kube/log.ts';
+import { inParallel } from '../../../kube/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
@@ -18,9 +19,9 @@ import type { ResultMessage } from '../results/results.ts';
 import { API_VERSION, GROUP, ownerLabels, selectorFor, type VeleroSettings, waveName } from '../settings.ts';
 import { describeStage, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
 import { type Followed, untilEnded } from '../until-ended.ts';
-import { absentOf } from './absent.ts';
 import { dataMoverPvcs, unpopulatedPvcs } from './data-mover-pvcs.ts';
 import { type Derived, derive } from './derived-backup.ts';
+import { pvcsWithoutDataMover } from './pvc-uploads.ts';
 import { readRestoreOutcome } from './restore-outcome.ts';
 
 export interface WaveDeps {
@@ -196,4 +197,37 @@ function restoreRequest(
       existingResourcePolicy: 'none',
     },
   };
+}
+
+const MAX_CONCURRENT_REQUESTS = 8;
+
+/** Returns the sorted keys of the objects to create. Antipode updates existing ones itself. @throws KubeError */
+async function absentOf(
+  keys: readonly string[],
+  point: OpenPoint,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const nativePvcs = pvcsWithoutDataMover(point.manifest);
+  const veleroKeys = keys.filter((key) => !nativePvcs.has(key));
+  const absent = await inParallel(veleroKeys, MAX_CONCURRENT_REQUESTS, async (key) => {
+    const object = point.object(key);
+    return object !== undefined && (await isAbsent(object, target, signal)) ? [key] : [];
+  });
+  return absent.flat().toSorted();
+}
+
+/** Also returns false if the object cannot be created yet because its kind or namespace is missing. */
+async function isAbsent(object: KubeObject, target: Cluster, signal: AbortSignal): Promise<boolean> {
+  const { namespace } = object.metadata;
+  const group = groupOf(object.apiVersion);
+  const type = await target.typeFor({ group, kind: object.kind }, signal);
+  if (type === undefined) return false;
+  if (namespace !== undefined) {
+    const namespaces = await target.typeFor({ apiVersion: 'v1', kind: 'Namespace' }, signal);
+    const namespaceObject = namespaces && (await target.get(namespaces, { name: namespace }, signal));
+    if (namespaceObject === undefined || namespaceObject.metadata.deletionTimestamp !== undefined)
+      return false;
+  }
+  return (await target.get(type, object.metadata, signal)) === undefined;
 }

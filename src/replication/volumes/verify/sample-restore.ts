@@ -9,6 +9,12 @@ import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/time.ts';
 import { provisioningFailure } from '../../../domain/volumes/provisioning.ts';
+import {
+  type MissingPrerequisite,
+  provisioningNodeFor,
+  storageClassFor,
+  waitsForConsumer,
+} from '../../../domain/volumes/provisioning-target.ts';
 import { classifyPvcData, type ExpectedSnapshot } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -21,16 +27,19 @@ import { groupOf, type SnapshotImport } from '../fill/import.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
 import {
   CONTENT,
+  CSI_NODE,
   GROUP_CONTENT,
   getOne,
+  listOf,
   NAMESPACE,
+  NODE,
   ownerMetadataFor,
   type PointOwner,
   PVC,
   SNAPSHOT,
+  STORAGE_CLASS,
   typeOf,
 } from '../kinds.ts';
-import { sampleTargetFor } from './sample-target.ts';
 import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -236,4 +245,25 @@ export function pickSampleVolume(
     ({ claim, snapshot }) => snapshot !== undefined && parseRefKey(claim) !== undefined,
   );
   return candidates[round % Math.max(1, candidates.length)];
+}
+
+/** `node` is the node to select for the PVC; undefined unless its StorageClass is WaitForFirstConsumer. */
+type SampleTarget = { readonly kind: 'placed'; readonly node: string | undefined } | MissingPrerequisite;
+
+/** @param pvc the PVC after the transforms for the recovery region. @throws KubeError */
+async function sampleTargetFor(
+  pvc: KubeObject,
+  recovery: Cluster,
+  signal: AbortSignal,
+): Promise<SampleTarget> {
+  const classes = await listOf(recovery, STORAGE_CLASS, {}, signal);
+  const storageClass = storageClassFor(pvc, classes, recovery.name);
+  if (storageClass.kind === 'missing') return storageClass;
+  if (!waitsForConsumer(storageClass.object)) return { kind: 'placed', node: undefined };
+  const [nodes, csiNodes] = await Promise.all([
+    listOf(recovery, NODE, {}, signal),
+    listOf(recovery, CSI_NODE, {}, signal),
+  ]);
+  const node = provisioningNodeFor(storageClass.object, nodes, csiNodes, recovery.name);
+  return node.kind === 'missing' ? node : { kind: 'placed', node: node.name };
 }

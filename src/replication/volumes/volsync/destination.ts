@@ -2,7 +2,9 @@
  * Sets up the ReplicationDestination for one sync of a PVC and waits until it listens. This is the slow part before
  * a sync can start, and it does not need a frozen application.
  */
-import { type KubeObject } from '../../../api/object.ts';
+
+import { type Fields, fieldsAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../../domain/time.ts';
@@ -11,7 +13,11 @@ import {
   type Connection,
   connectionOf,
 } from '../../../domain/volumes/volsync.ts';
-import { hasPrivilegedMovers, PRIVILEGED_MOVERS } from '../../../domain/volumes/volsync-user.ts';
+import {
+  hasPrivilegedMovers,
+  moverSecurityContextFor,
+  PRIVILEGED_MOVERS,
+} from '../../../domain/volumes/volsync-user.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { pollUntil } from '../../../kube/poll.ts';
@@ -23,13 +29,13 @@ import {
   listOf,
   NAMESPACE,
   ownerMetadataFor,
+  POD,
   type PointOwner,
   SNAPSHOT_CLASS,
   typeOf,
 } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
 import { type Key, REPLICATION_DESTINATION, REPLICATION_SOURCE, replicationSourceKey } from './kinds.ts';
-import { readMoverUser, type VolSyncMoverUser } from './mover-user.ts';
 import { clearStaleSync, type Ends } from './stale-sync.ts';
 
 const POLL_INTERVAL = millis(500);
@@ -157,4 +163,26 @@ async function untilListening(
     return isDone ? { connection: current } : undefined;
   });
   return connection;
+}
+
+interface VolSyncMoverUser {
+  readonly isPrivileged: boolean;
+  /** The mover Pod's security context; undefined if it is privileged or no user is known. */
+  readonly user: Fields | undefined;
+}
+
+/** @throws KubeError */
+async function readMoverUser(
+  pvc: KubeObject,
+  source: Cluster,
+  signal: AbortSignal,
+): Promise<VolSyncMoverUser> {
+  const { namespace = '', name } = pvc.metadata;
+  const namespaceObject = await getOne(source, NAMESPACE, { name: namespace }, signal);
+  if (hasPrivilegedMovers(namespaceObject)) return { isPrivileged: true, user: undefined };
+  const user = moverSecurityContextFor(name, await listOf(source, POD, { namespace }, signal));
+  if (user !== undefined) return { isPrivileged: false, user };
+  // The files of an application that is scaled to zero still belong to the user of the last sync.
+  const previous = await getOne(source, REPLICATION_SOURCE, replicationSourceKey(pvc), signal);
+  return { isPrivileged: false, user: fieldsAt(previous, 'spec', 'rsyncTLS', 'moverSecurityContext') };
 }

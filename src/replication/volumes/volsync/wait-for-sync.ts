@@ -2,7 +2,10 @@
  * Waits for a VolSync sync to finish, for as long as it makes progress. VolSync's status alone does not show that: a
  * destination reports SyncInProgress while it only listens, and a source while its mover is still unscheduled.
  */
+
+import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { conditionOf } from '../../../domain/graph/readiness/verdict.ts';
 import { between, formatDuration, millis, seconds, type Tick } from '../../../domain/time.ts';
 import { type SyncState, syncState } from '../../../domain/volumes/volsync.ts';
 import {
@@ -14,10 +17,9 @@ import {
 import type { Cluster } from '../../../kube/cluster.ts';
 import { pollUntil } from '../../../kube/poll.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import { getOne } from '../kinds.ts';
+import { getOne, listOf, POD } from '../kinds.ts';
 import type { SyncRequest } from './destination.ts';
 import { type Key, REPLICATION_DESTINATION, REPLICATION_SOURCE } from './kinds.ts';
-import { moverRuns, whyNoMover } from './mover-job.ts';
 
 const POLL_INTERVAL = millis(500);
 /** Much shorter than the time a mover is allowed to start in. */
@@ -92,4 +94,45 @@ async function describe(
     return `VolSync in ${region} has not created an image of the data that ${object} received, after ${after}: check its Events and its VolumeSnapshot`;
   const why = await whyNoMover(origin, source, signal);
   return `VolSync in ${region} reports ${object} as in progress, but no mover has run for ${after}: ${why}`;
+}
+
+const JOB = { group: 'batch', kind: 'Job' } as const;
+
+/** @throws KubeError */
+async function moverRuns(origin: KubeObject, source: Cluster, signal: AbortSignal): Promise<boolean> {
+  const jobs = await jobsOf(origin, source, signal);
+  return jobs.some((job) => (numberAt(job, 'status', 'ready') ?? 0) > 0);
+}
+
+/** Returns why no mover is running, as a clause that points to what to check. @throws KubeError */
+async function whyNoMover(origin: KubeObject, source: Cluster, signal: AbortSignal): Promise<string> {
+  const { namespace = '' } = origin.metadata;
+  for (const { metadata } of await jobsOf(origin, source, signal)) {
+    const labelSelector = `batch.kubernetes.io/job-name=${metadata.name}`;
+    const [pod] = await listOf(source, POD, { namespace, labelSelector }, signal);
+    if (pod !== undefined) return describePod(pod);
+  }
+  return 'it has no Pod; check its Events, and the VolumeSnapshot and PVC that VolSync creates for it';
+}
+
+async function jobsOf(
+  { metadata: { namespace = '', uid } }: KubeObject,
+  source: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const jobs = await listOf(source, JOB, { namespace }, signal);
+  return jobs.filter(({ metadata: { ownerReferences = [] } }) =>
+    ownerReferences.some((owner) => owner.uid === uid),
+  );
+}
+
+function describePod(pod: KubeObject): string {
+  const scheduled = conditionOf(pod, 'PodScheduled');
+  const [container] = arrayAt(pod, 'status', 'containerStatuses');
+  const why =
+    (scheduled?.status === 'False' ? scheduled.message : undefined) ??
+    textAt(container, 'state', 'waiting', 'message') ??
+    textAt(container, 'state', 'waiting', 'reason') ??
+    'check its Events';
+  return `its Pod ${pod.metadata.name} is ${textAt(pod, 'status', 'phase') ?? 'not started'}: ${why}`;
 }
