@@ -38,7 +38,7 @@ async function open(
   if (opening.kind === 'problem') return opening;
   const { epoch, course } = opening;
   progressPrinter(options.output, cli)(announcement(`Activate ${region} for ${name}`, course));
-  const declined = await promptForName(name, `open ${region}`, options, cli);
+  const declined = await promptForName(name, `activate ${region}`, options, cli);
   if (declined !== undefined) return declined;
   // The prompt may have been open for a while, and the operator ignores a request with an outdated epoch.
   const since = await readOpening(objective, key, region, cli.signal);

@@ -224,7 +224,7 @@ function rtoText({ rto, graph }: Plan): string {
   if (graph === undefined || after === undefined) return `RTO ${rto}: the recovery time is unknown`;
   const text = ({ p50, p95 }: Prediction) => `${formatDuration(p50)} (p50), ${formatDuration(p95)} (p95)`;
   const before = graph.objects.before === 0 ? undefined : graph.forecast.before;
-  const now = before === undefined ? '' : `now ${text(before)}, then `;
+  const now = before === undefined ? '' : `currently ${text(before)}; after this change `;
   const verdict = after.p95 > (parseDuration(rto) ?? 0) ? ', which is too long' : '';
   return `RTO ${rto}: predicted ${now}${text(after)}${verdict}; based on ${BASES[after.basis]}`;
 }

@@ -17,7 +17,7 @@ import { quiet } from '../e2e/connect.ts';
 import { nativeStore, scenarioOf } from './replication-engine.ts';
 import { CLAIM_WAYS, type ClaimTiming, labelOf, type Way } from './replication-report.ts';
 import { identityOf } from './replication-rounds.ts';
-import { backUp, inTurn, LOOK_EVERY, restoreByVelero, timed } from './replication-turns.ts';
+import { backUp, inTurn, POLL_INTERVAL, restoreByVelero, timed } from './replication-turns.ts';
 import { VELERO_BUCKET, type World } from './replication-world.ts';
 import { restoreUnits } from './restore-load.ts';
 
@@ -148,6 +148,6 @@ async function untilBound(cluster: Cluster, namespace: string, claims: number): 
   for (;;) {
     const { items } = await cluster.list(type, { namespace }, signal);
     if (items.filter((item) => textAt(item, 'status', 'phase') === 'Bound').length === claims) return;
-    await systemClock.sleep(LOOK_EVERY, signal);
+    await systemClock.sleep(POLL_INTERVAL, signal);
   }
 }

@@ -9,7 +9,7 @@ import type { World } from './replication-world.ts';
 
 const signal = new AbortController().signal;
 /** The polling interval, which bounds how late a completion is noticed. */
-export const LOOK_EVERY = millis(50);
+export const POLL_INTERVAL = millis(50);
 const VELERO_API = 'velero.io/v1';
 
 /** Runs both functions in sequence, in the order that `firstFirst` selects, and returns the result of `second`. */
@@ -73,6 +73,6 @@ async function completed(cluster: Cluster, wanted: KubeObject): Promise<KubeObje
     const phase = textAt(found, 'status', 'phase') ?? '';
     if (found !== undefined && phase === 'Completed') return found;
     if (/Fail/.test(phase)) throw new Error(`Velero's ${wanted.kind} ${key.name} ended as ${phase}`);
-    await systemClock.sleep(LOOK_EVERY, signal);
+    await systemClock.sleep(POLL_INTERVAL, signal);
   }
 }

@@ -60,7 +60,7 @@ interface Context extends DRScenarioDeps {
 /** What the phases after `decide` work on. */
 interface Run {
   readonly key: Key;
-  readonly world: ScenarioInputs;
+  readonly inputs: ScenarioInputs;
   readonly decision: Decision;
 }
 
@@ -76,12 +76,12 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
 
     const fencing = await reconcileFencing(key, gathered, context, signal);
     if (fencing.kind === 'stop') return fencing.next;
-    const { world: inputs, conditions } = fencing.view;
+    const { inputs, conditions } = fencing.view;
 
     const history = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
     const decision = decide(inputs, history, { tick: clock.tick(), instant: clock.now() }, specCheck);
-    const run = { key, world: inputs, decision };
+    const run = { key, inputs, decision };
 
     await startExecutions(run, deps, signal);
     const ended = scheduleCapture(run, deps);
@@ -126,7 +126,7 @@ async function reconcileFencing(
   const { fencing } = context.jobs;
   const request = fencingRequestOf(gathered);
   const view = fencingView(gathered, request, fencing.start(key, request));
-  const { object, parsed } = view.world;
+  const { object, parsed } = view.inputs;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted || view.hasReversed) resetReplication(key, context);
@@ -140,7 +140,7 @@ async function reconcileFencing(
 
 /** Creates the DRExecutions that are due: an automatic failover and a scheduled DR test. */
 async function startExecutions(
-  { world: inputs, decision }: Run,
+  { inputs, decision }: Run,
   deps: DRScenarioDeps,
   signal: AbortSignal,
 ): Promise<void> {
@@ -156,7 +156,7 @@ async function startExecutions(
  * @returns the capture that has ended since the last reconcile
  */
 function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEnd | undefined {
-  const { key, world: inputs, decision } = run;
+  const { key, inputs, decision } = run;
   const { effectiveSpec, capture } = decision;
   if (effectiveSpec === undefined || capture.kind === 'held') {
     jobs.captures.cancel(key);
@@ -184,11 +184,11 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
   return ended;
 }
 
-function captureSubject({ world: inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
+function captureSubject({ inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
   const { candidate, acceptedGeneration } = decision;
   const { generation } = inputs.parsed;
   return {
-    world: inputs,
+    inputs,
     spec,
     generation: acceptedGeneration,
     candidate: candidate === undefined ? undefined : { spec: candidate, generation },
@@ -197,7 +197,7 @@ function captureSubject({ world: inputs, decision }: Run, spec: DRScenarioSpec):
 
 /** Passes the current request to each remaining job, and collects the results that they have so far. */
 function startJobs(
-  { key, world: inputs, decision }: Run,
+  { key, inputs, decision }: Run,
   ended: CaptureEnd | undefined,
   { durations }: PastCaptures,
   { jobs, transfers }: DRScenarioDeps,
@@ -227,7 +227,7 @@ function startJobs(
  * @throws KubeError if a retry may succeed
  */
 async function publish(
-  { world: inputs, decision }: Run,
+  { inputs, decision }: Run,
   outcome: JobResults,
   deps: DRScenarioDeps,
   signal: AbortSignal,

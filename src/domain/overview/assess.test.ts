@@ -194,12 +194,12 @@ const rows: readonly Row[] = [
     when: 'its last test failed and another one runs',
     conditions: [proofFailed],
     last: anExecution('Test', { phase: 'Running' }),
-    is: 'Busy: Testing',
+    is: 'Busy: Being tested',
   },
   {
     when: 'a Restore is running',
     last: anExecution('Restore', { phase: 'Running' }),
-    is: 'Busy: Restoring',
+    is: 'Busy: Being restored',
   },
   { when: 'a test has ended', last: anExecution('Test', { phase: 'Succeeded' }), is: 'Fine: Protected' },
 

@@ -9,6 +9,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
 import { getLab } from '../lab.ts';
+import { runShown } from './documented-commands.ts';
 import { CHART, helm, install, kubectlPath, notes, RELEASE, remove, render, uninstall } from './helm.ts';
 import {
   canI,
@@ -19,7 +20,6 @@ import {
   recoveryPermissions,
   sourcePermissions,
 } from './permissions.ts';
-import { runShown } from './shown.ts';
 
 const OPERATOR = `${RELEASE}-antipode`;
 const REGION = `${RELEASE}-antipode-region`;

@@ -7,7 +7,7 @@ import { type Operator, startOperator } from '../../../hack/harness/operator.ts'
 import { freePort } from '../../../hack/harness/ports.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
-import { forgetPoints } from '../support/antipode.ts';
+import { deleteRecoveryPoints } from '../support/antipode.ts';
 import { helm, RELEASE } from './helm.ts';
 
 export const OPERATOR = `${RELEASE}-antipode`;
@@ -95,6 +95,6 @@ export async function removeReleases(lab: Lab): Promise<void> {
     '-o',
     'name',
   ]);
-  if (defined.includes('recoverypoints')) await forgetPoints(lab.objective);
+  if (defined.includes('recoverypoints')) await deleteRecoveryPoints(lab.objective);
   await lab.objective.kubectl(['delete', 'crd', ...DEFINITIONS, ...removed]);
 }

@@ -9,6 +9,7 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { MANIFESTS } from '../../../src/replication/points/layout.ts';
 import { getLab } from '../lab.ts';
 import { aNamespace, apply, conditionIn, isProtected, untilScenario } from '../support/antipode.ts';
+import { removals, runShown } from './documented-commands.ts';
 import { CHART, RELEASE } from './helm.ts';
 import {
   expectPermissions,
@@ -30,7 +31,6 @@ import {
   removeReleases,
   runRelease,
 } from './releases.ts';
-import { removals, runShown } from './shown.ts';
 
 const PROTECTED = ['shop', 'shop-data'];
 let lab: Lab;

@@ -5,18 +5,24 @@ import { at, numberAt } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, conditionIn, installOn } from '../support/antipode.ts';
 import { changeQuota, namespaceWithQuota } from '../support/quota.ts';
-import { aConfigMap, aDeployment, findingsOf, type Wishes, wishesOf } from './support.ts';
+import {
+  aConfigMap,
+  aDeployment,
+  type FeasibilityScenarios,
+  feasibilityScenarios,
+  findingsOf,
+} from './support.ts';
 import { denyConfigMaps } from './webhook.ts';
 
 const NAMESPACE = 'feasibility-dr';
 let lab: Lab;
 let antipode: Antipode;
-let scenarios: Wishes;
+let scenarios: FeasibilityScenarios;
 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab);
-  scenarios = wishesOf(lab, antipode, NAMESPACE);
+  scenarios = feasibilityScenarios(lab, antipode, NAMESPACE);
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
 });
 

@@ -5,7 +5,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, installOn } from '../support/antipode.ts';
-import { aDeployment, findingsOf, type Wishes, wishesOf } from './support.ts';
+import { aDeployment, type FeasibilityScenarios, feasibilityScenarios, findingsOf } from './support.ts';
 
 const NAMESPACE = 'lacking-dr';
 const GROUP = 'lacking.example.com';
@@ -13,12 +13,12 @@ const CLASSES = ['priorityclass/lacking-high', 'ingressclass/lacking-edge'];
 const DEFINITIONS = [`crd/widgets.${GROUP}`, `crd/gadgets.${GROUP}`];
 let lab: Lab;
 let antipode: Antipode;
-let scenarios: Wishes;
+let scenarios: FeasibilityScenarios;
 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab);
-  scenarios = wishesOf(lab, antipode, NAMESPACE);
+  scenarios = feasibilityScenarios(lab, antipode, NAMESPACE);
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
 });
 

@@ -37,7 +37,7 @@ export const aDeployment = (namespace: string, name: string, cpu: string, pod: F
 
 export const findingsOf = (status: Fields): readonly unknown[] => arrayAt(status, 'feasibility', 'findings');
 
-export interface Wishes {
+export interface FeasibilityScenarios {
   /** Creates a scenario that protects the namespace `name`. @param spec overrides fields of the scenario's spec */
   declare(name: string, spec?: Fields): Promise<unknown>;
   untilFeasible(name: string, what: string, accept: (condition: SeenCondition) => boolean): Promise<Fields>;
@@ -47,10 +47,10 @@ export interface Wishes {
 }
 
 /** @param namespace the namespace of the scenarios */
-export function wishesOf(lab: Lab, antipode: Antipode, namespace: string): Wishes {
+export function feasibilityScenarios(lab: Lab, antipode: Antipode, namespace: string): FeasibilityScenarios {
   const until = (name: string, what: string, accept: (status: Fields) => boolean) =>
     untilScenario(lab, antipode, { namespace, name }, what, accept);
-  const untilFeasible: Wishes['untilFeasible'] = (name, what, accept) =>
+  const untilFeasible: FeasibilityScenarios['untilFeasible'] = (name, what, accept) =>
     until(name, `Feasible ${what}`, (seen) => {
       const condition = conditionIn(seen, 'Feasible');
       return condition !== undefined && accept(condition);

@@ -11,7 +11,7 @@ import { type SingleCluster, startCluster } from '../../../hack/lab/lab.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { getLab } from '../lab.ts';
-import { aNamespace, apply, aScenario, conditionIn, forgetPoints } from '../support/antipode.ts';
+import { aNamespace, apply, aScenario, conditionIn, deleteRecoveryPoints } from '../support/antipode.ts';
 import { type Site, siteOn } from './site.ts';
 
 const HOUR = 3_600_000;
@@ -60,7 +60,7 @@ afterAll(async () => {
   await Promise.all(sites.map((site) => site.close()));
   await Promise.all(started.map((cluster) => cluster.stop()));
   await lab.objective.kubectl(['delete', 'drx,drs,rh', '-A', '--all', '--wait=false']);
-  await forgetPoints(lab.objective);
+  await deleteRecoveryPoints(lab.objective);
 });
 
 const allRoutes = () => sites.flatMap(({ routes }) => Object.values(routes));

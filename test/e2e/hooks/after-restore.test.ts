@@ -82,7 +82,7 @@ test('a hook may outlast the step timeout, and delays only the steps that depend
     (status) => stepOf(status, 'db')?.appliedAt !== undefined,
   );
   await addRunningPod(lab.recovery, { namespace: bench.namespace, name: 'db-0', labels, node });
-  await reconcileUntil('the hook to run', () => kubelet.asked.length > 0);
+  await reconcileUntil('the hook to run', () => kubelet.commands.length > 0);
   const begun = performance.now();
   const meanwhile = await reconcileUntil('the hook to outlast a step', (status) => {
     const isLong = performance.now() - begun > (STEP_SECONDS + 2) * 1000;
@@ -94,8 +94,8 @@ test('a hook may outlast the step timeout, and delays only the steps that depend
   });
   expect(stepOf(meanwhile, 'web')).toMatchObject({ phase: 'Pending' });
 
-  kubelet.tell();
+  kubelet.finishWaiting();
   const ended = await reconcileUntil('the execution to end', ({ phase }) => phase === 'Succeeded');
   expect(stepOf(ended, 'db')?.message).toContain('hook reindex: done in 1 Pod');
-  expect(kubelet.asked).toEqual([`${bench.namespace}/db-0/db: until-told`]);
+  expect(kubelet.commands).toEqual([`${bench.namespace}/db-0/db: until-told`]);
 });

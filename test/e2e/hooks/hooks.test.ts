@@ -67,7 +67,7 @@ describe('exec in a Pod', () => {
       code: 0,
       output: words,
     });
-    expect(kubelet.asked).toContain(`${namespace}/db-0/db: succeed ${words}`);
+    expect(kubelet.commands).toContain(`${namespace}/db-0/db: succeed ${words}`);
     const failed = await cluster.exec(place(), request('fail', 'disk full'), signal);
     expect(failed).toMatchObject({
       kind: 'exited',
@@ -93,7 +93,7 @@ describe('exec in a Pod', () => {
     const stop = new AbortController();
     const running = cluster.exec(place(), request('run', 'until stopped'), stop.signal);
     await expect
-      .poll(() => kubelet.asked.some((line) => line.endsWith('until stopped')), { timeout: 120_000 })
+      .poll(() => kubelet.commands.some((line) => line.endsWith('until stopped')), { timeout: 120_000 })
       .toBe(true);
     stop.abort(new Error('stopped'));
     await expect(running).rejects.toThrow('stopped');
@@ -117,7 +117,7 @@ describe('a hook', () => {
     expect(await run(hook('succeed', 'both'))).toEqual([
       { kind: 'succeeded', message: 'hook freeze: done in 2 Pods' },
     ]);
-    expect(kubelet.asked.filter((line) => line.endsWith('succeed both')).toSorted()).toEqual([
+    expect(kubelet.commands.filter((line) => line.endsWith('succeed both')).toSorted()).toEqual([
       `${namespace}/db-0/db: succeed both`,
       `${namespace}/db-1/db: succeed both`,
     ]);

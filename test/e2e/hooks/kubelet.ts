@@ -11,9 +11,9 @@ import { createAuthority, issueServer } from '../../../hack/lab/pki/certificate.
 export interface Kubelet {
   readonly port: number;
   /** The commands it received, as `namespace/pod/container: command`. */
-  readonly asked: readonly string[];
+  readonly commands: readonly string[];
   /** Ends the running `until-told` commands. */
-  tell(): void;
+  finishWaiting(): void;
   stop(): Promise<void>;
 }
 
@@ -62,8 +62,8 @@ export async function startKubelet(): Promise<Kubelet> {
   const { port } = server.address() as AddressInfo;
   return {
     port,
-    asked,
-    tell: () => {
+    commands: asked,
+    finishWaiting: () => {
       for (const end of waiting.splice(0)) end();
     },
     async stop() {

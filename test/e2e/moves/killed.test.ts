@@ -25,7 +25,7 @@ import { connect } from '../connect.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
 import { aDatabase, addRows } from './database.ts';
-import { driveDying, type Surroundings } from './mortal.ts';
+import { driveWithKills, type Surroundings } from './killed-reconciler.ts';
 import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
 
 const APP = 'mortal';
@@ -92,7 +92,7 @@ async function executeWithKills(name: string, spec: Fields, { cancelWhen, sparin
       await world.objective.mergePatch(type, key, { spec: { control: { cancelled: true } } }, signal);
     return now.finishedAt !== undefined;
   };
-  const kills = await driveDying(world, key, hasEnded, sparing);
+  const kills = await driveWithKills(world, key, hasEnded, sparing);
   const [home, away] = (await fenceGenerations()).map((after, index) => after - (before[index] ?? 0));
   return {
     message: (await status()).message,

@@ -12,7 +12,7 @@ import {
   apply,
   aScenario,
   conditionIn,
-  forgetPoints,
+  deleteRecoveryPoints,
   installOn,
   untilScenario,
 } from '../support/antipode.ts';
@@ -106,7 +106,7 @@ it('losing the RecoveryPoint objects loses no data: a recreated scenario recreat
   const before = await change();
   const scenario = aScenario(lab, { ...key, namespaces: ['toys'], spec });
   await inNamespace('delete', 'drs', key.name);
-  await forgetPoints(lab.objective);
+  await deleteRecoveryPoints(lab.objective);
   expect(await inStore()).toContain(before);
 
   await apply(lab.objective, [scenario]);

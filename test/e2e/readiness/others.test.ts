@@ -6,17 +6,17 @@ import type { Fields } from '../../../src/api/fields.ts';
 import type { Readiness } from '../../../src/domain/graph/types.ts';
 import { getLab } from '../lab.ts';
 import { aNamespace, apply } from '../support/antipode.ts';
-import { type Judging, judging } from './judging.ts';
+import { type ReadinessChecker, readinessChecker } from './checker.ts';
 import { objectIn, template } from './objects.ts';
 
 const NAMESPACE = 'readiness-others';
 const WAITING_CLASS = 'readiness-waits-for-consumer';
 let lab: Lab;
-let checker: Judging;
+let checker: ReadinessChecker;
 
 beforeAll(async () => {
   lab = await getLab();
-  checker = await judging(lab.recovery, NAMESPACE);
+  checker = await readinessChecker(lab.recovery, NAMESPACE);
   await apply(lab.recovery, [aNamespace(NAMESPACE)]);
 });
 

@@ -14,7 +14,7 @@ import {
   installOn,
   untilScenario,
 } from '../support/antipode.ts';
-import { judging } from './judging.ts';
+import { readinessChecker } from './checker.ts';
 
 const NAMESPACE = 'readiness-own';
 const SCENARIOS = 'readiness-own-dr';
@@ -98,7 +98,7 @@ const byAnnotation = {
 
 describe('on live objects', () => {
   it('an available Deployment is not ready until the rule is satisfied', async () => {
-    const checker = await judging(lab.source, NAMESPACE, [byAnnotation]);
+    const checker = await readinessChecker(lab.source, NAMESPACE, [byAnnotation]);
     try {
       expect(await checker.expectStaysProgressing('deployment', 'web')).toMatchObject({
         message: expect.stringContaining('not ready according to rule "web-is-warm"'),
@@ -111,7 +111,7 @@ describe('on live objects', () => {
   });
 
   it('a custom resource is ready, progressing or failed according to its phase', async () => {
-    const checker = await judging(lab.source, NAMESPACE, [byPhase]);
+    const checker = await readinessChecker(lab.source, NAMESPACE, [byPhase]);
     try {
       expect(await checker.judge('database', 'db')).toEqual({ kind: 'ready' });
       await setPhase(lab.source, 'Starting');

@@ -4,17 +4,17 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
 import { aNamespace, apply } from '../support/antipode.ts';
-import { type Judging, judging } from './judging.ts';
+import { type ReadinessChecker, readinessChecker } from './checker.ts';
 import { addCrashingNode, crash, ON_CRASHING_NODE, removeCrashingNode } from './kubelet.ts';
 
 const NAMESPACE = 'readiness-trouble';
 const WEBHOOK = 'readiness-trouble.example.com';
 let lab: Lab;
-let checker: Judging;
+let checker: ReadinessChecker;
 
 beforeAll(async () => {
   lab = await getLab();
-  checker = await judging(lab.recovery, NAMESPACE);
+  checker = await readinessChecker(lab.recovery, NAMESPACE);
   await apply(lab.recovery, [aNamespace(NAMESPACE)]);
   await addCrashingNode(lab.recovery);
 });

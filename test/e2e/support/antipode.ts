@@ -84,14 +84,14 @@ export async function installOn(
       await removeFinalizers(lab.objective, 'drx,drs');
       await lab.objective.kubectl(['delete', 'drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
-      await forgetPoints(lab.objective);
+      await deleteRecoveryPoints(lab.objective);
       await rm(directory, { recursive: true, force: true });
     },
   };
 }
 
 /** Deletes all RecoveryPoints without the operator, by removing their finalizers. The stored data is not touched. */
-export async function forgetPoints(objective: LabCluster): Promise<void> {
+export async function deleteRecoveryPoints(objective: LabCluster): Promise<void> {
   await removeFinalizers(objective, 'recoverypoints');
   await objective.kubectl(['delete', 'recoverypoints', '-A', '--all']);
 }

@@ -1,7 +1,7 @@
 /** Creates a namespace with a ResourceQuota whose usage is up to date. */
 import type { LabCluster } from '../../../hack/lab/types.ts';
 
-export interface QuotaWish {
+export interface QuotaOptions {
   readonly namespace: string;
   readonly name: string;
   /** The quota's key for counting ConfigMaps. */
@@ -11,7 +11,7 @@ export interface QuotaWish {
 }
 
 /** Apply it again with a higher limit to make room. */
-export const aQuota = ({ namespace, name, resource, most }: QuotaWish): object => ({
+export const aQuota = ({ namespace, name, resource, most }: QuotaOptions): object => ({
   apiVersion: 'v1',
   kind: 'ResourceQuota',
   metadata: { name, namespace },
@@ -24,7 +24,7 @@ export const aQuota = ({ namespace, name, resource, most }: QuotaWish): object =
  * controller resyncs only after minutes.
  * @throws LabCommandError if it is never counted
  */
-export async function namespaceWithQuota(cluster: LabCluster, options: QuotaWish): Promise<void> {
+export async function namespaceWithQuota(cluster: LabCluster, options: QuotaOptions): Promise<void> {
   const { namespace, name, resource } = options;
   await cluster.kubectl(['create', 'namespace', namespace]);
   await until(cluster, namespace, 'configmap/kube-root-ca.crt', 'create');
@@ -37,13 +37,13 @@ export async function namespaceWithQuota(cluster: LabCluster, options: QuotaWish
  * controller writes.
  * @throws LabCommandError if the status is never updated
  */
-export async function changeQuota(cluster: LabCluster, options: QuotaWish): Promise<void> {
+export async function changeQuota(cluster: LabCluster, options: QuotaOptions): Promise<void> {
   const { namespace, name, resource, most } = options;
   await applyQuota(cluster, options);
   await until(cluster, namespace, `resourcequota/${name}`, `jsonpath={.status.hard.${resource}}=${most}`);
 }
 
-const applyQuota = (cluster: LabCluster, options: QuotaWish): Promise<string> =>
+const applyQuota = (cluster: LabCluster, options: QuotaOptions): Promise<string> =>
   cluster.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(aQuota(options)) });
 
 const until = (cluster: LabCluster, namespace: string, what: string, condition: string): Promise<string> =>

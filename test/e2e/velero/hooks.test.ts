@@ -63,7 +63,7 @@ const capture = (...hooks: readonly object[]) =>
 /** Lists only this scenario's backups, because those of other tests may be deleted at any time. */
 const backups = async () =>
   (await veleroNames(lab.source, 'backups')).filter((name) => name.startsWith(`dr-${NAMESPACE}-`));
-const ran = () => kubelet.asked.map((line) => line.slice(line.indexOf(': ') + 2));
+const ran = () => kubelet.commands.map((line) => line.slice(line.indexOf(': ') + 2));
 
 test('a backup runs between the hooks', async () => {
   const result = await capture(

@@ -5,10 +5,10 @@ import { getLab } from '../lab.ts';
 import {
   claims,
   restore,
-  rowsThere,
+  restoredRows,
   scenarioOf,
   specOf,
-  untilEvidence,
+  untilDataState,
   type VolumesWorld,
   verifiedPoint,
   volumesWorld,
@@ -28,7 +28,7 @@ test('a restored PV has the node affinity of the recovery region, and contains t
 
   const { manifest } = await verifiedPoint(world, specOf(world, namespace));
   const { point } = await restore(world, manifest.name, scenarioOf(namespace));
-  await untilEvidence(world, point, `PersistentVolumeClaim/${namespace}/db`, 'proven');
+  await untilDataState(world, point, `PersistentVolumeClaim/${namespace}/db`, 'proven');
 
   const { lab } = world;
   const volume = await lab.recovery.kubectl([
@@ -42,5 +42,5 @@ test('a restored PV has the node affinity of the recovery region, and contains t
   const affinity = await lab.recovery.kubectl(['get', `pv/${volume}`, '-o', 'jsonpath={.spec.nodeAffinity}']);
   expect(affinity).toContain(lab.recovery.region);
   expect(affinity).not.toContain(lab.source.region);
-  expect((await rowsThere(world, namespace, 'db')).rows).toBeGreaterThanOrEqual(20);
+  expect((await restoredRows(world, namespace, 'db')).rows).toBeGreaterThanOrEqual(20);
 });

@@ -7,7 +7,7 @@ import {
   capture,
   claims,
   handlesOf,
-  madeFor,
+  namesCreatedFor,
   scenarioOf,
   signal,
   specOf,
@@ -123,7 +123,7 @@ test('a recovery point is verified only while the recovery region is reachable',
 
 async function untilOnly(namespace: string, point: string | undefined): Promise<void> {
   await waitFor({ what: 'the snapshots of the failed capture to be deleted', seconds: 120 }, async () => {
-    const left = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
+    const left = await namesCreatedFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
     const others = left.filter((name) => point === undefined || !name.includes(point));
     if (others.length > 0) throw new Error(others.join());
     return true;

@@ -12,19 +12,19 @@ import { getLab } from '../lab.ts';
 import {
   aPod,
   claims,
-  cutLate,
   handlesOf,
-  madeFor,
+  namesCreatedFor,
   pruneTo,
   restore,
-  rowsThere,
+  restoredRows,
   scenarioOf,
   snapshotsInBackend,
   specOf,
-  untilEvidence,
+  untilDataState,
   type VolumesWorld,
   verifiedPoint,
   volumesWorld,
+  withDelayedSnapshot,
 } from './support.ts';
 
 const keyOf = (namespace: string, name: string) => `PersistentVolumeClaim/${namespace}/${name}`;
@@ -58,8 +58,8 @@ test('PVCs that their labels select exactly are captured at one instant, in a gr
 
   const { point: opened } = await restore(world, point.manifest.name, scenarioOf(namespace));
   for (const [index, name] of ['log', 'table'].entries()) {
-    await untilEvidence(world, opened, keyOf(namespace, name), 'proven');
-    const found = await rowsThere(world, namespace, name);
+    await untilDataState(world, opened, keyOf(namespace, name), 'proven');
+    const found = await restoredRows(world, namespace, name);
     expect(found).toMatchObject({ corrupt: [], firstMissing: undefined });
     // Both volumes have every row acknowledged before the snapshot, and none started after it.
     const acknowledged = writers[index]?.acknowledged ?? [];
@@ -71,7 +71,7 @@ test('PVCs that their labels select exactly are captured at one instant, in a gr
   // Each member is imported with its group, and both imports are deleted afterwards.
   await waitFor({ what: 'the imported snapshots to be deleted', seconds: 120 }, async () => {
     for (const kind of ['volumegroupsnapshotcontents', 'volumesnapshotcontents', 'volumesnapshots'])
-      expect(await madeFor(world.lab.recovery, kind, scenarioOf(namespace))).toEqual([]);
+      expect(await namesCreatedFor(world.lab.recovery, kind, scenarioOf(namespace))).toEqual([]);
     return true;
   });
 });
@@ -141,7 +141,7 @@ async function pointOfTwo(
   await applyTo(world.lab.source, [aPod(namespace, 'db', ['log', 'table'])]);
   const excluded = { volumes: { claims: [{ claim: `${namespace}/cache`, strategy: 'Exclude' }] } };
   // Without a delay, two snapshots that are requested together may be taken at the same instant.
-  const source = cutLate('table', 1, world.source);
+  const source = withDelayedSnapshot('table', 1, world.source);
   return verifiedPoint({ ...world, source }, specOf(world, namespace, excluded));
 }
 

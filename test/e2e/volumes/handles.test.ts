@@ -15,15 +15,15 @@ import {
   aPod,
   claims,
   handlesOf,
-  madeFor,
+  namesCreatedFor,
   pruneTo,
   restore,
-  rowsThere,
+  restoredRows,
   scenarioOf,
   signal,
   snapshotsInBackend,
   specOf,
-  untilEvidence,
+  untilDataState,
   type VolumesWorld,
   verifiedPoint,
   volumesWorld,
@@ -57,7 +57,7 @@ test('verifying the first recovery point runs a sample restore and cleans it up'
   await waitFor({ what: 'the sample restore to be cleaned up', seconds: 120, every: 200 }, async () => {
     const kinds = ['persistentvolumeclaims', 'volumesnapshots', 'volumesnapshotcontents'];
     const left = await Promise.all(
-      kinds.map((kind) => madeFor(world.lab.recovery, kind, scenarioOf(namespace))),
+      kinds.map((kind) => namesCreatedFor(world.lab.recovery, kind, scenarioOf(namespace))),
     );
     return left.flat().length === 0 ? true : undefined;
   });
@@ -72,7 +72,7 @@ test('a restore contains every row that is older than the recovery point, byte f
 
   const { manifest } = await verifiedPoint(world, specOf(world, namespace));
   const { point, outcomes } = await restore(world, manifest.name, scenario);
-  await untilEvidence(world, point, keyOf(namespace, 'db'), 'proven');
+  await untilDataState(world, point, keyOf(namespace, 'db'), 'proven');
   await writer.stop();
 
   expect(manifest.volumes).toMatchObject([
@@ -83,7 +83,7 @@ test('a restore contains every row that is older than the recovery point, byte f
   ]);
   expect(manifest.volumesWithoutData).toEqual([]);
   expect(outcomes.filter(({ kind }) => kind !== 'applied')).toEqual([]);
-  const found = await rowsThere(world, namespace, 'db');
+  const found = await restoredRows(world, namespace, 'db');
   const instant = Date.parse(manifest.capturedAt);
   const older = writer.acknowledged.filter(({ acknowledgedAt }) => acknowledgedAt < instant);
   expect(older.length).toBeGreaterThanOrEqual(50);
@@ -93,8 +93,8 @@ test('a restore contains every row that is older than the recovery point, byte f
   expect(found.lastRowAt).toBeLessThanOrEqual(instant + 1);
   await waitFor({ what: 'the imported snapshots to be deleted', seconds: 120 }, async () => {
     const left = [
-      ...(await madeFor(world.lab.recovery, 'volumesnapshots', scenario)),
-      ...(await madeFor(world.lab.recovery, 'volumesnapshotcontents', scenario)),
+      ...(await namesCreatedFor(world.lab.recovery, 'volumesnapshots', scenario)),
+      ...(await namesCreatedFor(world.lab.recovery, 'volumesnapshotcontents', scenario)),
     ];
     if (left.length > 0) throw new Error(left.join());
     return true;
@@ -117,12 +117,12 @@ test('a PVC that was deleted in the active region is restored there with its dat
   const outcomes = await world.engine.restore(point, [key], scenario, world.source, options, signal);
 
   expect(outcomes).toMatchObject([{ kind: 'applied' }]);
-  await untilEvidence({ ...world, recovery: world.source }, point, key, 'proven');
+  await untilDataState({ ...world, recovery: world.source }, point, key, 'proven');
   const restored = await world.csi.source.volumePath(namespace, 'db');
   expect(await readFile(join(restored, 'orders'), 'utf8')).toBe('of before');
   // The recovery point keeps its snapshot for later restores.
   expect(await snapshotsInBackend(world)).toContain(handlesOf({ manifest, digest: '' })[0]);
-  expect(await madeFor(world.lab.source, 'volumesnapshots', scenario)).toHaveLength(1);
+  expect(await namesCreatedFor(world.lab.source, 'volumesnapshots', scenario)).toHaveLength(1);
 });
 
 test('an empty PVC with our label does not count as restored, although it is Bound', async () => {
@@ -181,10 +181,10 @@ test('an older recovery point restores intact rows after corruption has been rep
   const damaged = await verifiedPoint(world, spec);
 
   const { point } = await restore(world, sound.manifest.name, scenarioOf(namespace));
-  await untilEvidence(world, point, keyOf(namespace, 'db'), 'proven');
+  await untilDataState(world, point, keyOf(namespace, 'db'), 'proven');
 
   expect(damaged.manifest.name).not.toBe(sound.manifest.name);
-  const found = await rowsThere(world, namespace, 'db');
+  const found = await restoredRows(world, namespace, 'db');
   expect(found).toMatchObject({ corrupt: [], firstMissing: undefined });
   expect(found.rows).toBeGreaterThanOrEqual(20);
 });
@@ -209,14 +209,14 @@ test('a WaitForFirstConsumer PVC does not block the restore, and gets its data o
     world.engine.restore(point, keys, scenarioOf(namespace), world.recovery, { conflicts: 'Report' }, signal);
 
   await put(others);
-  await untilEvidence(world, point, keyOf(namespace, 'db'), 'waits-for-pod');
+  await untilDataState(world, point, keyOf(namespace, 'db'), 'waits-for-pod');
   await waitFor({ what: 'the Pod to be admitted', seconds: 120 }, async () => {
     const outcomes = await put(pods);
     return outcomes.every(({ kind }) => kind === 'applied') ? outcomes : undefined;
   });
-  await untilEvidence(world, point, keyOf(namespace, 'db'), 'proven');
+  await untilDataState(world, point, keyOf(namespace, 'db'), 'proven');
 
-  expect((await rowsThere(world, namespace, 'db')).rows).toBeGreaterThanOrEqual(20);
+  expect((await restoredRows(world, namespace, 'db')).rows).toBeGreaterThanOrEqual(20);
 });
 
 test('snapshots survive the deletion of their source namespace, until their recovery point is pruned', async () => {
@@ -228,7 +228,7 @@ test('snapshots survive the deletion of their source namespace, until their reco
   await world.lab.source.kubectl(['delete', 'namespace', namespace, '--timeout=120s']);
   expect(await snapshotsInBackend(world)).toContain(handle);
   const { point: opened } = await restore(world, point.manifest.name, scenarioOf(namespace));
-  await untilEvidence(world, opened, keyOf(namespace, 'db'), 'proven');
+  await untilDataState(world, opened, keyOf(namespace, 'db'), 'proven');
 
   await applyTo(world.lab.source, [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }]);
   await claims(world, namespace, ['db']);
@@ -242,7 +242,7 @@ test('the next prune deletes the snapshots of a killed capture, and no others', 
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
   const point = await verifiedPoint(world, specOf(world, namespace));
-  const before = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
+  const before = await namesCreatedFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
   const killed = new AbortController();
   // The snapshot never becomes ready, so the capture is still running when it is killed.
   world.csi.source.setFaults({ readyAfter: 'never' });
@@ -250,7 +250,7 @@ test('the next prune deletes the snapshots of a killed capture, and no others', 
     .anotherEngine()
     .capture(scenarioOf(namespace), specOf(world, namespace), world, killed.signal);
   const orphan = await waitFor({ what: 'a second snapshot', seconds: 120 }, async () =>
-    (await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace))).find(
+    (await namesCreatedFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace))).find(
       (name) => !before.includes(name),
     ),
   );
@@ -261,7 +261,7 @@ test('the next prune deletes the snapshots of a killed capture, and no others', 
   await pruneTo(world, namespace, 5);
 
   await waitFor({ what: `${orphan} to be deleted`, seconds: 120 }, async () => {
-    const left = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
+    const left = await namesCreatedFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
     return left.includes(orphan) ? undefined : left;
   });
   expect(await snapshotsInBackend(world)).toContain(handlesOf(point)[0]);

@@ -13,7 +13,7 @@ import { restoreAll } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import { KilledError } from '../store/support.ts';
 import { killAtEachWrite, killedAtWrite, type Moment, untilKilled } from '../support/killed-process.ts';
-import { countFor, snapshotsOf } from './left.ts';
+import { countFor, snapshotsOf } from './leftovers.ts';
 import {
   claims,
   scenarioOf,

@@ -12,7 +12,7 @@ import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/verifica
 import { CONTENT, GROUP, GROUP_CONTENT, PVC, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
 import { getLab } from '../lab.ts';
 import { killAtEachWrite, killedAtWrite, type Moment, untilKilled } from '../support/killed-process.ts';
-import { countFor, countMarked, snapshotsOf } from './left.ts';
+import { countFor, countMarked, snapshotsOf } from './leftovers.ts';
 import {
   claims,
   handlesOf,

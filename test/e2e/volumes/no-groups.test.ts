@@ -8,7 +8,7 @@ import type { PublishedPoint } from '../../../src/replication/engine.ts';
 import { CONTENT, GROUP, listOf, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
 import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
-import { countFor, snapshotsOf } from './left.ts';
+import { countFor, snapshotsOf } from './leftovers.ts';
 import {
   claims,
   handlesOf,

@@ -32,7 +32,7 @@ import {
   untilScenario,
 } from '../support/antipode.ts';
 import { countOf, randomFrom, seedOf } from './random.ts';
-import { rowsThere, type VolumesWorld, volumesWorld } from './support.ts';
+import { restoredRows, type VolumesWorld, volumesWorld } from './support.ts';
 
 /** Twenty kills take about 15 minutes. */
 const KILLS = countOf(process.env, 2);
@@ -153,7 +153,7 @@ async function untilProtected({ namespace }: Database): Promise<void> {
  */
 async function expectLoss({ namespace, writer }: Database, killedBy: number): Promise<void> {
   const { plan, report } = await recovered(namespace);
-  const found = await rowsThere(world, namespace, 'db');
+  const found = await restoredRows(world, namespace, 'db');
   const instant = Date.parse(plan?.pointCapturedAt ?? '');
   const older = writer.acknowledged.filter(({ acknowledgedAt }) => acknowledgedAt < instant);
   expect(older.length).toBeGreaterThan(0);

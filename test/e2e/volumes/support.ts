@@ -178,7 +178,7 @@ export async function restore(
 }
 
 /** Waits until a PVC's data is in the state `kind`. @throws DeadlineError with the last state */
-export async function untilEvidence(
+export async function untilDataState(
   { engine, recovery }: VolumesWorld,
   point: OpenPoint,
   claim: string,
@@ -193,12 +193,12 @@ export async function untilEvidence(
 }
 
 /** Reads the rows from a PVC's volume in the recovery region. */
-export async function rowsThere({ csi }: VolumesWorld, namespace: string, claim: string): Promise<Rows> {
+export async function restoredRows({ csi }: VolumesWorld, namespace: string, claim: string): Promise<Rows> {
   return readRows(await csi.recovery.volumePath(namespace, claim));
 }
 
 /** Lists the names of the objects of a kind that Antipode created for a scenario. */
-export async function madeFor(
+export async function namesCreatedFor(
   cluster: LabCluster,
   kind: string,
   scenario: ScenarioIdentity,
@@ -257,10 +257,10 @@ export function aPod(namespace: string, name: string, uses: readonly string[]): 
 }
 
 /** The delay of the late snapshot. It is far above the resolution of snapshot timestamps. */
-export const CUT_APART = millis(200);
+export const SNAPSHOT_DELAY = millis(200);
 
 /** Wraps the source so that one PVC's snapshot is requested only after `count` other snapshots have been taken. */
-export const cutLate = (claim: string, count: number, source: Cluster): Cluster => ({
+export const withDelayedSnapshot = (claim: string, count: number, source: Cluster): Cluster => ({
   ...source,
   create: async (object, creating, options) => {
     const isLate = object.kind === 'VolumeSnapshot' && object.metadata.name.startsWith(claim);
@@ -271,7 +271,7 @@ export const cutLate = (claim: string, count: number, source: Cluster): Cluster 
         const areTaken = others.every((snapshot) => at(snapshot, 'status', 'creationTime') !== undefined);
         return areTaken && others.length === count ? others : undefined;
       });
-      await systemClock.sleep(CUT_APART, creating);
+      await systemClock.sleep(SNAPSHOT_DELAY, creating);
     }
     return source.create(object, creating, options);
   },

@@ -21,7 +21,7 @@ import {
   scenarioOf,
   signal,
   specOf,
-  untilEvidence,
+  untilDataState,
   type VolumesWorld,
   volumesWorld,
 } from './support.ts';
@@ -72,7 +72,7 @@ test('each recovery point triggers one sync, whose image is retained and used fo
   expect(await world.engine.verify(result.point, spec, world, signal)).toMatchObject({ kind: 'verified' });
 
   const { point } = await restore(world, manifest.name, scenarioOf(namespace));
-  await untilEvidence(world, point, `PersistentVolumeClaim/${namespace}/db`, 'proven');
+  await untilDataState(world, point, `PersistentVolumeClaim/${namespace}/db`, 'proven');
   expect(await contents(namespace)).toBe('received by the mover');
 });
 

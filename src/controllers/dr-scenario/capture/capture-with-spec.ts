@@ -78,7 +78,7 @@ async function captureAndVerify(
   const scenario = identityOf(inputs);
   const engine = deps.engine(spec);
   const result = await engine.capture(scenario, spec, regions, signal);
-  const pruneInput = { world: inputs, scenario, spec, engine, objective: deps.objective };
+  const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
   if (result.kind === 'unchanged' && isNewestVerified(inputs, spec, result.point))
@@ -89,7 +89,7 @@ async function captureAndVerify(
   // Prune after a failed verification too, or unverified points and their snapshots would accumulate.
   if (verification.kind === 'failed') return { ...verification, stored: await prune() };
   const { at: verifiedAt, warnings, restored } = verification;
-  const comparison = { world: inputs, spec, engine, outlines: deps.outlines, now: verifiedAt };
+  const comparison = { inputs, spec, engine, outlines: deps.outlines, now: verifiedAt };
   const vanished = await holdOnMassDeletion(point.manifest, comparison, signal);
   const stored = await prune(point, vanished);
   const copiedBefore = inputs.parsed.status.recoveryPoint?.claimsWithData ?? 0;

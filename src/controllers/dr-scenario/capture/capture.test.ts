@@ -52,7 +52,7 @@ function run(
   const objective = partialCluster('objective', {});
   const region = (name: string) => ({ kind: 'available' as const, cluster: partialCluster(name, {}) });
   return capture(
-    { world: aScenarioInputs(), spec: shopSpec, generation: 1, ...subject },
+    { inputs: aScenarioInputs(), spec: shopSpec, generation: 1, ...subject },
     {
       objective,
       clusters: { objective, region },
@@ -110,7 +110,7 @@ it('ignores an accepted edge whose object was deleted from the source, with a wa
   const recoveryPoint = { name: 'p', capturedAt, objects: 1, bytes: 1, digest: 'd' };
   const outcome = await run(ordered, {
     spec: withEdge,
-    world: aScenarioInputs({ status: { recoveryPoint } }),
+    inputs: aScenarioInputs({ status: { recoveryPoint } }),
   });
 
   expect(outcome).toMatchObject({ kind: 'succeeded', warnings: [unknownEdge.message] });
@@ -130,8 +130,8 @@ it('verifies a copy of the newest point in a newly configured store before using
   const status = { recoveryPoint, recoveryPoints: [recoveryPoint], acceptedSpec: shopSpec };
   const inputs = aScenarioInputs({ spec: moved, status });
 
-  expect(await run(unchanged, { world: inputs })).toMatchObject({ kind: 'unchanged' });
-  expect(await run(unchanged, { world: inputs, spec: moved })).toMatchObject({
+  expect(await run(unchanged, { inputs })).toMatchObject({ kind: 'unchanged' });
+  expect(await run(unchanged, { inputs, spec: moved })).toMatchObject({
     kind: 'succeeded',
     stored: { store },
   });

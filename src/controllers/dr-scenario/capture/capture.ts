@@ -12,7 +12,7 @@ import type { CaptureFindings, CaptureOutcome, SpecCheck } from './outcome.ts';
 
 /** The scenario to capture, and the spec to use. */
 export interface CaptureSubject {
-  readonly world: ScenarioInputs;
+  readonly inputs: ScenarioInputs;
   readonly spec: DRScenarioSpec;
   /** The generation of `spec`. */
   readonly generation: number | undefined;
@@ -44,7 +44,7 @@ function asOf(outcome: CaptureAttempt): Instant | undefined {
 
 /** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
-  { world: inputs, spec, generation, candidate }: CaptureSubject,
+  { inputs, spec, generation, candidate }: CaptureSubject,
   deps: ReplicationDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt & CaptureFindings> {

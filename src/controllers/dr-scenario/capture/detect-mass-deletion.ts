@@ -18,7 +18,7 @@ import { identityOf, type ScenarioInputs } from '../inputs.ts';
 export type Outlines = Map<string, readonly PointOutline[]>;
 
 interface Comparison {
-  readonly world: ScenarioInputs;
+  readonly inputs: ScenarioInputs;
   readonly spec: DRScenarioSpec;
   readonly engine: Pick<Engine, 'manifest' | 'hold'>;
   readonly outlines: Outlines;
@@ -28,7 +28,7 @@ interface Comparison {
 /** Must run before the prune that follows a capture, which might remove the last point with the deleted objects. */
 export async function holdOnMassDeletion(
   manifest: PointManifest,
-  { world: inputs, spec, engine, outlines, now }: Comparison,
+  { inputs, spec, engine, outlines, now }: Comparison,
   signal: AbortSignal,
 ): Promise<MassDeletion | undefined> {
   const { namespace, name } = identityOf(inputs);

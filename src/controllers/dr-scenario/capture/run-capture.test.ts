@@ -33,7 +33,11 @@ async function announcing(ingress: object, recovery: object) {
     log: silent,
     assertLeading: () => undefined,
   };
-  const { announcements } = await runCapture({ world: aScenarioInputs(), spec, generation: 1 }, deps, signal);
+  const { announcements } = await runCapture(
+    { inputs: aScenarioInputs(), spec, generation: 1 },
+    deps,
+    signal,
+  );
   return { announcements, announced: objective.all({ group: '', kind: 'Service' }).length };
 }
 

@@ -31,7 +31,7 @@ export async function runCapture(
   signal: AbortSignal,
 ): Promise<CaptureEnd> {
   deps.assertLeading();
-  const { world: inputs, spec } = subject;
+  const { inputs, spec } = subject;
   const startedAt = deps.clock.tick();
   const captured = capture(subject, deps, signal).catch((error: unknown): CaptureOutcome => {
     signal.throwIfAborted();

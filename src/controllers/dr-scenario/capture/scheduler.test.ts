@@ -48,7 +48,7 @@ function running() {
 
 function desired(name: string, deadline: number, region: string): DesiredCapture {
   const spec = { ...shopSpec, source: { region }, resources: { namespaces: [name] } };
-  return { world: aScenarioInputs(), spec, generation: 2, deadline: tick(deadline), length: 'short' };
+  return { inputs: aScenarioInputs(), spec, generation: 2, deadline: tick(deadline), length: 'short' };
 }
 
 it('runs a requested capture and keeps its outcome until it is acknowledged', async () => {

@@ -28,7 +28,7 @@ const FENCING_TIMEOUT = minutes(2);
 
 /** @param isChecked whether the fence reconciler has processed the current request. @throws KubeError */
 export async function finalizeScenario(
-  { world: inputs, conditions }: FencingView,
+  { inputs, conditions }: FencingView,
   isChecked: boolean,
   deps: DeletionDeps,
   signal: AbortSignal,

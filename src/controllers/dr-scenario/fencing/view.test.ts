@@ -37,7 +37,7 @@ const viewOf = (status: DRScenarioStatus, placement: Placement, condition?: Fenc
   });
 
 test('when replication is reversed, points of the former source lose their verification', () => {
-  const { world: inputs, hasReversed } = viewOf(
+  const { inputs, hasReversed } = viewOf(
     { placement: away, recoveryPoint: point, recoveryPoints: [point] },
     turned,
   );

@@ -9,7 +9,7 @@ import type { ScenarioInputs } from '../inputs.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
 
 export interface FencingView {
-  readonly world: ScenarioInputs;
+  readonly inputs: ScenarioInputs;
   /** Whether replication has just changed direction. */
   readonly hasReversed: boolean;
   readonly conditions: readonly ConditionUpdate[];
@@ -39,7 +39,7 @@ export function fencingView(
     ...(fence === undefined ? [] : [fencedCondition(unlessUnfenceable(fence, status))]),
   ];
   if (effectiveSpec(status)?.source.region === effectiveSpec(before)?.source.region)
-    return { world: { ...inputs, parsed: { ...inputs.parsed, status } }, hasReversed: false, conditions };
+    return { inputs: { ...inputs, parsed: { ...inputs.parsed, status } }, hasReversed: false, conditions };
   // The existing points were verified against a region that is no longer the source.
   const points = { ...inputs.points, offered: inputs.points.offered.map(withoutVerification) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
@@ -47,7 +47,7 @@ export function fencingView(
     ...inputs.parsed,
     status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
   };
-  return { world: { ...inputs, parsed, points }, hasReversed: true, conditions };
+  return { inputs: { ...inputs, parsed, points }, hasReversed: true, conditions };
 }
 
 /** Whether any fence object exists. Fences must be reconciled before the scenario can be deleted. */

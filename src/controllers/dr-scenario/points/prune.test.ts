@@ -53,7 +53,7 @@ function runPrune(
   });
   const scenario = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
   const engine = partialEngine({ prune: (_, request) => prune(request) });
-  const retaining = { world: inputs, scenario, spec: shopSpec, engine, vanished: undefined, objective };
+  const retaining = { inputs, scenario, spec: shopSpec, engine, vanished: undefined, objective };
   return storedAfterPrune(retaining, listed('new', undefined, 2), signal);
 }
 

@@ -27,7 +27,7 @@ import type { ScenarioInputs } from '../inputs.ts';
 import type { PointInStore, StoreContents } from './store-contents.ts';
 
 export interface PruneInput {
-  readonly world: ScenarioInputs;
+  readonly inputs: ScenarioInputs;
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
   readonly engine: Engine;
@@ -75,7 +75,7 @@ export async function storedAfterPrune(
 }
 
 /** Sorts the known points by store. Only those in the store being pruned can be looked up there. */
-function listedPoints({ world: inputs, spec }: PruneInput) {
+function listedPoints({ inputs, spec }: PruneInput) {
   const { offered: recoveryPoints, missing: missingPoints } = inputs.points;
   const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, spec);
   const isInThisStore = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
@@ -106,7 +106,7 @@ const isBefore = ({ sequence = 0 }: PointStatus, verifiedPoint: PointInStore | u
 
 /** Reads from the objective cluster which points are in use now. @throws KubeError */
 async function pointUse(
-  { world: { object }, vanished }: PruneInput,
+  { inputs: { object }, vanished }: PruneInput,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<PointUse> {

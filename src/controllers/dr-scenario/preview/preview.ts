@@ -18,7 +18,7 @@ import type { Decision } from '../decide.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface PreviewRequest {
-  readonly world: ScenarioInputs;
+  readonly inputs: ScenarioInputs;
   readonly spec: DRScenarioSpec;
   /** The generation of `spec`. */
   readonly generation: number;
@@ -56,7 +56,7 @@ export function previewRequestOf(
   const isSuspended = capture.kind === 'held' && capture.reason === 'Suspended';
   return effectiveSpec === undefined || acceptedGeneration === undefined || !isSuspended
     ? undefined
-    : { world: inputs, spec: effectiveSpec, generation: acceptedGeneration };
+    : { inputs, spec: effectiveSpec, generation: acceptedGeneration };
 }
 
 /** The new view of the source from a capture or a preview, if there is one. */
@@ -99,7 +99,7 @@ export function createPreviews(deps: PreviewDeps): Previews {
 
 /** @throws KubeError, InvalidRulesError */
 async function previewSource(
-  { world: inputs, spec }: PreviewRequest,
+  { inputs, spec }: PreviewRequest,
   { clusters, engine, clock }: PreviewDeps,
   signal: AbortSignal,
 ): Promise<Preview['result']> {

@@ -39,7 +39,7 @@ const ignore = (): void => undefined;
  * @param sparing the ID of a step in which no process is killed
  * @returns the writes after which a process was killed
  */
-export async function driveDying(
+export async function driveWithKills(
   world: Surroundings,
   key: Key,
   isFinished: () => Promise<boolean>,

@@ -12,8 +12,8 @@ import {
   apply,
   aScenario,
   conditionIn,
+  deleteRecoveryPoints,
   FAILED_FOR,
-  forgetPoints,
   installOn,
   untilScenario,
 } from '../support/antipode.ts';
@@ -164,7 +164,7 @@ describe('a scenario that was recreated from its store alone while its source is
     const name = 'made-anew';
     await protect(name);
     await lab.objective.kubectl(['-n', NAMESPACE, 'delete', 'drs', name]);
-    await forgetPoints(lab.objective);
+    await deleteRecoveryPoints(lab.objective);
     await lab.source.kill();
     await waitFor({ what: 'the source to be Failed', seconds: FAILED_FOR + 120 }, async () => {
       const verdict = ['get', 'rh', lab.source.name, '-o', 'jsonpath={.status.verdict}'];

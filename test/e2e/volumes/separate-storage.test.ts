@@ -6,7 +6,7 @@ import { getLab } from '../lab.ts';
 import {
   capture,
   claims,
-  madeFor,
+  namesCreatedFor,
   scenarioOf,
   specOf,
   type VolumesWorld,
@@ -37,7 +37,7 @@ test('Auto excludes a PVC whose snapshot the recovery region cannot read, lists 
   expect(reason).toContain('no VolSync');
   expect(reason).toContain('no data mover');
   await waitFor({ what: 'the trial snapshot to be deleted', seconds: 120 }, async () => {
-    const left = await madeFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
+    const left = await namesCreatedFor(world.lab.source, 'volumesnapshots', scenarioOf(namespace));
     return left.length === 0 ? true : undefined;
   });
 });
@@ -57,5 +57,7 @@ test('requesting SnapshotHandle fails with the PVC, the unavailable method and t
   expect(message).toContain(`PersistentVolumeClaim/${namespace}/db`);
   expect(message).toContain('requests SnapshotHandle, which is unavailable');
   expect(message).toContain('choose another strategy');
-  expect(await madeFor(world.lab.recovery, 'volumesnapshotcontents', scenarioOf(namespace))).toEqual([]);
+  expect(await namesCreatedFor(world.lab.recovery, 'volumesnapshotcontents', scenarioOf(namespace))).toEqual(
+    [],
+  );
 });

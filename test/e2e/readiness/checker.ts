@@ -10,7 +10,7 @@ import type { UserReadiness } from '../../../src/domain/graph/user-rules/compile
 import { compiledReadiness } from '../../../src/domain/graph/user-rules/compiled.ts';
 import { connect } from '../connect.ts';
 
-export interface Judging {
+export interface ReadinessChecker {
   judge(kind: string, name: string): Promise<Readiness>;
   /** Waits until the object's readiness is `expected`. Every earlier result must have been `progressing`. */
   expectBecomes(kind: string, name: string, expected: Readiness['kind']): Promise<Readiness>;
@@ -22,11 +22,11 @@ export interface Judging {
   close(): Promise<void>;
 }
 
-export async function judging(
+export async function readinessChecker(
   cluster: LabCluster,
   namespace: string,
   rules: readonly UserReadiness[] = [],
-): Promise<Judging> {
+): Promise<ReadinessChecker> {
   const target = await connect(cluster);
   const compiled = compiledReadiness(rules);
   const judge = async (kind: string, name: string): Promise<Readiness> => {

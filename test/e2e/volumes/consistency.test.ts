@@ -9,15 +9,15 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import { listOf, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
 import { getLab } from '../lab.ts';
 import {
-  CUT_APART,
   capture,
   claims,
-  cutLate,
   handlesOf,
+  SNAPSHOT_DELAY,
   specOf,
   type VolumesWorld,
   verifiedPoint,
   volumesWorld,
+  withDelayedSnapshot,
 } from './support.ts';
 
 const NAMES = ['table', 'log'] as const;
@@ -109,14 +109,14 @@ test('a capture reports snapshots that another capture created under the same na
 describe('PVCs of one application that are captured at different instants', () => {
   test('cause a warning with the skew, and the recovery point is as old as the oldest snapshot', async () => {
     const namespace = await database();
-    const late = { ...world, source: cutLate('log', 1, world.source) };
+    const late = { ...world, source: withDelayedSnapshot('log', 1, world.source) };
 
     const { manifest } = await verifiedPoint(late, specOf(world, namespace));
 
     const instants = (manifest.volumes ?? []).map(({ instant = '' }) => Date.parse(instant));
     const apart = Math.max(...instants) - Math.min(...instants);
     expect(instants).toHaveLength(NAMES.length);
-    expect(apart).toBeGreaterThanOrEqual(CUT_APART / 2);
+    expect(apart).toBeGreaterThanOrEqual(SNAPSHOT_DELAY / 2);
     expect((manifest.warnings ?? []).join()).toContain(`were captured ${apart} ms apart`);
     expect(Date.parse(manifest.capturedAt)).toBeLessThanOrEqual(Math.min(...instants));
   });
