@@ -49,8 +49,8 @@ describe('antipode plan', () => {
 
       Objectives
         RPO 5m: a capture would take about 5s, based on the last one: short enough
-        RTO 10m: predicted currently 22s (p50), 1m41s (p95); after this change 22s (p50), 1m42s (p95); based on built-in
-          estimates: nothing was measured yet
+        RTO 10m: predicted currently 22s (p50), 1m41s (p95); after this change 22s (p50), 1m42s (p95);
+          based on built-in estimates: nothing was measured yet
       "
     `);
     expect(objective).toMatchObject({ writes: [], closed: true });
