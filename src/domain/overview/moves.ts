@@ -46,7 +46,7 @@ export const plannedMoveFailed: Rule = ({ failed }) =>
 export const moved: Rule = (facts) => {
   const { scenario } = facts;
   if (!isMoved(scenario)) return undefined;
-  const moved = scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over';
+  const move = scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over';
   const result = lastFailoverResult(facts);
   const lastFailover =
     result === undefined
@@ -54,8 +54,8 @@ export const moved: Rule = (facts) => {
       : ` (last failover: ${formatDuration(result.lossMillis)} of data lost, ${formatDuration(result.recoveryMillis)} to recover)`;
   return {
     urgency: 'Moved',
-    state: `${moved}, not protected`,
-    jsonState: moved,
+    state: `${move}, not protected`,
+    jsonState: move,
     why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}`,
     next: reprotectionAdvice(scenario),
   };

@@ -62,7 +62,7 @@ export async function reconcileFences(
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
     const facts = {
       placement,
-      observations: observations,
+      observations,
       failed,
       ...(await signsOfUse(request, placement, observations, deps, signal)),
     };
@@ -175,7 +175,7 @@ async function unfenceActiveRegion(
   { isEmpty, isAwake }: { readonly isEmpty: boolean; readonly isAwake: boolean },
   signal: AbortSignal,
 ): Promise<FencedCondition | undefined> {
-  const { placement, observations: observations } = facts;
+  const { placement, observations } = facts;
   const { region } = placement.active;
   const observed = observations.get(region);
   const wasFenced = isObservedFenced(observed, region);
