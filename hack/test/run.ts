@@ -8,7 +8,16 @@ import { findChromium, NO_CHROMIUM } from '../harness/chromium.ts';
 import { BINARY_NAMES, type BinaryName } from '../lab/binaries.ts';
 import { type Outcome, runTool, runVitest } from './commands.ts';
 import { type FileResult, summarize } from './report.ts';
-import { AREAS, type Area, affectedAreas, CORE_FILES, CORE_PROGRAMS, folderOf, parseAreas } from './tiers.ts';
+import {
+  AREAS,
+  type Area,
+  affectedAreas,
+  CORE_CONSOLE_FILES,
+  CORE_FILES,
+  CORE_PROGRAMS,
+  folderOf,
+  parseAreas,
+} from './tiers.ts';
 
 interface Stage {
   readonly name: string;
@@ -42,7 +51,7 @@ const programs = (names: readonly BinaryName[]): Stage => ({
   expensive: true,
 });
 
-const CONSOLE = tests('console');
+const CORE_CONSOLE = tests('console', CORE_CONSOLE_FILES);
 const WITHOUT_CLUSTERS: readonly Stage[] = [
   tool('types', 'tsc', '--noEmit'),
   tool('console types', 'tsc', '--noEmit', '--project', 'console'),
@@ -52,13 +61,13 @@ const WITHOUT_CLUSTERS: readonly Stage[] = [
   tool('generated CRDs', 'tsx', 'hack/generate-crds.ts', '--check'),
   tool('generated docs', 'tsx', 'hack/generate-docs.ts', '--check'),
   tests('unit'),
-  CONSOLE,
 ];
 
 /** A test builds the add-ons that it needs and that are not cached yet. */
 function endToEnd(areas: readonly Area[], files: readonly string[] = []): readonly Stage[] {
   const paths = [...files, ...areas.filter((area) => area !== 'monitoring').map(folderOf)];
   return [
+    ...(areas.includes('console') ? [tests('console')] : []),
     ...(areas.includes('monitoring') ? [tests('monitoring')] : []),
     ...(paths.length > 0 ? [tests('e2e', paths)] : []),
   ];
@@ -67,6 +76,7 @@ function endToEnd(areas: readonly Area[], files: readonly string[] = []): readon
 const coreAnd = (areas: readonly Area[]): Plan => ({
   stages: [
     ...WITHOUT_CLUSTERS,
+    ...(areas.includes('console') ? [] : [CORE_CONSOLE]),
     programs(areas.length === AREAS.length ? BINARY_NAMES : CORE_PROGRAMS),
     ...endToEnd(areas, CORE_FILES),
   ],
@@ -99,7 +109,7 @@ function changedSince(base: string): readonly string[] {
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(0)} s`;
 
 async function execute({ stages, areas }: Plan): Promise<boolean> {
-  if ((stages.includes(CONSOLE) || areas.includes('console')) && findChromium(process.env) === undefined)
+  if ((stages.includes(CORE_CONSOLE) || areas.includes('console')) && findChromium(process.env) === undefined)
     throw new UsageError(NO_CHROMIUM);
   const failed: string[] = [];
   const files: FileResult[] = [];

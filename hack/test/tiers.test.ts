@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { AREAS, affectedAreas, areaOf, CORE_FILES, parseAreas } from './tiers.ts';
+import { AREAS, affectedAreas, areaOf, CORE_CONSOLE_FILES, CORE_FILES, parseAreas } from './tiers.ts';
 
 describe('test files', () => {
   const onDisk = ['src', 'console', 'hack', 'test']
@@ -25,7 +25,7 @@ describe('test files', () => {
 
   it('exist for every area and every core entry', () => {
     expect(onDisk.map(areaOf)).toEqual(expect.arrayContaining([...AREAS]));
-    expect(onDisk).toEqual(expect.arrayContaining([...CORE_FILES]));
+    expect(onDisk).toEqual(expect.arrayContaining([...CORE_FILES, ...CORE_CONSOLE_FILES]));
   });
 });
 

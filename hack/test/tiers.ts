@@ -19,6 +19,11 @@ export const CORE_FILES: readonly string[] = [
   'points/restore',
 ].map((name) => `test/e2e/${name}.test.ts`);
 
+/** The browser tests of `make test`. The area `console` runs all of them. */
+export const CORE_CONSOLE_FILES: readonly string[] = ['pages', 'after-failover'].map(
+  (name) => `test/console/${name}.test.ts`,
+);
+
 /** The programs that the core files need. Velero and Prometheus are not built for `make test`. */
 export const CORE_PROGRAMS: readonly BinaryName[] = [
   ...CORE_NAMES,

@@ -23,12 +23,12 @@ function running(more: Partial<BackgroundJobsDeps<string, string>> = {}) {
     },
     ...more,
   });
-  return { jobs, queued, told: notified, letGo: () => released.abort() };
+  return { jobs, queued, notified, release: () => released.abort() };
 }
 
 describe('background jobs', () => {
   it('queues a request and returns its result on the next start', async () => {
-    const { jobs, queued, told: notified, letGo: release } = running();
+    const { jobs, queued, notified, release } = running();
     release();
     expect(jobs.start(key, 'a')).toBeUndefined();
     expect(await jobs.reconcile(key, signal)).toBe(done);
@@ -40,7 +40,7 @@ describe('background jobs', () => {
   });
 
   it('notifies no caller when the result is unchanged', async () => {
-    const { jobs, told: notified } = running({ work: async (_, cache) => cache });
+    const { jobs, notified } = running({ work: async (_, cache) => cache });
     jobs.start(key, 'a');
     await jobs.reconcile(key, signal);
     expect(notified).toEqual([]);
@@ -74,7 +74,7 @@ describe('background jobs', () => {
   });
 
   it('aborts when the request is withdrawn, and keeps the last result', async () => {
-    const { jobs, told: notified } = running();
+    const { jobs, notified } = running();
     jobs.start(key, 'a');
     const run = jobs.reconcile(key, signal);
     jobs.start(key, undefined);
@@ -84,7 +84,7 @@ describe('background jobs', () => {
   });
 
   it('aborts on cancel, and starts without a result when the key is reused', async () => {
-    const { jobs, letGo: release } = running();
+    const { jobs, release } = running();
     jobs.start(key, 'a');
     const run = jobs.reconcile(key, signal);
     jobs.cancel(key);
@@ -109,7 +109,7 @@ describe('background jobs', () => {
   });
 
   it('requeues according to the result, and merges a request with the previous one', async () => {
-    const { jobs, letGo: release } = running({
+    const { jobs, release } = running({
       next: (cache) => (cache === 'a+b after undefined' ? after(seconds(1)) : done),
       merged: (request, before) => (before === undefined ? request : `${before}+${request}`),
     });

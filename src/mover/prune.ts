@@ -32,7 +32,7 @@ export async function prune(operation: PruneOperation, restic: Restic, now: Inst
   return { kind: 'Pruned', forgotten: ids.length, remaining: value.length - ids.length };
 }
 
-/** A snapshot without a point tag was made by a person, and stays. */
+/** A snapshot without a point tag was created manually, and is kept. */
 function isExpired(snapshot: unknown, keep: ReadonlySet<string>, owner: string, now: Instant): boolean {
   const tags = arrayAt(snapshot, 'tags').map(String);
   const point = tags.find((tag) => tag.startsWith(POINT_TAG))?.slice(POINT_TAG.length);

@@ -116,13 +116,13 @@ it('shows the message of a refused failover as plain text', async () => {
 
 it('states that all PVCs are restored only if the scenario has PVCs', async () => {
   cluster.put('drscenarios', scenario('stateless', { status: { volumes: [] } }));
-  const told = async (name: string) => {
+  const countNotices = async (name: string) => {
     const page = await open(`#/failover/dr/${name}`);
     await page.waitForSelector('dialog .loss');
     return page.getByText('All replicated PVCs will be restored with their data.').count();
   };
 
-  expect([await told('shop'), await told('stateless')]).toEqual([1, 0]);
+  expect([await countNotices('shop'), await countNotices('stateless')]).toEqual([1, 0]);
 });
 
 it('shows a copy that was never restored as not protected, with its transfer, and warns before a failover', async () => {

@@ -58,13 +58,13 @@ it('a scenario that is opened and saved unchanged keeps its spec', () => {
 });
 
 it('a manifest has only the required fields and those that differ from the defaults', () => {
-  const wish = formSpecOf(filled);
+  const formSpec = formSpecOf(filled);
   const more = { replication: { keep: 9, retention: { daily: 7 } }, failover: { mode: 'Automatic' } };
-  const spec = specOf(wish, drScenarioSpec.parse({ ...wish, ...more }));
+  const spec = specOf(formSpec, drScenarioSpec.parse({ ...formSpec, ...more }));
 
   expect(manifestOf(filled, spec)).toMatchObject({
     metadata: { name: 'shop', namespace: 'dr' },
-    spec: { ...wish, ...more },
+    spec: { ...formSpec, ...more },
   });
   expect(JSON.stringify(manifestOf(filled, spec))).not.toContain('dns');
 });

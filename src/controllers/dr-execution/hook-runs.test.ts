@@ -61,7 +61,7 @@ function runsWith(exec: Exec, { pods = [pod('db')], requested = [reindex] } = {}
       await clock.advance(millis(500));
     }
   };
-  return { runs, state, ask: poll, runQueued, passFor, told: requeued, ran, clock, pods };
+  return { runs, state, ask: poll, runQueued, passFor, requeued, ran, clock, pods };
 }
 
 test('hooks run once in the background, and the execution is requeued when they finish', async () => {
@@ -69,7 +69,7 @@ test('hooks run once in the background, and the execution is requeued when they 
   const {
     ask: poll,
     runQueued,
-    told: requeued,
+    requeued,
   } = runsWith(async () => {
     times += 1;
     return done;
@@ -108,7 +108,7 @@ test('the hooks of an ended execution are cancelled', async () => {
     runs,
     ask: poll,
     runQueued,
-    told: requeued,
+    requeued,
   } = runsWith((signal) => orAborted(new Promise<never>(() => {}), signal));
   poll();
   const running = runQueued();

@@ -111,7 +111,7 @@ test('a path that is too long is reduced to its slowest steps, in order', () => 
     id: `restore/${index}`,
     took: millis(index === 5 ? 0 : 1000),
   }));
-  const told = describePath(path).map(({ id }) => id);
+  const listed = describePath(path).map(({ id }) => id);
 
-  expect(told).toEqual(path.map(({ id }) => id).filter((id) => id !== 'restore/5'));
+  expect(listed).toEqual(path.map(({ id }) => id).filter((id) => id !== 'restore/5'));
 });

@@ -43,8 +43,8 @@ const look = (
 /** The baselines that a restarted operator loads from a point. */
 const restarted = ({ objects, isKnown }: ScenarioBaselines, region = 'eu-west') => {
   const known = { key: KEY, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 1 };
-  const told = [...objects].map(([key, standing]) => ({ ...known, key, ...baselineFields(standing) }));
-  const manifest = { ...manifestOf(), sourceRegion: 'eu-west', objects: told };
+  const entries = [...objects].map(([key, standing]) => ({ ...known, key, ...baselineFields(standing) }));
+  const manifest = { ...manifestOf(), sourceRegion: 'eu-west', objects: entries };
   return baselinesFromManifest(isKnown ? { ...manifest, isStandingKnown: true } : manifest, region);
 };
 

@@ -46,7 +46,7 @@ interface Operator {
   readonly scenario: ScenarioIdentity;
   readonly objective: string;
 }
-const nobody: ReadonlySet<string> = new Set();
+const noNames: ReadonlySet<string> = new Set();
 const here: Operator = { scenario: shop, objective: 'cluster-1' };
 /** A scenario of the same name in another objective cluster. */
 const elsewhere: Operator = { scenario: { ...shop, uid: 'uid-2' }, objective: 'cluster-2' };
@@ -57,7 +57,7 @@ async function pointAt(
   into = store,
 ): Promise<string> {
   const at = toRfc3339(instant(START + minute * 60_000));
-  const name = await freeName(into, pointName(scenario, at), nobody, signal);
+  const name = await freeName(into, pointName(scenario, at), noNames, signal);
   await publishAs(name, at, { scenario, objective }, into);
   return name;
 }
@@ -238,12 +238,12 @@ describe('operators that share a bucket, each with a scenario of the same name',
   test('write under different names in the same second', async () => {
     const at = toRfc3339(instant(START));
     expect(await pointAt(0, here)).not.toBe(await pointAt(0, elsewhere));
-    expect(await freeName(store, pointName(shop, at), nobody, signal)).toMatch(/-3$/);
+    expect(await freeName(store, pointName(shop, at), noNames, signal)).toMatch(/-3$/);
   });
 
   test('do not disturb the operator that reserved the name first', async () => {
     const at = toRfc3339(instant(START));
-    const name = await freeName(store, pointName(shop, at), nobody, signal);
+    const name = await freeName(store, pointName(shop, at), noNames, signal);
     const won = await publishAs(name, at, here);
     await expect(publishAs(name, at, elsewhere)).rejects.toThrow('another operator is writing');
     expect((await engineOf(here).open(name, signal)).digest).toBe(won.digest);
@@ -259,7 +259,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
         return true;
       },
     };
-    const name = await freeName(lax, pointName(shop, at), nobody, signal);
+    const name = await freeName(lax, pointName(shop, at), noNames, signal);
     // The other operator takes the name while our archive is uploading.
     const overtaken: Store = {
       ...lax,
@@ -329,11 +329,11 @@ describe('with a Velero on the same bucket', () => {
 
   test('a backup that Velero created is never adopted, overwritten or removed', async () => {
     const at = toRfc3339(instant(START));
-    const name = await freeName(store, pointName(shop, at), nobody, signal);
+    const name = await freeName(store, pointName(shop, at), noNames, signal);
     const theirs = Buffer.from(JSON.stringify({ kind: 'Backup', metadata: { name, labels: {} } }));
     await store.put(backupKey(name), theirs, signal);
     await store.put(archiveKey(name), theirs, signal);
-    expect(await freeName(store, pointName(shop, at), nobody, signal)).toBe(`${name}-2`);
+    expect(await freeName(store, pointName(shop, at), noNames, signal)).toBe(`${name}-2`);
     // This holds even if an older ownership marker of ours has the same name.
     await store.put(ownershipMarkerKey(name), claimOf(here), signal);
     wall.at = instant(START + 30 * DAY);

@@ -20,7 +20,7 @@ import { freeName, type Publication, publish } from './publish.ts';
 const START = instant(Date.parse('2026-11-23T12:00:00.000Z'));
 const signal = new AbortController().signal;
 const shop = { namespace: 'dr', name: 'shop', uid: 'u1' };
-const nobody: ReadonlySet<string> = new Set();
+const noNames: ReadonlySet<string> = new Set();
 
 let root: string;
 let store: Store;
@@ -231,10 +231,10 @@ test('a point without its archive is damaged', async () => {
 
 test('a name in use gets a counter, even if its point was never published', async () => {
   const at = '2026-11-23T13:05:59.123Z';
-  expect(await freeName(store, pointName(shop, at), nobody, signal)).toBe('dr-shop-20261123130559');
+  expect(await freeName(store, pointName(shop, at), noNames, signal)).toBe('dr-shop-20261123130559');
   await publishIn(store, 'dr-shop-20261123130559', 'eA==');
   await publishIn(failingAt(2, 'dead'), 'dr-shop-20261123130559-2', 'eA==').catch(() => undefined);
-  expect(await freeName(store, pointName(shop, at), nobody, signal)).toBe('dr-shop-20261123130559-3');
+  expect(await freeName(store, pointName(shop, at), noNames, signal)).toBe('dr-shop-20261123130559-3');
 });
 
 const longNamed = (end: string) => ({
@@ -246,7 +246,7 @@ const longNamed = (end: string) => ({
 test('point names for the longest scenario names stay valid and distinct', async () => {
   const [one, other] = await Promise.all(
     ['a', 'b'].map((end) =>
-      freeName(store, pointName(longNamed(end), '2026-11-23T13:05:59Z'), nobody, signal),
+      freeName(store, pointName(longNamed(end), '2026-11-23T13:05:59Z'), noNames, signal),
     ),
   );
   expect(one).not.toBe(other);

@@ -7,9 +7,9 @@ const NEWEST = { spec: { containers: [{ image: 'web:2' }] } };
 const RAN = { spec: { containers: [{ image: 'web:1' }] } };
 const web = anObject('Deployment', 'shop/web', { spec: { replicas: 2, paused: true, template: NEWEST } });
 const key = 'Deployment.apps/shop/web';
-const told = { key, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 1 };
+const entry = { key, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 1 };
 const pointOf = (more: object) => ({
-  manifest: { ...manifestOf(), objects: [{ ...told, ...more }] },
+  manifest: { ...manifestOf(), objects: [{ ...entry, ...more }] },
   digest: 'sha256:m',
   object: (wanted: string) => (wanted === key ? web : undefined),
 });

@@ -38,11 +38,11 @@ function collecting(answers: Readonly<Record<string, string>> = {}, unavailable:
     await garbage.reconcile(key, signal);
     return visited.splice(0);
   };
-  return { after, told: warnings, clock };
+  return { after, warnings, clock };
 }
 
 it('cleans up both regions once for each new point, and periodically', async () => {
-  const { after, clock, told: warnings } = collecting();
+  const { after, clock, warnings } = collecting();
   expect(await after('a')).toEqual(['eu-west', 'eu-north']);
   expect(await after('a')).toEqual([]);
   expect(await after('b')).toEqual(['eu-west', 'eu-north']);
@@ -52,7 +52,7 @@ it('cleans up both regions once for each new point, and periodically', async () 
 });
 
 it('retries after each capture while a region reports a problem', async () => {
-  const { after, told: warnings } = collecting({ 'eu-north': 'no connection in time' });
+  const { after, warnings } = collecting({ 'eu-north': 'no connection in time' });
   expect(await after('a')).toEqual(['eu-west', 'eu-north']);
   expect(await after('a')).toEqual(['eu-west', 'eu-north']);
   const problem = { scenario: 'dr/shop', cluster: 'eu-north', problem: 'no connection in time' };

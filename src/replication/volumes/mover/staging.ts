@@ -43,7 +43,7 @@ export interface Staging {
 }
 
 export type StagingProgress =
-  /** `isProgressing`: a mover is copying, and will stop by itself if it stalls. */
+  /** `isProgressing`: a mover is copying, and stops if it stalls. */
   | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: boolean }
   /** The cause and the fix. Calling again starts another attempt. */
   | { readonly kind: 'failed'; readonly message: string };
