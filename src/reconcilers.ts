@@ -4,7 +4,7 @@ import type { DRScenarioSpec } from './api/v1alpha1/dr-scenario.ts';
 import type { DeclareJob } from './controllers/background-jobs.ts';
 import { drExecutionReconciler } from './controllers/dr-execution/controller.ts';
 import { createHookRuns } from './controllers/dr-execution/hook-runs.ts';
-import { evidenceReconciler } from './controllers/dr-execution/write-evidence.ts';
+import { evidenceReconciler } from './controllers/dr-execution/write-signed-report.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
 import { drTestCleanupReconciler } from './controllers/dr-test-cleanup.ts';

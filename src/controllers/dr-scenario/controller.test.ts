@@ -22,7 +22,7 @@ import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { PublishedPoint } from '../../replication/engine.ts';
 import type { KeptPoint, PointSummary } from '../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import { createNamespacePoller } from './capture/namespace-poller.ts';
+import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
 import { runCapture } from './capture/run-capture.ts';
 import { createCaptures } from './capture/scheduler.ts';
 import { drScenarioReconciler } from './controller.ts';

@@ -4,7 +4,7 @@ import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster, Clusters } from '../../kube/cluster.ts';
 import type { Engine } from '../../replication/engine.ts';
-import type { Outlines } from './capture/detect-mass-deletion.ts';
+import type { Outlines } from './capture/hold-deleted-objects.ts';
 
 export interface CaptureDeps {
   readonly objective: Cluster;

@@ -7,7 +7,7 @@ import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
 import type { DeclareJob, JobQueues } from '../background-jobs.ts';
 import { MAX_READ_DURATION } from '../background-read.ts';
-import { createNamespacePoller } from './capture/namespace-poller.ts';
+import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
 import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
 import { createCaptures } from './capture/scheduler.ts';
 import { createDnsChecks, type DnsChecksDeps } from './dns/dns-checks.ts';

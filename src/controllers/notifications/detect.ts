@@ -7,7 +7,7 @@ import type { EventRecorder } from '../../kube/events.ts';
 import { done, type Reconcile } from '../../kube/reconciler.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
 import { audienceOf, currentNotifications, type NotifyOptions, type Watched } from './audience.ts';
-import type { Ledger } from './ledger.ts';
+import type { Ledger } from './ledger-config-map.ts';
 
 export interface DetectionDeps {
   readonly watched: Watched;

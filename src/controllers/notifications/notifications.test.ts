@@ -12,7 +12,7 @@ import { keyFromText } from '../../kube/reconciler.ts';
 import type { Message, Posted } from '../../notify/post.ts';
 import { deliveryReconciler } from './deliver.ts';
 import { detectionReconciler } from './detect.ts';
-import { createLedger } from './ledger.ts';
+import { createLedger } from './ledger-config-map.ts';
 import { signingKeys } from './webhook.ts';
 
 const never = new AbortController().signal;

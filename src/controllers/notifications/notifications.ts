@@ -6,7 +6,7 @@ import type { Reconcile } from '../../kube/reconciler.ts';
 import { poster } from '../../notify/post.ts';
 import { type DeliverDeps, deliveryReconciler } from './deliver.ts';
 import { type DetectionDeps, detectionReconciler } from './detect.ts';
-import { createLedger } from './ledger.ts';
+import { createLedger } from './ledger-config-map.ts';
 import { signingKeys } from './webhook.ts';
 
 interface NotificationsDeps

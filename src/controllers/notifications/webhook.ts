@@ -14,7 +14,7 @@ import { done, type Next } from '../../kube/reconciler.ts';
 import { secretReader } from '../../kube/secrets.ts';
 import { webhookMessage } from '../../notify/messages.ts';
 import type { Post } from '../../notify/post.ts';
-import type { Ledger, Records } from './ledger.ts';
+import type { Ledger, Records } from './ledger-config-map.ts';
 
 type Webhook = NonNullable<Receiver['webhook']>;
 

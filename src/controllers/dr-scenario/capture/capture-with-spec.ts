@@ -14,7 +14,7 @@ import type { CaptureDeps } from '../deps.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { storedAfterPrune } from '../points/prune.ts';
 import type { PointInStore, StoreContents } from '../points/store-contents.ts';
-import { holdOnMassDeletion } from './detect-mass-deletion.ts';
+import { holdOnMassDeletion } from './hold-deleted-objects.ts';
 
 export interface CaptureFailure {
   readonly kind: 'failed';

@@ -19,7 +19,7 @@ import { makeKeyPair, readPublicKey } from '../../report/keys.ts';
 import { readReport } from '../../report/signed-report.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import { publishReport } from './publish-report.ts';
-import { type EvidenceDeps, evidenceReconciler } from './write-evidence.ts';
+import { type EvidenceDeps, evidenceReconciler } from './write-signed-report.ts';
 
 const KEY = { namespace: 'dr', name: 'fire' };
 const EXECUTION = 'DRExecution.antipode.dev/dr/fire';
