@@ -20,7 +20,7 @@ export const CORE_FILES: readonly string[] = [
 ].map((name) => `test/e2e/${name}.test.ts`);
 
 /** The browser tests of `make test`. The area `console` runs all of them. */
-export const CORE_CONSOLE_FILES: readonly string[] = ['pages', 'after-failover'].map(
+export const CORE_CONSOLE_FILES: readonly string[] = ['pages', 'moves'].map(
   (name) => `test/console/${name}.test.ts`,
 );
 

@@ -82,7 +82,10 @@ const paint = (urgency: Urgency, style: Style): ((text: string) => string) => {
 };
 
 function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[] {
-  const command = one.remedy === undefined ? '' : ` (${program} ${one.remedy.toLowerCase()} ${one.name})`;
+  const command =
+    one.remedy === undefined
+      ? ''
+      : ` (${program} ${one.remedy.toLowerCase()} ${one.name} -n ${one.namespace})`;
   return [
     ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
     ...(one.next === undefined ? [] : [`  next:  ${line(one.next)}${command}`]),
