@@ -11,7 +11,7 @@ import { CONFIG_MAPS, GRAPH_KEY, graphConfigMapName } from '../api/v1alpha1/grap
 import { type Parsed, parseResource } from '../api/v1alpha1/parse.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import { findCondition } from '../domain/conditions.ts';
-import { reversalOf } from '../domain/fencing/reverse.ts';
+import { reversalOf } from '../domain/fencing/reverse-replication.ts';
 import type { GraphRecord } from '../domain/graph/render/record.ts';
 import { unpack } from '../domain/graph/render/unpack.ts';
 import type { Cluster } from '../kube/cluster.ts';

@@ -3,7 +3,7 @@
  * the test ended, a failover interrupted the test, or its DRExecution was deleted.
  */
 import type { KubeObject } from '../api/object.ts';
-import { DR_TEST_LABEL } from '../domain/dr-test/policies.ts';
+import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
 import { seconds } from '../domain/time.ts';
 import { drTestOwnerOf } from '../dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../dr-test/remove.ts';

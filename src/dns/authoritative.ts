@@ -9,7 +9,7 @@ import {
   parseTxtOwnership,
   type TxtNaming,
   type TxtOwnership,
-} from '../domain/dns/owner.ts';
+} from '../domain/dns/record-owner.ts';
 import type { Millis } from '../domain/time.ts';
 import { nameServers } from './name-servers.ts';
 import { query, valuesOf, withResolver } from './query.ts';

@@ -4,8 +4,8 @@
  */
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { isolationPolicy } from '../domain/dr-test/policies.ts';
-import { type ProbePhase, type ProbeTarget, probeName, probePod } from '../domain/dr-test/probe.ts';
+import { type ProbePhase, type ProbeTarget, probeName, probePod } from '../domain/dr-test/isolation-probe.ts';
+import { isolationPolicy } from '../domain/dr-test/network-policies.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { getOne, listOf, NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';

@@ -7,8 +7,8 @@ import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { KubeError } from '../kube/errors.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../kube/resource-types.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
-import { describeTerminating, livePods, terminatePods } from './pods.ts';
 import { epochMessage, fenceBinding, fenceName, fencePolicy, placementIn } from './policy.ts';
+import { describeTerminating, livePods, terminatePods } from './stop-pods.ts';
 
 export interface FenceTarget {
   readonly cluster: Cluster;

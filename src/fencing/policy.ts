@@ -8,7 +8,7 @@ import type { KubeObject } from '../api/object.ts';
 import { FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
-import { GENERATED, MOVER_LABEL } from '../domain/fencing/side.ts';
+import { GENERATED, MOVER_LABEL } from '../domain/fencing/pod-membership.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
@@ -97,5 +97,5 @@ const IS_OWNED_BY_MEMBER = [
   ),
 ].join(' || ');
 
-/** The CEL equivalent of `belongsTo` in src/domain/fencing/side.ts. */
+/** The CEL equivalent of `belongsTo` in src/domain/fencing/pod-membership.ts. */
 const IS_OWN = `${isMember('object.kind', NAME)} || object.metadata.?ownerReferences.orValue([]).exists(o, ${IS_OWNED_BY_MEMBER})`;

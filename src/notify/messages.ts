@@ -1,5 +1,5 @@
 /** Builds the HTTP requests for receivers: a signed CloudEvent for webhooks, or alerts for Alertmanager. */
-import type { Alert } from '../domain/notify/alerts.ts';
+import type { Alert } from '../domain/notify/alertmanager-alerts.ts';
 import { cloudEventOf } from '../domain/notify/cloud-event.ts';
 import type { StatusNotification } from '../domain/notify/notification.ts';
 import { type Instant, millis, toSeconds } from '../domain/time.ts';

@@ -6,7 +6,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
 import { buildGraph } from '../../src/domain/graph/order.ts';
-import { findServingObjects } from '../../src/domain/graph/serving.ts';
+import { findServingObjects } from '../../src/domain/graph/serving-objects.ts';
 import { nextReferences } from '../../src/domain/graph/supporting-objects.ts';
 import { anObject } from '../support/objects.ts';
 import type { Figure } from './figures.ts';

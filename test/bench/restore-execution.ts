@@ -20,7 +20,7 @@ import { authority } from '../../src/dns/authoritative.ts';
 import { externalDnsPublisher } from '../../src/dns/external-dns.ts';
 import { hostResolver } from '../../src/dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../../src/domain/access.ts';
-import { probeName } from '../../src/domain/dr-test/probe.ts';
+import { probeName } from '../../src/domain/dr-test/isolation-probe.ts';
 import { seconds } from '../../src/domain/time.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
 import type { Engine, OpenPoint } from '../../src/replication/engine.ts';

@@ -5,7 +5,7 @@ import { textAt } from '../../src/api/fields.ts';
 import { patternProblem } from '../../src/api/regular-expression.ts';
 import { decodeText } from '../../src/api/text-file.ts';
 import { parseTarget } from '../../src/domain/dns/address.ts';
-import { parseTxtOwnership } from '../../src/domain/dns/owner.ts';
+import { parseTxtOwnership } from '../../src/domain/dns/record-owner.ts';
 import { parseExpression } from '../../src/domain/graph/user-rules/cel.ts';
 import { parseQuantity } from '../../src/domain/quantity.ts';
 import { fromRfc3339, instant, parseDuration } from '../../src/domain/time.ts';

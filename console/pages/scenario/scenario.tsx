@@ -1,5 +1,5 @@
 /** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
-import { oriented } from '../../../src/domain/fencing/reverse.ts';
+import { oriented } from '../../../src/domain/fencing/reverse-replication.ts';
 import {
   gatherScenarioFacts,
   isMoved,

@@ -1,8 +1,8 @@
 /** Builds the report warnings of a DR test: what was not tested and, on failure, what changed since the last pass. */
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { changesSince } from '../../domain/dr-test/changes.ts';
-import { notTestedWarnings } from '../../domain/dr-test/findings.ts';
+import { changesSince } from '../../domain/dr-test/changes-since-last-pass.ts';
+import { notTestedWarnings } from '../../domain/dr-test/untested-objects.ts';
 import { outcomeOf } from '../../domain/execution/reducer.ts';
 import { isDrTestPoint } from '../../replication/points/dr-test-point.ts';
 import { StoreError } from '../../store/store.ts';

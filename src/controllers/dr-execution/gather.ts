@@ -17,7 +17,7 @@ import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
 import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts';
-import { oriented } from '../../domain/fencing/reverse.ts';
+import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';

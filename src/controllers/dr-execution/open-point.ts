@@ -2,7 +2,7 @@
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { PointFacts } from '../../domain/execution/choose-point.ts';
-import { bandwidthOf } from '../../domain/execution/network.ts';
+import { bandwidthOf } from '../../domain/execution/network-figures.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis } from '../../domain/time.ts';
@@ -15,7 +15,7 @@ import { chosenPoint, keysNamed } from '../../replication/points/wanted-point.ts
 import { StoreError } from '../../store/store.ts';
 import { storeSpecKey } from '../../store/stores.ts';
 import { type ReadProgress, ReadTimeoutError, readInBackground } from '../background-read.ts';
-import { openDeparture } from '../departure.ts';
+import { openDeparture } from '../departure-point.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';

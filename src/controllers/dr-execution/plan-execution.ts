@@ -6,7 +6,7 @@ import { parseRefKey } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { hostnamesOf, unswitchableRecords } from '../../domain/dns/desired.ts';
-import { drTestId } from '../../domain/dr-test/names.ts';
+import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import { type Admission, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import { describeUnverifiedPoint } from '../../domain/execution/choose-point.ts';

@@ -5,9 +5,9 @@ import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts
 import { type ConditionUpdate, findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import { rpoState } from '../../domain/protection/capture-schedule.ts';
 import type { PvcDataSummary } from '../../domain/protection/data-at-risk.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
-import { rpoState } from '../../domain/protection/schedule.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/time.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { type Decision, findRefusal } from './decide.ts';

@@ -7,19 +7,19 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../domain/access.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
-import { oriented } from '../../domain/fencing/reverse.ts';
+import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
+import { nextCapture, soonestCapture } from '../../domain/protection/capture-schedule.ts';
+import type { PastCaptures } from '../../domain/protection/past-captures.ts';
 import {
   type Acceptance,
   accept,
   needsTrial,
   SPEC_REJECTION_REASONS,
-} from '../../domain/protection/acceptance.ts';
-import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
-import type { PastCaptures } from '../../domain/protection/past-captures.ts';
-import { nextCapture, soonestCapture } from '../../domain/protection/schedule.ts';
+} from '../../domain/protection/validate-spec.ts';
 import { explainDataElsewhere } from '../../domain/protection/verified-points.ts';
 import { type ExecutionView, isFailingOver } from '../executions.ts';
-import { type CaptureDecision, type Now, scheduleNextCapture } from './capture/capture-due.ts';
+import { type CaptureDecision, type Now, scheduleNextCapture } from './capture/gather-schedule.ts';
 import type { SpecCheck } from './capture/outcome.ts';
 import { type DivertedRecord, divertedRecordsOf } from './failover/diverted-dns.ts';
 import { failoverFacts } from './failover/failover-facts.ts';

@@ -13,7 +13,7 @@ import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../ap
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
-import { effectiveSpec } from '../../domain/fencing/reverse.ts';
+import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';

@@ -16,9 +16,9 @@ import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
 import { elapsed, type Instant } from '../../domain/time.ts';
 import type { ExecutionView } from '../executions.ts';
+import type { CaptureState } from './capture/capture-queue.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { replicationStatus } from './capture/replication-status.ts';
-import type { CaptureState } from './capture/scheduler.ts';
 import {
   acceptedCondition,
   failoverCondition,

@@ -1,9 +1,9 @@
 /** Determines the active subscriptions and the current notifications, for both detection and delivery. */
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import { isReceiverUrlAllowed } from '../../domain/notify/allowed.ts';
 import { notificationsOf } from '../../domain/notify/from-status.ts';
 import type { StatusNotification } from '../../domain/notify/notification.ts';
+import { isReceiverUrlAllowed } from '../../domain/notify/receiver-allowlist.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
 
 /** The cached resources of the objective cluster. */

@@ -3,7 +3,12 @@
  * not block the others. It is retried with backoff and receives its notifications in order when it recovers.
  */
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { ALERT_RESEND_INTERVAL, type Alert, alertsOf, withResolved } from '../../domain/notify/alerts.ts';
+import {
+  ALERT_RESEND_INTERVAL,
+  type Alert,
+  alertsOf,
+  withResolved,
+} from '../../domain/notify/alertmanager-alerts.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { alertsMessage } from '../../notify/messages.ts';

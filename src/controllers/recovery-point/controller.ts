@@ -13,7 +13,7 @@ import { minutes } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { after, done, type Key, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { StoreError } from '../../store/store.ts';
-import { departurePoint } from '../departure.ts';
+import { departurePoint } from '../departure-point.ts';
 import { resourceOf } from '../resources.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
 import { publishPointStatus } from './status.ts';

@@ -11,9 +11,9 @@ import {
   type RegionObservation,
 } from '../../domain/health/isolation.ts';
 import { whyOutageUndetectable } from '../../domain/health/outage-detection.ts';
+import { castVote } from '../../domain/health/own-vote.ts';
 import { hasUnconfirmedFailures } from '../../domain/health/probe-history.ts';
 import { type RawVerdict, regionVerdict } from '../../domain/health/region.ts';
-import { castVote } from '../../domain/health/vote.ts';
 import { formatDuration, type Instant, instant, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { RegionCache } from './cache.ts';
 import { collect } from './evidence.ts';

@@ -9,7 +9,7 @@ import {
   regionHealthStatus,
 } from '../../api/v1alpha1/region-health.ts';
 import type { ProbeOutcome } from '../../domain/health/probe-history.ts';
-import { type HealthRules, rulesOf } from '../../domain/health/rules.ts';
+import { type HealthRules, rulesOf } from '../../domain/health/thresholds.ts';
 import type { Clock, Instant, Millis, Tick } from '../../domain/time.ts';
 import type { Cluster, ClusterAccess } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';

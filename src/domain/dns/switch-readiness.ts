@@ -5,7 +5,7 @@
 import { aliasOf, type Hosts } from './alias.ts';
 import { answerOf, classifyAnswers, isDefiniteReply, type ServerView } from './classify-answers.ts';
 import type { Desired } from './desired.ts';
-import { explainUnswitchedRecord, type TxtOwnership } from './owner.ts';
+import { explainUnswitchedRecord, type TxtOwnership } from './record-owner.ts';
 
 export interface DnsRecordCheck {
   readonly hostname: string;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { drTestNamespace } from './names.ts';
+import { drTestNamespace } from './namespace-names.ts';
 import { type DrTest, sourceNamespaceOf } from './source-namespace.ts';
 
 const long = `shop-${'of-a-large-company-'.repeat(3)}end`;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
-import { reversedSpec } from '../fencing/reverse.ts';
+import { reversedSpec } from '../fencing/reverse-replication.ts';
 import { instant, toRfc3339 } from '../time.ts';
 import type { ScenarioFacts } from './admit.ts';
 import { admitMove } from './admit-move.ts';

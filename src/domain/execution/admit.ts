@@ -14,8 +14,8 @@ import { emptyVolumes } from '../protection/data-at-risk.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { elapsed, formatDuration, type Instant } from '../time.ts';
 import { type ChosenPoint, choosePoint, type FoundPoint, type PointFacts } from './choose-point.ts';
+import { type EndedMove, tooSoonAfter } from './failover-cooldown.ts';
 import { pointToResumeWith, type Unfinished } from './resume.ts';
-import { type EndedMove, tooSoonAfter } from './wait-period.ts';
 
 /** Marks executions that Antipode started automatically. Stricter rules apply to them. */
 export const AUTOMATIC_LABEL = 'antipode.dev/automatic';

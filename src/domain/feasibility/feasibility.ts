@@ -5,7 +5,7 @@
 import { type FindingReason, findingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import { counted } from '../counted.ts';
 import { firstFew, firstLines } from '../first-few.ts';
-import { nextCapture } from '../protection/schedule.ts';
+import { nextCapture } from '../protection/capture-schedule.ts';
 import { formatDuration, type Millis, millis, seconds, tick, toSeconds } from '../time.ts';
 import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
 import type { Samples } from './durations.ts';

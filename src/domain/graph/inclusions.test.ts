@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, controlledBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { inclusions } from './inclusions.ts';
-import { findServingObjects } from './serving.ts';
+import { findServingObjects } from './serving-objects.ts';
 
 const keyOf = (object: KubeObject) => objectKey(object);
 const web = aWorkload('Deployment', 'shop/web', {

@@ -7,7 +7,7 @@ import { groupBy } from './group-by.ts';
 import { cachedInventory } from './inventory.ts';
 import type { KindLookup } from './kinds.ts';
 import { linksIn } from './references.ts';
-import { findServingObjects } from './serving.ts';
+import { findServingObjects } from './serving-objects.ts';
 import { compareText } from './sorting.ts';
 import type { Inclusion, ObjectEdge } from './types.ts';
 

@@ -2,7 +2,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { cachedInventory } from './inventory.ts';
 import type { KindLookup } from './kinds.ts';
-import { hasSelector } from './serving.ts';
+import { hasSelector } from './serving-objects.ts';
 
 /**
  * Calls to these Services will fail after a restore. A Service with an owner is skipped, because the owner creates

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, controlledBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey, refKey } from '../../api/object.ts';
-import { findServingObjects } from './serving.ts';
+import { findServingObjects } from './serving-objects.ts';
 import { nextReferences, outOfScopeReferences, type SupportOptions } from './supporting-objects.ts';
 
 const options: SupportOptions = {

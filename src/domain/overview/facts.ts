@@ -4,7 +4,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-sce
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { moves } from '../execution/move-kinds.ts';
-import { reversalOf } from '../fencing/reverse.ts';
+import { reversalOf } from '../fencing/reverse-replication.ts';
 import type { Instant } from '../time.ts';
 
 interface Named {

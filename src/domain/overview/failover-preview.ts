@@ -1,6 +1,6 @@
 /** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
 import { choosePoint } from '../execution/choose-point.ts';
-import { oriented } from '../fencing/reverse.ts';
+import { oriented } from '../fencing/reverse-replication.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
 import type { Millis } from '../time.ts';
 import { conditionOf } from './assessment.ts';

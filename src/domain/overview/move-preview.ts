@@ -1,5 +1,5 @@
 /** Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision. Pure. */
-import { oriented } from '../fencing/reverse.ts';
+import { oriented } from '../fencing/reverse-replication.ts';
 import { describeAtRisk, emptyVolumes, summarizePvcData } from '../protection/data-at-risk.ts';
 import { conditionOf } from './assessment.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';

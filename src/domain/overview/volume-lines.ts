@@ -1,6 +1,6 @@
 /** The PVCs of a scenario as the CLI and the console show them. Pure. */
 import type { Transfer, VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { oriented } from '../fencing/reverse.ts';
+import { oriented } from '../fencing/reverse-replication.ts';
 import { firstFew } from '../first-few.ts';
 import { pvcNameFromKey, type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
 import type { ScenarioObject } from './facts.ts';

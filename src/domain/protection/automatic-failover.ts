@@ -13,7 +13,7 @@ import {
   type ScenarioFacts,
 } from '../execution/admit.ts';
 import type { PointFacts } from '../execution/choose-point.ts';
-import { tooSoonAfter } from '../execution/wait-period.ts';
+import { tooSoonAfter } from '../execution/failover-cooldown.ts';
 import type { Instant } from '../time.ts';
 import { emptyVolumes } from './data-at-risk.ts';
 

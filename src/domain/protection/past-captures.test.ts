@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../time.ts';
+import { nextCapture } from './capture-schedule.ts';
 import { afterAttempt, type Ended, NO_PAST_CAPTURES, type PastCaptures } from './past-captures.ts';
-import { nextCapture } from './schedule.ts';
 
 interface Run {
   readonly kind: Ended['kind'];

@@ -13,7 +13,7 @@ export interface ReadinessBaseline {
   readonly stood?: UnreadyState | undefined;
   /** Since when the object has been worse than its baseline, in RFC 3339. */
   readonly worseSince?: string | undefined;
-  /** The readiness signals that the object has reported (graph/readiness/signs.ts). */
+  /** The readiness signals that the object has reported (graph/readiness/signals.ts). */
   readonly shown?: readonly string[] | undefined;
   /** The Pod template that the object ran, if a plain copy would start a different one. */
   readonly ran?: RunningTemplate | undefined;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { volumes } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { decideFeasibility } from '../feasibility/feasibility.ts';
-import { nextCapture, withinLimit } from '../protection/schedule.ts';
+import { nextCapture, withinLimit } from '../protection/capture-schedule.ts';
 import { minutes, seconds, tick } from '../time.ts';
 import { snapshotLimit } from './snapshot-rate.ts';
 

@@ -11,8 +11,8 @@ import { withoutKeys } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../store/store.ts';
-import { isParked } from '../pods.ts';
-import { keysIn, liveObjects } from './objects.ts';
+import { isParked } from '../stop-pods.ts';
+import { keysIn, liveObjects } from './leftover-objects.ts';
 
 export interface Change {
   readonly key: string;

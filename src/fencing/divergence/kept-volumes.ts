@@ -9,8 +9,8 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
-import { hasEnded } from '../pods.ts';
 import { removeExactly } from '../requests.ts';
+import { hasEnded } from '../stop-pods.ts';
 
 const KEPT_LABEL = 'antipode.dev/kept-for';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';

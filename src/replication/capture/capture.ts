@@ -30,6 +30,7 @@ import {
   type ScenarioBaselines,
   updateBaselines,
 } from './baselines.ts';
+import { draftOf, orderOf } from './build-manifest.ts';
 import {
   type CachedCapture,
   type CaptureCache,
@@ -38,11 +39,10 @@ import {
   isSameContent,
   scenarioKey,
 } from './capture-cache.ts';
+import { isStored, loadLastCapture } from './check-stored-point.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from './collect.ts';
-import { draftOf, orderOf } from './draft.ts';
 import { readerWarnings } from './reader-warnings.ts';
 import { restoreOrderOf } from './restore-order.ts';
-import { isStored, loadLastCapture } from './stored.ts';
 import { captureWithData, pvcsIn, type VolumeCaptureResult } from './with-data.ts';
 
 export interface CaptureDeps extends ViewDeps {

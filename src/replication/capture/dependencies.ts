@@ -4,8 +4,8 @@
  */
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
-import { findServingObjects } from '../../domain/graph/serving.ts';
 import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
+import { findServingObjects } from '../../domain/graph/serving-objects.ts';
 import { nextReferences, type SupportOptions } from '../../domain/graph/supporting-objects.ts';
 import type { LeftOut, Reference } from '../../domain/graph/types.ts';
 import type { ResourceType } from '../../kube/cluster.ts';

@@ -1,13 +1,13 @@
 /**
  * A view of a recovery point for a DR test, which runs alongside production. Objects move to test namespaces and are
- * isolated (domain/dr-test/isolated.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
+ * isolated (domain/dr-test/isolate-object.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
  */
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { serviceAddressRewriter } from '../../domain/dr-test/addresses.ts';
-import { type Isolated, isolated } from '../../domain/dr-test/isolated.ts';
-import { namespacesOf } from '../../domain/dr-test/names.ts';
+import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts';
+import { namespacesOf } from '../../domain/dr-test/namespace-names.ts';
+import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import { type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';

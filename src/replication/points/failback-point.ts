@@ -2,7 +2,7 @@
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { merge } from '../../domain/fencing/merge.ts';
+import { merge } from '../../domain/fencing/revert-transforms.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';

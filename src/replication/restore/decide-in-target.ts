@@ -1,5 +1,5 @@
 /**
- * Gathers the context for an ownership decision (objects/decide.ts) from the target: the existing object's owners, and
+ * Gathers the context for an ownership decision (objects/overwrite-rules.ts) from the target: the existing object's owners, and
  * whether a platform created the same object in other namespaces. Restores, preflights and dry runs all use it, so
  * they agree. Only existing controller-created objects that Antipode does not own cost extra requests.
  */
@@ -11,9 +11,9 @@ import { storageClassOf } from '../../domain/graph/storage-class.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { OpenPoint } from '../engine.ts';
-import { type Decision, decide, type OwnershipContext } from '../objects/decide.ts';
 import { controllersOf } from '../objects/field-managers.ts';
-import type { SharedRequirements } from '../objects/shared.ts';
+import { type Decision, decide, type OwnershipContext } from '../objects/overwrite-rules.ts';
+import type { SharedRequirements } from '../objects/shared-objects.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { isUsedByOthers, ownerChainOf } from './owner-chain.ts';
 

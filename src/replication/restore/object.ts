@@ -13,8 +13,8 @@ import { decideInTarget } from './decide-in-target.ts';
 import { avoidSecondDefault } from './default-class.ts';
 import { completeNamespace } from './existing-namespace.ts';
 import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
-import { awaitOperator } from './operators.ts';
 import { checkPrunedFields } from './pruned-fields.ts';
+import { awaitOperator } from './wait-for-operators.ts';
 import { complement, create, update } from './write.ts';
 
 /** The maximum number of attempts when the object appears between the lookup and the create. */

@@ -9,6 +9,7 @@ import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
 import { crdKeysByKind } from '../objects/crds.ts';
+import { Presence } from './absence-cache.ts';
 import {
   beingDeleted,
   namespaceMissing,
@@ -17,8 +18,7 @@ import {
   type RestoreBlocker,
   versionNotServed,
 } from './blockers.ts';
-import { Owners } from './owners.ts';
-import { Presence } from './presence.ts';
+import { Owners } from './owner-references.ts';
 
 export type Served =
   /** `apiVersion` is the version to write. It differs from the captured one only if the two are interchangeable. */

@@ -5,12 +5,12 @@ import type { Cluster, Clusters } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { StoreError } from '../../store/store.ts';
 import type { Pruned, PruneRequest } from '../kept-points.ts';
-import { surveyWithHolds } from '../points/holds.ts';
 import type { ManifestCache } from '../points/list.ts';
 import { missingPoints } from '../points/missing.ts';
 import { mayRemove, type Owner } from '../points/ownership-marker.ts';
 import { collectHalfWritten } from '../points/points.ts';
 import { pruneSurveyed } from '../points/prune.ts';
+import { surveyWithHolds } from '../points/retention-holds.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import {
   type CleanDeps,

@@ -10,7 +10,7 @@ import {
 } from '../../../src/dns/external-dns.ts';
 import { classifyAnswers } from '../../../src/domain/dns/classify-answers.ts';
 import type { DnsRecord, Side } from '../../../src/domain/dns/desired.ts';
-import { explainUnswitchedRecord } from '../../../src/domain/dns/owner.ts';
+import { explainUnswitchedRecord } from '../../../src/domain/dns/record-owner.ts';
 import { seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { connect } from '../connect.ts';

@@ -12,7 +12,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { systemClock } from '../../../src/clock.ts';
 import { type Clock, millis, tick } from '../../../src/domain/time.ts';
 import type { FailedApi } from '../../../src/kube/cluster.ts';
-import { REVERIFY_INTERVAL } from '../../../src/replication/capture/stored.ts';
+import { REVERIFY_INTERVAL } from '../../../src/replication/capture/check-stored-point.ts';
 import type { CaptureResult, Engine, PublishedPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { archiveKey } from '../../../src/replication/points/layout.ts';

@@ -6,7 +6,7 @@ import { findCondition } from '../../../domain/conditions.ts';
 import type { ScenarioFacts } from '../../../domain/execution/admit.ts';
 import { nextEpoch } from '../../../domain/fencing/epochs.ts';
 import { type Executed, placementAfter } from '../../../domain/fencing/placement.ts';
-import { reversalOf } from '../../../domain/fencing/reverse.ts';
+import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
 
 export interface MoveHistory {
   /** The epoch of the new move. */

@@ -4,7 +4,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
-import { membersOf, selectsAll, sideOf } from '../../../domain/fencing/side.ts';
+import { membersOf, selectsAll, sideOf } from '../../../domain/fencing/pod-membership.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import type { AdmissionWorld } from '../gather-admission.ts';

@@ -5,7 +5,7 @@ import { dnsDependenciesOf } from '../../../domain/execution/dns-dependencies.ts
 import { MAX_STEPS, planSteps } from '../../../domain/execution/plan.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
-import { membersOf } from '../../../domain/fencing/side.ts';
+import { membersOf } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { emptyVolumes, isDataRequested } from '../../../domain/protection/data-at-risk.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';

@@ -4,7 +4,7 @@
  * Hooks run in the background (hook-runs.ts), and may run again if another process resumes the execution.
  */
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { drTestNamespace } from '../../../domain/dr-test/names.ts';
+import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';

@@ -3,7 +3,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
-import { livePods } from '../../../fencing/pods.ts';
+import { livePods } from '../../../fencing/stop-pods.ts';
 import { type CaptureResult } from '../../../replication/engine.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';

@@ -1,7 +1,7 @@
 /** The check step of a DR test. A check is retried until it passes or times out. */
 
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
-import { drTestNamespace } from '../../../domain/dr-test/names.ts';
+import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { millis } from '../../../domain/time.ts';

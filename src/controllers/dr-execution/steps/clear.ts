@@ -2,9 +2,9 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { counted } from '../../../domain/counted.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { clearingFor, clear as clearRegion } from '../../../fencing/divergence/clear.ts';
+import { clearingFor, clear as clearRegion } from '../../../fencing/divergence/clear-leftovers.ts';
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
-import { liveObjects } from '../../../fencing/divergence/objects.ts';
+import { liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import { fenceRegion } from '../../../fencing/fence.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';

@@ -5,7 +5,7 @@ import type { DnsRecordSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PublishRecordResult } from '../../../dns/external-dns.ts';
 import type { Resolution } from '../../../domain/dns/alias.ts';
 import type { ServerReply, ServerView } from '../../../domain/dns/classify-answers.ts';
-import type { TxtOwnership } from '../../../domain/dns/owner.ts';
+import type { TxtOwnership } from '../../../domain/dns/record-owner.ts';
 import { millis } from '../../../domain/time.ts';
 import { emptyCache } from '../deps.ts';
 import { switchDnsRecord } from './dns.ts';

@@ -12,7 +12,7 @@ import {
   type ServerView,
 } from '../../../domain/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
-import { explainUnswitchedRecord } from '../../../domain/dns/owner.ts';
+import { explainUnswitchedRecord } from '../../../domain/dns/record-owner.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';

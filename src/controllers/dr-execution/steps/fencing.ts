@@ -3,7 +3,7 @@ import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
 import { type FenceTarget, fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
-import { nudgeControllers, wakePods } from '../../../fencing/pods.ts';
+import { nudgeControllers, wakePods } from '../../../fencing/stop-pods.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { regionFacts } from '../gather.ts';
 import type { StepActions, StepContext } from './step.ts';

@@ -2,7 +2,7 @@
  * Takes the final measurements for the report of a DR test, just before cleanup, when they cannot affect the result.
  * A failover skips them, because they would always delay the recovery.
  */
-import { latencyTo } from '../../../domain/execution/network.ts';
+import { latencyTo } from '../../../domain/execution/network-figures.ts';
 import { between, type Clock, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { withDeadline } from '../../../kube/deadline.ts';

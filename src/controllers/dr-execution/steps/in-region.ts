@@ -1,5 +1,5 @@
 /** Provides the cluster and the transformed recovery point to the steps that act on the recovery region. */
-import { drTestIdentity } from '../../../domain/dr-test/names.ts';
+import { drTestIdentity } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';

@@ -8,7 +8,7 @@ import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
-import { isParked, unpark } from '../../../fencing/pods.ts';
+import { isParked, unpark } from '../../../fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
 import type { Cache } from '../deps.ts';

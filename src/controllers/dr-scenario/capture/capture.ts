@@ -3,7 +3,7 @@
  * spec is usable. The capture itself is in capture-with-spec.ts.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { SPEC_REJECTION_REASONS } from '../../../domain/protection/acceptance.ts';
+import { SPEC_REJECTION_REASONS } from '../../../domain/protection/validate-spec.ts';
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/time.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';

@@ -3,7 +3,7 @@
  * protected immediately instead of after minutes of backoff. Queries only the missing names.
  */
 
-import { oriented } from '../../../domain/fencing/reverse.ts';
+import { oriented } from '../../../domain/fencing/reverse-replication.ts';
 import {
   afterSourceCheck,
   NO_PAST_CAPTURES,

@@ -4,8 +4,8 @@ import { counted } from '../../../domain/counted.ts';
 import { type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Decision } from '../decide.ts';
 import type { StoreContents } from '../points/store-contents.ts';
+import type { CaptureState } from './capture-queue.ts';
 import type { CaptureOutcome } from './outcome.ts';
-import type { CaptureState } from './scheduler.ts';
 
 export function replicationStatus(
   { replication: before }: DRScenarioStatus,

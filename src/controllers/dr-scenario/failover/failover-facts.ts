@@ -1,7 +1,7 @@
 /** Collects the inputs of the automatic failover decision. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/conditions.ts';
-import { lastEndedMove } from '../../../domain/execution/wait-period.ts';
+import { lastEndedMove } from '../../../domain/execution/failover-cooldown.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { summarizePvcData } from '../../../domain/protection/data-at-risk.ts';
 import { unconfirmedDeletion } from '../../../domain/protection/mass-deletion.ts';

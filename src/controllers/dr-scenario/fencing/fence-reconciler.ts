@@ -4,11 +4,11 @@ import { between, type Millis, millis, minutes, seconds, type Tick } from '../..
 import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../kube/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { removeExpiredLeftovers } from './after-fencing.ts';
 import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
-import { removeExpiredLeftovers } from './settle.ts';
 
 export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingResult> {
   /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */

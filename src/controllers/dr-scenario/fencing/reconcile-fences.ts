@@ -14,12 +14,12 @@ import {
 } from '../../../domain/fencing/decisions.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
-import { livePods, wakePods } from '../../../fencing/pods.ts';
+import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
+import { settlePlacement } from './after-fencing.ts';
 import { type FencingDeps, newestPlacement, type ObservedFence, readFences } from './read-fences.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
-import { settlePlacement } from './settle.ts';
 
 type Facts = Omit<FencingFacts, 'observations'> & {
   readonly observations: ReadonlyMap<string, ObservedFence>;

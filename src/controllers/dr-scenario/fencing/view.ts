@@ -3,7 +3,7 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type FenceStatus, MAX_REMEMBERED_MOVES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
-import { effectiveSpec } from '../../../domain/fencing/reverse.ts';
+import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { withoutVerification } from '../../recovery-point/known-points.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';

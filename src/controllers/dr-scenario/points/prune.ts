@@ -19,7 +19,7 @@ import type { Engine } from '../../../replication/engine.ts';
 import type { PointUse } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { StoreError } from '../../../store/store.ts';
-import { departurePoint } from '../../departure.ts';
+import { departurePoint } from '../../departure-point.ts';
 import { executionsOf, pointsUsedBy } from '../../executions.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
 import { resourceOf } from '../../resources.ts';

@@ -10,8 +10,8 @@ import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
-import type { Decision } from '../../objects/decide.ts';
 import { normalize } from '../../objects/normalize.ts';
+import type { Decision } from '../../objects/overwrite-rules.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { asBound } from '../../volumes/place/pre-bind.ts';
 import { VolumePreflight } from '../../volumes/place/volume-preflight.ts';

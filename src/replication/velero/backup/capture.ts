@@ -11,7 +11,7 @@ import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
 import { type Collection, collect } from '../../capture/collect.ts';
 import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
 import type { CaptureResult, Regions } from '../../engine.ts';
-import { type HookedResult, withCaptureHooks } from '../../hooks/around-capture.ts';
+import { type HookedResult, withCaptureHooks } from '../../hooks/hook-order.ts';
 import { newestPoint } from '../../points/points.ts';
 import { checkStoreWritable } from '../../points/write-check.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';

@@ -20,7 +20,7 @@ import type {
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Regions } from '../../engine.ts';
-import { hasCaptureHooks } from '../../hooks/around-capture.ts';
+import { hasCaptureHooks } from '../../hooks/hook-order.ts';
 import {
   getOne,
   hasVolume,

@@ -4,7 +4,7 @@ import type { Length } from '../../../domain/protection/earliest-deadline.ts';
 import { instant, type Millis, millis, minutes, tick } from '../../../domain/time.ts';
 import { orAborted } from '../../../kube/deadline.ts';
 import { keyFromText } from '../../../kube/reconciler.ts';
-import { createCaptures, type DesiredCapture } from './scheduler.ts';
+import { createCaptures, type DesiredCapture } from './capture-queue.ts';
 
 const signal = new AbortController().signal;
 const key = (name: string) => keyFromText(`dr/${name}`);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
-import { rulesOf } from './rules.ts';
+import { rulesOf } from './thresholds.ts';
 
 const spec = regionHealthSpec.parse({ region: 'eu-west-1', clusterRef: { secretName: 'eu-west' } });
 

@@ -13,10 +13,10 @@ import { inParallel } from '../../kube/parallel.ts';
 import { POD_TEMPLATES, PODS } from '../../kube/resource-types.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { FenceTarget } from '../fence.ts';
-import { parkedName } from '../pods.ts';
 import { listIn, MAX_FENCING_REQUESTS, removeExactly } from '../requests.ts';
+import { parkedName } from '../stop-pods.ts';
 import { freePvc, retirePvc } from './kept-volumes.ts';
-import { isPvcKey, keysIn, liveObjects } from './objects.ts';
+import { isPvcKey, keysIn, liveObjects } from './leftover-objects.ts';
 
 export interface Clearing {
   /** The PVCs that are recreated with new data. */

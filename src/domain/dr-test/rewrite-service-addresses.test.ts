@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { serviceAddressRewriter } from './addresses.ts';
+import { serviceAddressRewriter } from './rewrite-service-addresses.ts';
 
 const services = [
   { namespace: 'shop', name: 'web' },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { anExecution, aRegion, minute } from '../../../test/support/notify/statuses.ts';
 import { fromRfc3339, instant } from '../time.ts';
-import { alertsOf, withResolved } from './alerts.ts';
+import { alertsOf, withResolved } from './alertmanager-alerts.ts';
 import { notificationsOf } from './from-status.ts';
 
 const at = (count: number) => fromRfc3339(minute(count)) ?? instant(0);

@@ -4,7 +4,7 @@ import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { textAt } from '../../api/fields.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { instant } from '../../domain/time.ts';
-import { clear, clearingFor } from './clear.ts';
+import { clear, clearingFor } from './clear-leftovers.ts';
 import { releaseVolumes } from './kept-volumes.ts';
 
 const { signal } = new AbortController();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MAX_MEMBERS } from '../../api/v1alpha1/placement.ts';
-import { belongsTo, MOVER_LABEL, membersOf, sideOf } from './side.ts';
+import { belongsTo, MOVER_LABEL, membersOf, sideOf } from './pod-membership.ts';
 
 const keys = [
   'Deployment.apps/shop/web',

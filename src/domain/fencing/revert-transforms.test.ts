@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { merge } from './merge.ts';
+import { merge } from './revert-transforms.ts';
 
 const web = (image: string, more = {}) => ({ name: 'web', image, ...more });
 

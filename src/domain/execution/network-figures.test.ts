@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { instant, millis, seconds } from '../time.ts';
-import { bandwidthOf, latencyTo } from './network.ts';
+import { bandwidthOf, latencyTo } from './network-figures.ts';
 
 const at = instant(0);
 const MIB = 2 ** 20;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { isolated } from './isolated.ts';
+import { isolated } from './isolate-object.ts';
 
 const NONE: ReadonlySet<string> = new Set();
 const pods = (spec: object): KubeObject =>

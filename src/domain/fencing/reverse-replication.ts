@@ -76,7 +76,7 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
   };
 }
 
-/** Inverts the one-to-one mappings. Patches and other mappings are reverted by the merge in merge.ts. */
+/** Inverts the one-to-one mappings. Patches and other mappings are reverted by the merge in revert-transforms.ts. */
 function inverse({
   name,
   match,

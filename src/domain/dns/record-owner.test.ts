@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explainUnswitchedRecord, ownershipRecordNames, parseTxtOwnership } from './owner.ts';
+import { explainUnswitchedRecord, ownershipRecordNames, parseTxtOwnership } from './record-owner.ts';
 
 const ours = 'service/dr/antipode-shop-test-1234';
 const ownClaims = [{ record: 'a-shop.test', owner: 'dr', resource: ours }];

@@ -6,7 +6,7 @@ import { silent } from '../../../test/support/silent-log.ts';
 import { seconds } from '../../domain/time.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { withCaptureHooks } from './around-capture.ts';
+import { withCaptureHooks } from './hook-order.ts';
 
 const deps = { clock: manualClock(), log: silent };
 const around = hooks(

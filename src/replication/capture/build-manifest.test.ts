@@ -4,7 +4,7 @@ import { objectKey } from '../../api/object.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../domain/time.ts';
 import { NO_BASELINES, updateBaselines } from './baselines.ts';
-import { draftOf } from './draft.ts';
+import { draftOf } from './build-manifest.ts';
 
 const spec = drScenarioSpec.parse({
   source: { region: 'eu-west' },

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { type AcceptanceFacts, accept, explicitCycle, specRejections } from './acceptance.ts';
+import { type AcceptanceFacts, accept, explicitCycle, specRejections } from './validate-spec.ts';
 
 const facts: AcceptanceFacts = {
   regions: new Map([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { drTestId, drTestNamespace } from './names.ts';
+import { drTestId, drTestNamespace } from './namespace-names.ts';
 
 test("a DR test's namespace names include its ID, and long names stay distinct", () => {
   const id = drTestId('0a1b2c3d-0000-4000-8000-000000000000');

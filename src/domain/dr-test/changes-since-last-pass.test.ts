@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
-import { changesSince } from './changes.ts';
+import { changesSince } from './changes-since-last-pass.ts';
 
 const point = (name: string, digests: Readonly<Record<string, string>>) =>
   manifestOf({

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../time.ts';
-import { type CaptureHistory, captureBefore, nextCapture as plan, rpoState } from './schedule.ts';
+import { type CaptureHistory, captureBefore, nextCapture as plan, rpoState } from './capture-schedule.ts';
 
 const history = (parts: Partial<CaptureHistory>): CaptureHistory => ({
   spread: 0,

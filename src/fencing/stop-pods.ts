@@ -7,15 +7,15 @@ import type { KubeObject } from '../api/object.ts';
 import { boundedName, PARKED_ANNOTATION, UNFENCED_ANNOTATION } from '../api/ownership.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { counted } from '../domain/counted.ts';
-import { belongsTo } from '../domain/fencing/side.ts';
+import { belongsTo } from '../domain/fencing/pod-membership.ts';
 import { firstFew } from '../domain/first-few.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { inParallel } from '../kube/parallel.ts';
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-types.ts';
 import { normalize } from '../replication/objects/normalize.ts';
+import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
 import { listIn, MAX_FENCING_REQUESTS, removeExactly } from './requests.ts';
-import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './webhooks.ts';
 
 export const hasEnded = (pod: KubeObject): boolean =>
   ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');

@@ -3,7 +3,7 @@ import { isOurs, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type DivergenceStatus, MAX_LISTED_CHANGES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement, type Side } from '../../../api/v1alpha1/placement.ts';
-import { reversedSpec } from '../../../domain/fencing/reverse.ts';
+import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { fromRfc3339 } from '../../../domain/time.ts';
 import {
@@ -13,7 +13,7 @@ import {
   removeExpired,
 } from '../../../fencing/divergence/divergence.ts';
 import { keptUntil, releaseVolumes } from '../../../fencing/divergence/kept-volumes.ts';
-import { adopt, isPvcKey, keysIn, liveObjects } from '../../../fencing/divergence/objects.ts';
+import { adopt, isPvcKey, keysIn, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import type { FenceTarget } from '../../../fencing/fence.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -21,7 +21,7 @@ import { describeError } from '../../../kube/log.ts';
 import type { Engine, OpenPoint } from '../../../replication/engine.ts';
 import { renamedBy, wantedPoint } from '../../../replication/points/wanted-point.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
-import { openDeparture } from '../../departure.ts';
+import { openDeparture } from '../../departure-point.ts';
 import { refusedCapture } from '../capture/capture-with-spec.ts';
 import { type FencingDeps, type ObservedFence, readFences } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isReceiverUrlAllowed } from './allowed.ts';
+import { isReceiverUrlAllowed } from './receiver-allowlist.ts';
 
 it.each([
   ['https://hooks.example.com/team-shop', true],

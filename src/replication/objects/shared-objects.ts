@@ -11,7 +11,7 @@ import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields } from './compare.ts';
 import { drop, omit } from './editing.ts';
 import { normalize } from './normalize.ts';
-import { findMissingBinding, findMissingGrant } from './roles.ts';
+import { findMissingBinding, findMissingGrant } from './rbac-coverage.ts';
 
 /** What the rest of a point requires of a shared object. */
 export interface SharedRequirements {
@@ -150,7 +150,7 @@ function checkCrd(
   };
 }
 
-/** Without a conversion webhook, versions are interchangeable. See restore/served-type.ts. */
+/** Without a conversion webhook, versions are interchangeable. See restore/target.ts. */
 function serves(existing: KubeObject, version: string): boolean {
   const known = arrayAt(existing, 'spec', 'versions').find((entry) => textAt(entry, 'name') === version);
   const isRenamed = (textAt(existing, 'spec', 'conversion', 'strategy') ?? 'None') === 'None';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { oriented, reversedSpec } from './reverse.ts';
+import { oriented, reversedSpec } from './reverse-replication.ts';
 
 const specOf = (
   here: string,

@@ -11,7 +11,7 @@ import type { FailureExplanation } from '../apply-outcome.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { canonicalJson } from './digest.ts';
 import { controllersOf } from './field-managers.ts';
-import { checkShared, differenceOf, isNamespacePolicy, type SharedRequirements } from './shared.ts';
+import { checkShared, differenceOf, isNamespacePolicy, type SharedRequirements } from './shared-objects.ts';
 
 export type Decision =
   | { readonly kind: 'create' }

@@ -1,17 +1,17 @@
 /** Decides when the next capture of a scenario is due. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { captureDeadline, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
-import { closedSince, firstOpen, type Window } from '../../../domain/protection/exclusion-windows.ts';
-import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
-import { currentAsOf } from '../../../domain/protection/point-age.ts';
 import {
   type CaptureHistory,
   captureBefore,
   type NextCapture,
   type nextCapture,
   withinLimit,
-} from '../../../domain/protection/schedule.ts';
+} from '../../../domain/protection/capture-schedule.ts';
+import { captureDeadline, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
+import { closedSince, firstOpen, type Window } from '../../../domain/protection/exclusion-windows.ts';
+import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
+import { currentAsOf } from '../../../domain/protection/point-age.ts';
 import {
   elapsed,
   fromRfc3339,

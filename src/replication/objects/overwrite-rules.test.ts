@@ -3,7 +3,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { prepare } from '../restore/prepare.ts';
-import { type Decision, decide, type OwnershipContext } from './decide.ts';
+import { type Decision, decide, type OwnershipContext } from './overwrite-rules.ts';
 
 const shop = { namespace: 'dr', name: 'shop', uid: 'u1' };
 

@@ -13,7 +13,7 @@ import { archiveKey, manifestKey } from '../points/layout.ts';
 import { publish } from '../points/publish.ts';
 import { NO_BASELINES } from './baselines.ts';
 import { type CaptureCache, markVerified, scenarioKey } from './capture-cache.ts';
-import { isStored, loadLastCapture, REVERIFY_INTERVAL } from './stored.ts';
+import { isStored, loadLastCapture, REVERIFY_INTERVAL } from './check-stored-point.ts';
 
 const signal = new AbortController().signal;
 const { archive: _, ...draft } = manifestOf();

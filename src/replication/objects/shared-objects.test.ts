@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { checkShared, type SharedRequirements } from './shared.ts';
+import { checkShared, type SharedRequirements } from './shared-objects.ts';
 
 const definition = (versions: readonly object[], spec: object = {}): KubeObject =>
   anObject('CustomResourceDefinition', 'recipes.kitchen.example', {
