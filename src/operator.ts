@@ -15,7 +15,7 @@ import { LEASE_NAME, leaseLock } from './kube/lease-lock.ts';
 import type { Log } from './kube/log.ts';
 import type { Reconcile } from './kube/reconciler.ts';
 import { startRegionClusters } from './kube/region-clusters.ts';
-import type { RenewableCluster } from './kube/renewable-cluster.ts';
+import type { RenewableCluster } from './kube/renewable-cluster-types.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from './kube/work-queue.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { runObserver } from './observer.ts';

@@ -14,7 +14,7 @@ import type { ResourceType } from './cluster.ts';
 import { createCluster } from './cluster-client.ts';
 import type { Connection } from './kubeconfig.ts';
 import { unobservedClient } from './observers.ts';
-import type { RenewableCluster } from './renewable-cluster.ts';
+import type { RenewableCluster } from './renewable-cluster-types.ts';
 
 const IN_2026 = instant(Date.parse('2026-06-01T00:00:00Z'));
 const never = new AbortController().signal;

@@ -13,7 +13,7 @@ import type { Connection } from './kubeconfig.ts';
 import { listAll, PAGE_SIZE } from './list.ts';
 import type { Log } from './log.ts';
 import type { Key } from './reconciler.ts';
-import type { RenewableCluster } from './renewable-cluster.ts';
+import type { RenewableCluster } from './renewable-cluster-types.ts';
 import { proxyToService } from './service-proxy.ts';
 import { describeCall, malformed } from './status-error.ts';
 import { createTransport, type Transport, type TransportOptions } from './transport.ts';

@@ -9,7 +9,7 @@ import { instant, millis, seconds } from '../domain/time.ts';
 import type { Cluster, ClusterAccess, Informer, InformerOptions, ResourceType } from './cluster.ts';
 import type { Connection } from './kubeconfig.ts';
 import { startRegionClusters } from './region-clusters.ts';
-import type { RenewableCluster } from './renewable-cluster.ts';
+import type { RenewableCluster } from './renewable-cluster-types.ts';
 import { CLOSE_GRACE } from './retired-clients.ts';
 
 const never = new AbortController().signal;

@@ -21,7 +21,7 @@ import {
   regionNotFound,
   type Unavailable,
 } from './region-access.ts';
-import type { RenewableCluster } from './renewable-cluster.ts';
+import type { RenewableCluster } from './renewable-cluster-types.ts';
 import { SECRETS } from './resource-types.ts';
 import { type Connected, createRetiredClients, type RetiredClients } from './retired-clients.ts';
 

@@ -7,7 +7,7 @@ import { linkAbort } from './deadline.ts';
 import type { Connection } from './kubeconfig.ts';
 import { describeError, type Log } from './log.ts';
 import { isSameServer } from './region-access.ts';
-import type { RenewableCluster } from './renewable-cluster.ts';
+import type { RenewableCluster } from './renewable-cluster-types.ts';
 
 export const CLOSE_GRACE = seconds(30);
 

@@ -10,7 +10,7 @@ import { describeProblem } from '../graph/user-rules/problems.ts';
 import { parseDuration } from '../time.ts';
 import { compileTransforms, describeTransformProblem } from '../transforms/compile.ts';
 import { timeZoneProblem } from './exclusion-windows.ts';
-import { veleroProblems } from './velero-problems.ts';
+import { veleroProblems } from './validate-velero-spec.ts';
 
 export interface AcceptanceFacts {
   /** The provider region of every RegionHealth, by name. */

@@ -23,7 +23,7 @@ import { areUnchanged } from '../source/mirror-reader.ts';
 import { areStillDenied } from '../source/source.ts';
 import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
 import { NO_DATA } from '../volumes/choose/choose.ts';
-import type { VolumeDeps } from '../volumes/snapshot/plan-capture.ts';
+import type { VolumeDeps } from '../volumes/plan-capture.ts';
 import {
   areBaselinesDue,
   baselinesFromManifest,

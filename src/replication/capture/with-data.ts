@@ -15,11 +15,11 @@ import { newestPoint } from '../points/points.ts';
 import { freeName } from '../points/publish.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { type View, type ViewDeps, viewOf } from '../source/view.ts';
+import type { VolumeCapture } from '../volumes/capture-volumes.ts';
+import { captureVolumesWithHooks } from '../volumes/capture-with-hooks.ts';
 import { excluded, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
 import { hasVolume } from '../volumes/kinds.ts';
-import type { VolumeCapture } from '../volumes/snapshot/capture-volumes.ts';
-import { captureVolumesWithHooks } from '../volumes/snapshot/capture-with-hooks.ts';
-import type { VolumeCaptureRequest, VolumeDeps } from '../volumes/snapshot/plan-capture.ts';
+import type { VolumeCaptureRequest, VolumeDeps } from '../volumes/plan-capture.ts';
 import { type Collection, collectFrom } from './collect.ts';
 
 export interface DataCapture {

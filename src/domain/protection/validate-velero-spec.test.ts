@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { veleroProblems } from './velero-problems.ts';
+import { veleroProblems } from './validate-velero-spec.ts';
 
 const problems = (replication: object) =>
   veleroProblems(

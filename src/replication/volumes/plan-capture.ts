@@ -2,11 +2,11 @@
  * Plans how a recovery point's PVCs are copied: reads both regions and chooses a method for each PVC. This is slow
  * and may reject the capture, so it runs before hooks freeze anything.
  */
-import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Clock, Millis } from '../../../domain/time.ts';
-import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import { chosenMethod } from '../../../domain/volumes/strategy.ts';
-import type { Log } from '../../../kube/log.ts';
+import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Clock, Millis } from '../../domain/time.ts';
+import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
+import { chosenMethod } from '../../domain/volumes/strategy.ts';
+import type { Log } from '../../kube/log.ts';
 import {
   assignmentsOf,
   type Choices,
@@ -14,14 +14,14 @@ import {
   regionPairOf,
   snapshotRequestsOf,
   unmetRequests,
-} from '../choose/choose.ts';
-import { type FactsRequest, type VolumeFacts, volumeFacts } from '../choose/facts.ts';
-import type { PointOwner } from '../kinds.ts';
-import type { PreparedCopy } from '../methods/method.ts';
-import { byMethod } from '../methods/methods.ts';
-import type { Mover } from '../mover/access.ts';
-import type { DriverKnowledge } from './driver-knowledge.ts';
-import type { SnapshotRequest } from './snapshots.ts';
+} from './choose/choose.ts';
+import { type FactsRequest, type VolumeFacts, volumeFacts } from './choose/facts.ts';
+import type { PointOwner } from './kinds.ts';
+import type { PreparedCopy } from './methods/method.ts';
+import { byMethod } from './methods/methods.ts';
+import type { Mover } from './mover/access.ts';
+import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
+import type { SnapshotRequest } from './snapshot/snapshots.ts';
 
 export interface VolumeDeps {
   readonly clock: Clock;

@@ -3,12 +3,12 @@
  * first snapshot of a driver is also tested in the recovery region. The caller reads the source's objects between
  * taking the snapshots and `settle`, so that objects and data match while the storage finishes its work.
  */
-import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { PointVolume } from '../../../domain/protection/point.ts';
-import { between, type Instant, instant, seconds, type Tick } from '../../../domain/time.ts';
-import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import { KubeError } from '../../../kube/errors.ts';
-import { hasCaptureHooks } from '../../hooks/hook-order.ts';
+import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointVolume } from '../../domain/protection/point.ts';
+import { between, type Instant, instant, seconds, type Tick } from '../../domain/time.ts';
+import { firstSnapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { hasCaptureHooks } from '../hooks/hook-order.ts';
 import {
   chooseAll,
   describeVolumes,
@@ -17,23 +17,23 @@ import {
   snapshotRequestsOf,
   unmetRequests,
   type VolumeData,
-} from '../choose/choose.ts';
-import { removeSnapshots } from '../clean/clean.ts';
-import { removeVolumeSnapshots } from '../clean/remove-snapshots.ts';
-import { describeFailed } from '../clean/try-each.ts';
-import { problemsIn, type StartedCopy } from '../methods/method.ts';
-import { protectGroups, readGroupSnapshots } from './groups.ts';
+} from './choose/choose.ts';
+import { removeSnapshots } from './clean/clean.ts';
+import { removeVolumeSnapshots } from './clean/remove-snapshots.ts';
+import { describeFailed } from './clean/try-each.ts';
+import { problemsIn, type StartedCopy } from './methods/method.ts';
 import { assignedBy, type Incomplete, incomplete, type VolumeCapturePlan } from './plan-capture.ts';
-import { type RequestedSnapshots, requestAllSnapshots } from './request-snapshots.ts';
+import { protectGroups, readGroupSnapshots } from './snapshot/groups.ts';
+import { type RequestedSnapshots, requestAllSnapshots } from './snapshot/request-snapshots.ts';
 import {
   pvcKey,
   readSnapshotDetails,
   readSnapshots,
   retainContents,
   type TakenSnapshot,
-} from './snapshots.ts';
-import { testDrivers } from './test-drivers.ts';
-import { type Milestone, waitForSnapshots } from './wait-for-snapshots.ts';
+} from './snapshot/snapshots.ts';
+import { testDrivers } from './snapshot/test-drivers.ts';
+import { type Milestone, waitForSnapshots } from './snapshot/wait-for-snapshots.ts';
 
 export type Settled = { readonly kind: 'settled'; readonly data: VolumeData } | Incomplete;
 

@@ -2,7 +2,7 @@
  * Takes the snapshots between the user's hooks, so that a frozen application is thawed as soon as they are taken
  * instead of after the upload. Planning comes before the hooks, because it is slow and may reject the capture.
  */
-import { withCaptureHooks } from '../../hooks/hook-order.ts';
+import { withCaptureHooks } from '../hooks/hook-order.ts';
 import { captureVolumes, type VolumeCaptureResult } from './capture-volumes.ts';
 import { planVolumeCapture, type VolumeCaptureRequest, type VolumeDeps } from './plan-capture.ts';
 

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { hooks, never, pod } from '../../../../test/support/hooks/region.ts';
-import { manualClock } from '../../../../test/support/manual-clock.ts';
-import { type MemoryCluster, memoryCluster } from '../../../../test/support/memory-cluster.ts';
-import { anObject } from '../../../../test/support/objects.ts';
-import { silent } from '../../../../test/support/silent-log.ts';
-import { textAt } from '../../../api/fields.ts';
-import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { seconds } from '../../../domain/time.ts';
-import type { Cluster } from '../../../kube/cluster.ts';
-import { KubeError } from '../../../kube/errors.ts';
+import { hooks, never, pod } from '../../../test/support/hooks/region.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { silent } from '../../../test/support/silent-log.ts';
+import { textAt } from '../../api/fields.ts';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { seconds } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
 import { captureVolumesWithHooks } from './capture-with-hooks.ts';
-import { createDriverKnowledge } from './driver-knowledge.ts';
+import { createDriverKnowledge } from './snapshot/driver-knowledge.ts';
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io';
 const VOLSYNC = 'volsync.backube';
