@@ -7,17 +7,15 @@
 import {
   type BigIntStats,
   closeSync,
-  createReadStream,
-  createWriteStream,
+  constants,
   fstatSync,
   lstatSync,
   openSync,
   readdirSync,
   readlinkSync,
 } from 'node:fs';
-import { chmod, lchown, mkdir, stat, symlink, utimes } from 'node:fs/promises';
+import { chmod, copyFile, lchown, mkdir, stat, symlink, truncate, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { CsiError } from './errors.ts';
 
 export interface PointInTimeCopy {
@@ -143,22 +141,21 @@ async function copyEntry(entry: Entry, target: string): Promise<void> {
       await symlink(entry.target, target);
       return;
     case 'file':
-      return copyFile(entry, target);
+      return copyOpenFile(entry, target);
   }
 }
 
-async function copyFile(entry: Extract<Entry, { kind: 'file' }>, target: string): Promise<void> {
-  const output = createWriteStream(target, { flags: 'wx' });
-  if (entry.size === 0) {
-    output.end();
-    await new Promise<void>((resolve, reject) => output.once('close', resolve).once('error', reject));
-    return;
-  }
-  const range = { fd: entry.descriptor, autoClose: false, start: 0, end: entry.size - 1 };
-  await pipeline(createReadStream('', range), output);
-  if ((await stat(target)).size < entry.size) {
+/** The kernel copies the open file, even if it was deleted since. Anything appended after the scan is cut off. */
+async function copyOpenFile(entry: Extract<Entry, { kind: 'file' }>, target: string): Promise<void> {
+  await copyFile(
+    `/proc/self/fd/${entry.descriptor}`,
+    target,
+    constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE,
+  );
+  const { size } = await stat(target);
+  if (size < entry.size)
     throw new CsiError('ABORTED', `${entry.path} was truncated during the copy; try again`);
-  }
+  if (size > entry.size) await truncate(target, entry.size);
 }
 
 async function restoreMetadata(entry: Entry, target: string): Promise<void> {
