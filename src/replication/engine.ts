@@ -193,6 +193,12 @@ export interface Engine {
     spec: DRScenarioSpec,
     signal: AbortSignal,
   ): Promise<Imported>;
+  /**
+   * Checks that a point's manifest and archive still match their digests, without unpacking the archive.
+   * @param digest the published manifest digest, `sha256:<hex>`
+   * @throws PointDamagedError, StoreError
+   */
+  check(name: string, digest: string, signal: AbortSignal): Promise<void>;
   /** Reads and checks a whole point. @throws PointDamagedError, StoreError */
   open(name: string, signal: AbortSignal): Promise<OpenPoint>;
   /**

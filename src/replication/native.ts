@@ -16,7 +16,7 @@ import type { Engine } from './engine.ts';
 import { createManifestCache } from './points/list.ts';
 import { missingPoints } from './points/missing.ts';
 import { mayRemove } from './points/ownership-marker.ts';
-import { collectHalfWritten, openPoint, publishedPoint } from './points/points.ts';
+import { checkPoint, collectHalfWritten, openPoint, publishedPoint } from './points/points.ts';
 import { flagForeignPoints, pruneSurveyed } from './points/prune.ts';
 import { erasePoint } from './points/publish.ts';
 import { holdPoint, surveyWithHolds } from './points/retention-holds.ts';
@@ -141,6 +141,7 @@ export function nativeEngine({
       return isOurs;
     },
     manifest: async (name, signal) => (await publishedPoint(store, name, signal))?.manifest,
+    check: (name, digest, signal) => checkPoint(store, name, digest, signal),
     open: (name, signal) => openTimed(store, name, clock, signal),
     preflight: (point, scenario, target, signal) =>
       preflight(point, scenario, restoreSessions.of(point, limits.limited(target)).target, signal),

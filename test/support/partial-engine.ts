@@ -16,6 +16,7 @@ export function partialEngine(calls: Partial<Engine>): Engine {
     hold: unexpected,
     remove: unexpected,
     manifest: unexpected,
+    check: unexpected,
     open: unexpected,
     preflight: unexpected,
     dryRun: unexpected,

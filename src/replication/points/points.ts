@@ -68,14 +68,35 @@ export async function openPoint(
   signal: AbortSignal,
   expectedDigest?: string,
 ): Promise<OpenPoint> {
-  const { body, digest } = await storedManifest(store, name, expectedDigest, signal);
-  const manifest = parseManifest(body);
-  if (manifest === undefined || manifest.name !== name)
-    throw damagedPointError(store, name, 'its manifest cannot be read');
+  const { manifest, digest } = await checkedManifest(store, name, expectedDigest, signal);
   const objects = await readArchive(await archiveOf(store, manifest, signal));
   const problem = findArchiveProblem(manifest, objects);
   if (problem !== undefined) throw damagedPointError(store, name, problem);
   return { manifest, digest, object: (key) => objects.get(key) };
+}
+
+/** See Engine.check. @throws PointDamagedError, StoreError */
+export async function checkPoint(
+  store: Store,
+  name: string,
+  digest: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { manifest } = await checkedManifest(store, name, digest, signal);
+  await archiveOf(store, manifest, signal);
+}
+
+async function checkedManifest(
+  store: Store,
+  name: string,
+  expectedDigest: string | undefined,
+  signal: AbortSignal,
+): Promise<PublishedPoint> {
+  const { body, digest } = await storedManifest(store, name, expectedDigest, signal);
+  const manifest = parseManifest(body);
+  if (manifest === undefined || manifest.name !== name)
+    throw damagedPointError(store, name, 'its manifest cannot be read');
+  return { manifest, digest };
 }
 
 /**

@@ -14,7 +14,7 @@ import type { PointSummary } from '../kept-points.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { archiveKey, backupKey, manifestKey, nameStem, ownershipMarkerKey, pointName } from './layout.ts';
 import { createManifestCache, listPoints } from './list.ts';
-import { collectHalfWritten, HALF_WRITTEN_AGE, newestPoint, openPoint } from './points.ts';
+import { checkPoint, collectHalfWritten, HALF_WRITTEN_AGE, newestPoint, openPoint } from './points.ts';
 import { freeName, type Publication, publish } from './publish.ts';
 
 const START = instant(Date.parse('2026-11-23T12:00:00.000Z'));
@@ -221,6 +221,23 @@ test.each([
     expect(String(error)).toContain('dr-shop-1');
     expect(String(error)).not.toContain('aHVudGVyMg');
   }
+});
+
+test.each([
+  ['the archive', archiveKey('dr-shop-1')],
+  ['the manifest', manifestKey('dr-shop-1')],
+])('the integrity check passes until %s is changed or removed', async (_, key) => {
+  const { digest } = await publishIn(store, 'dr-shop-1', 'eA==');
+  const check = () => checkPoint(store, 'dr-shop-1', digest, signal);
+  await expect(check()).resolves.toBeUndefined();
+  await store.put(
+    key,
+    Buffer.concat([(await store.get(key, signal)) ?? Buffer.alloc(0), Buffer.from(' ')]),
+    signal,
+  );
+  await expect(check()).rejects.toThrow(PointDamagedError);
+  await store.remove(key, signal);
+  await expect(check()).rejects.toThrow(PointDamagedError);
 });
 
 test('a point without its archive is damaged', async () => {

@@ -91,6 +91,7 @@ export function engineOf(answers: {
 }): Engine {
   return partialEngine({
     points: async () => answers.points ?? [],
+    check: async () => undefined,
     open: answers.open ?? (async () => answers.point ?? openPoint()),
     preflight: async () => answers.preflight ?? [],
     verifyVolumes: async () => new Map(),
