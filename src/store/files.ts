@@ -18,6 +18,7 @@ import {
 } from 'node:fs/promises';
 import { type Millis, minutes, seconds } from '../domain/time.ts';
 import type { DirectorySlots, SlotOptions } from './file-slots.ts';
+import type { ByteRange } from './store.ts';
 
 /** The timeout for operations whose duration does not depend on the file size. */
 const METADATA_TIMEOUT: Millis = minutes(1);
@@ -50,6 +51,8 @@ export interface OpenFile {
   stat(): Promise<Stats>;
   /** Reads the whole file. */
   read(): Promise<Uint8Array>;
+  /** Reads a range, or as much of it as the file has. */
+  readRange(range: ByteRange): Promise<Uint8Array>;
   /** Appends to what was written before. */
   write(bytes: Uint8Array): Promise<void>;
   sync(): Promise<void>;
@@ -93,12 +96,25 @@ function openFile(handle: FileHandle, slots: DirectorySlots, signal: AbortSignal
   return {
     stat: () => use(() => handle.stat()),
     read: () => use(() => handle.readFile({ signal })),
+    readRange: (range) => use(() => readRange(handle, range)),
     write: (bytes) => use(() => handle.writeFile(bytes)),
     sync: () => use(() => handle.sync()),
     close: async () => {
       if (!isAbandoned) await closeOnce(handle, slots);
     },
   };
+}
+
+async function readRange(handle: FileHandle, { offset, length }: ByteRange): Promise<Uint8Array> {
+  const { size } = await handle.stat();
+  const bytes = Buffer.alloc(Math.max(0, Math.min(length, size - offset)));
+  let filled = 0;
+  while (filled < bytes.length) {
+    const { bytesRead } = await handle.read(bytes, filled, bytes.length - filled, offset + filled);
+    if (bytesRead === 0) break;
+    filled += bytesRead;
+  }
+  return bytes.subarray(0, filled);
 }
 
 /** @throws like an operation of {@link Files}; the file is then closed once the directory responds again */

@@ -4,6 +4,7 @@ import { constants } from 'node:fs';
 import { mkdir, mkdtemp, open, readdir, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
@@ -310,4 +311,23 @@ test('an unresponsive directory is a store error until it responds again', async
   await expect(hung.put('b', bytes('x'), signal)).rejects.toMatchObject({ code: 'StoreUnavailable' });
   await answer();
   await expect.poll(() => hung.put('b', bytes('x'), signal).then(() => 'written', String)).toBe('written');
+});
+
+test('a stream is stored as one object, which can be read in ranges', async () => {
+  await store.putStream('a/b', Readable.from([bytes('abc'), bytes(''), bytes('defg')]), signal);
+  const range = async (offset: number) => text(await store.getRange('a/b', { offset, length: 4 }, signal));
+  expect(await Promise.all([0, 4, 7, 100].map(range))).toEqual(['abcd', 'efg', '', '']);
+  expect(await store.getRange('a/c', { offset: 0, length: 4 }, signal)).toBeUndefined();
+});
+
+test('a stream that fails leaves the key unchanged and no staged file', async () => {
+  await store.put('a', bytes('before'), signal);
+  const broken = new Error('the producer failed');
+  async function* chunks() {
+    yield bytes('half');
+    throw broken;
+  }
+  await expect(store.putStream('a', chunks(), signal)).rejects.toBe(broken);
+  expect(text(await store.get('a', signal))).toBe('before');
+  expect(await readdir(join(root, 'points/.staging'))).toEqual([]);
 });

@@ -39,18 +39,20 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
       throw explainFilesystemError(error, root);
     }
   };
+  const put = async (key: string, chunks: Chunks, signal: AbortSignal, limiter?: RateLimiter) => {
+    checkKey(key);
+    await guarded(signal, (files) =>
+      write(files, root, key, filledWith(chunks, signal, limiter), publishByRename, random),
+    );
+  };
   return {
     location: `file://${root}`,
-    put: async (key, body, signal, limiter) => {
-      checkKey(key);
-      await guarded(signal, (files) =>
-        write(files, root, key, filledWith(body, signal, limiter), publishByRename, random),
-      );
-    },
+    put: (key, body, signal, limiter) => put(key, [body], signal, limiter),
+    putStream: put,
     create: async (key, body, signal) => {
       checkKey(key);
       return guarded(signal, (files) =>
-        write(files, root, key, filledWith(body, signal), publishIfAbsent, random),
+        write(files, root, key, filledWith([body], signal), publishIfAbsent, random),
       );
     },
     copy: async (from, to, signal) => {
@@ -61,7 +63,11 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
     },
     get: async (key, signal) => {
       checkKey(key);
-      return guarded(signal, (files) => read(files, join(root, key)));
+      return guarded(signal, (files) => read(files, join(root, key), (file) => file.read()));
+    },
+    getRange: async (key, range, signal) => {
+      checkKey(key);
+      return guarded(signal, (files) => read(files, join(root, key), (file) => file.readRange(range)));
     },
     list: async (prefix, signal) => {
       checkPrefix(prefix);
@@ -81,11 +87,15 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
 /** Fills a staged file. Returns false if the source does not exist. */
 type Fill = (files: Files, file: OpenFile, path: string) => Promise<boolean>;
 
+type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
 const filledWith =
-  (body: Uint8Array, signal: AbortSignal, limiter?: RateLimiter): Fill =>
+  (chunks: Chunks, signal: AbortSignal, limiter?: RateLimiter): Fill =>
   async (_, file) => {
-    if (limiter === undefined) await file.write(body);
-    else for await (const chunk of limitedChunks(body, limiter, signal)) await file.write(chunk);
+    for await (const chunk of chunks) {
+      if (limiter === undefined) await file.write(chunk);
+      else for await (const piece of limitedChunks(chunk, limiter, signal)) await file.write(piece);
+    }
     return true;
   };
 
@@ -236,7 +246,11 @@ async function syncDirectory(files: Files, path: string): Promise<void> {
   }
 }
 
-async function read(files: Files, path: string): Promise<Uint8Array | undefined> {
+async function read(
+  files: Files,
+  path: string,
+  bytesOf: (file: OpenFile) => Promise<Uint8Array>,
+): Promise<Uint8Array | undefined> {
   let file: OpenFile;
   try {
     file = await files.open(path, 'r');
@@ -245,7 +259,7 @@ async function read(files: Files, path: string): Promise<Uint8Array | undefined>
     throw error;
   }
   try {
-    return await file.read();
+    return await bytesOf(file);
   } finally {
     await file.close();
   }

@@ -16,7 +16,7 @@ import {
   sdkErrorOf,
   statusOf,
 } from './s3-errors.ts';
-import { type Request, type Target, type UploadDeps, upload } from './s3-upload.ts';
+import { type Request, type Target, type UploadDeps, upload, uploadStream } from './s3-upload.ts';
 import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
 
 export interface S3Deps {
@@ -25,6 +25,9 @@ export interface S3Deps {
   readonly clock: Clock;
   readonly random: Random;
 }
+
+/** The status for a range that starts at or after the end of the object. */
+const RANGE_NOT_SATISFIABLE = 416;
 
 /** Opens a store in the bucket that `spec` names, which must exist. */
 export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
@@ -38,10 +41,23 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   const targetOf = (key: string): Target => ({ ...objectOf(key), ...encryptionOf(spec) });
   const requestWith = requester(spec, access, deps);
   const uploadDeps = { requestWith, clock: deps.clock };
+  const download = async (key: string, range: { readonly Range?: string }, signal: AbortSignal) => {
+    const object = { ...objectOf(key), ...range };
+    return unlessMissing<Uint8Array | undefined>(
+      () =>
+        requestWith(signal)(async ({ library, client }) => {
+          const { Body } = await client.send(new library.GetObjectCommand(object), { abortSignal: signal });
+          return Body?.transformToByteArray();
+        }),
+      undefined,
+    );
+  };
   return {
     location: `s3://${bucket}/${folder}${endpoint === undefined ? '' : ` at ${endpoint}`}`,
     put: async (key, body, signal, limiter) =>
       upload({ target: targetOf(key), body, limiter }, uploadDeps, signal),
+    putStream: async (key, chunks, signal, limiter) =>
+      uploadStream({ target: targetOf(key), chunks, limiter }, uploadDeps, signal),
     create: async (key, body, signal) => createNew(targetOf(key), body, uploadDeps, signal),
     copy: async (from, to, signal) => {
       const { Key } = objectOf(from);
@@ -54,16 +70,14 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
         return true;
       }, false);
     },
-    get: async (key, signal) => {
-      const object = objectOf(key);
-      return unlessMissing<Uint8Array | undefined>(
-        () =>
-          requestWith(signal)(async ({ library, client }) => {
-            const { Body } = await client.send(new library.GetObjectCommand(object), { abortSignal: signal });
-            return Body?.transformToByteArray();
-          }),
-        undefined,
-      );
+    get: (key, signal) => download(key, {}, signal),
+    getRange: async (key, { offset, length }, signal) => {
+      try {
+        return await download(key, { Range: `bytes=${offset}-${offset + length - 1}` }, signal);
+      } catch (error) {
+        if (statusOf(sdkErrorOf(error)) === RANGE_NOT_SATISFIABLE) return new Uint8Array();
+        throw error;
+      }
     },
     list: async (prefix, signal) => {
       checkPrefix(prefix);

@@ -1,6 +1,6 @@
 /**
- * A store holds recovery points as whole objects under flat keys, without partial reads. The interface offers only
- * what a bucket offers, so that both a directory and S3 can implement it.
+ * A store holds recovery points as objects under flat keys. The interface offers only what a bucket offers,
+ * so that both a directory and S3 can implement it.
  */
 import type { RateLimiter } from './rate-limit.ts';
 
@@ -17,6 +17,16 @@ export interface Store {
    */
   put(key: string, body: Uint8Array, signal: AbortSignal, limiter?: RateLimiter): Promise<void>;
   /**
+   * Like `put`, for a body that is too large to hold in memory. If `chunks` throws, nothing is written.
+   * @throws StoreError, and whatever `chunks` throws
+   */
+  putStream(
+    key: string,
+    chunks: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    limiter?: RateLimiter,
+  ): Promise<void>;
+  /**
    * Like `put`, but writes only if the key does not exist, even with concurrent writers. On an S3 server without
    * conditional writes the last writer wins and all of them get true, so read the key back before relying on it.
    * @returns false if the key exists; it may hold this same body, from an attempt whose response was lost
@@ -30,16 +40,31 @@ export interface Store {
   copy(from: string, to: string, signal: AbortSignal): Promise<boolean>;
   /** @returns undefined if the key does not exist. @throws StoreError */
   get(key: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /**
+   * Reads part of an object. The result is shorter than requested, or empty, if the object ends first.
+   * @returns undefined if the key does not exist. @throws StoreError
+   */
+  getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Lists the keys that start with `prefix`, sorted. @throws StoreError */
   list(prefix: string, signal: AbortSignal): Promise<readonly string[]>;
   /** Removing a missing key is not an error. @throws StoreError */
   remove(key: string, signal: AbortSignal): Promise<void>;
 }
 
-/** Wraps a store so that `put` writes no faster than `limiter` allows. */
+export interface ByteRange {
+  readonly offset: number;
+  /** Above 0. */
+  readonly length: number;
+}
+
+/** Wraps a store so that `put` and `putStream` write no faster than `limiter` allows. */
 export function rateLimited(store: Store, limiter: RateLimiter | undefined): Store {
   if (limiter === undefined) return store;
-  return { ...store, put: (key, body, signal) => store.put(key, body, signal, limiter) };
+  return {
+    ...store,
+    put: (key, body, signal) => store.put(key, body, signal, limiter),
+    putStream: (key, chunks, signal) => store.putStream(key, chunks, signal, limiter),
+  };
 }
 
 export type StoreErrorCode =

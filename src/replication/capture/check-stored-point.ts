@@ -7,7 +7,7 @@ import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import { archiveKey, manifestKey } from '../points/layout.ts';
-import { storedArchive } from '../points/points.ts';
+import { checkPoint } from '../points/points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import {
   type CachedCapture,
@@ -66,7 +66,7 @@ export async function loadLastCapture(
   if (between(last.verifiedAt, now) < REVERIFY_INTERVAL || !(await isStored(store, last.point, signal)))
     return intact;
   try {
-    await storedArchive(store, last.point, signal);
+    await checkPoint(store, last.point.manifest.name, last.point.digest, signal);
   } catch (error) {
     if (!(error instanceof PointDamagedError)) throw error;
     forgetPoint(cache, last.point);

@@ -5,15 +5,14 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstLines } from '../../domain/first-few.ts';
-import type { PointFormat, PointManifest } from '../../domain/protection/point.ts';
+import type { PointManifest } from '../../domain/protection/point.ts';
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint, type Regions, type VerifyResult } from '../engine.ts';
 import { compare, differingFields, type SourceObjects } from '../objects/compare.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
-import { eachObject } from '../points/archive.ts';
-import { damagedPointError, storedArchive } from '../points/points.ts';
+import { damagedPointError, eachStoredObject } from '../points/points.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
 import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
 import { confirmation } from '../volumes/methods/method.ts';
@@ -119,23 +118,25 @@ async function readBack(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const { manifest } = point;
-  const read = await digestsOf(await storedArchive(store, point, signal), manifest.formatVersion, now);
+  const read = await digestsOf(store, point, now, signal);
   const problem = findArchiveProblem(manifest, read.digests);
   if (problem !== undefined) throw damagedPointError(store, manifest.name, problem);
   return read.fields;
 }
 
-async function digestsOf(archive: Uint8Array, format: PointFormat, now: SourceObjects) {
+async function digestsOf(store: Store, point: PublishedPoint, now: SourceObjects, signal: AbortSignal) {
+  const format = point.manifest.formatVersion;
   const digests = new Map<string, string>();
   const fields = new Map<string, readonly string[]>();
-  await eachObject(archive, (stored) => {
+  const visit = (stored: KubeObject): void => {
     const key = objectKey(stored);
     const digest = objectDigest(stored, format);
     digests.set(key, digest);
     const live = now.included.get(key)?.object;
     if (live === undefined || !isSameVersion(live, stored) || objectDigest(live, format) === digest) return;
     fields.set(key, differingFields(normalize(stored, format), normalize(live, format)));
-  });
+  };
+  await eachStoredObject(store, point, visit, signal);
   return { digests, fields };
 }
 

@@ -2,7 +2,7 @@
  * Writes and reads a recovery point's tar.gz in Velero's format. The output is reproducible, because entries are
  * sorted and timestamps are fixed.
  */
-import { Readable, Transform } from 'node:stream';
+import { Transform } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
@@ -24,14 +24,19 @@ export interface ArchivedObject {
 const MODE = 0o755;
 const TIME = new Date(0);
 
-/** Serialises one object at a time, so only the compressed archive is ever held in memory in full. */
-export async function writeArchive(objects: readonly ArchivedObject[]): Promise<Uint8Array> {
+/** Returns the whole archive in memory. */
+export const writeArchive = (objects: readonly ArchivedObject[]): Promise<Uint8Array> =>
+  buffer(archiveChunks(objects));
+
+/** Produces the archive as fast as it is consumed, serialising one object at a time. */
+export async function* archiveChunks(objects: readonly ArchivedObject[]): AsyncGenerator<Uint8Array> {
   const tar = pack();
   const gzip = createGzip({ chunkSize: BLOCK });
-  // Read the gzip stream to its end. The pipeline finishes before zlib has emitted the last bytes.
-  const whole = buffer(gzip);
-  await Promise.all([whole, addEntries(tar, objects), pipeline(tar, inBlocks(), gzip)]);
-  return whole;
+  // Errors reach the consumer through the gzip stream. If the consumer stops early, all streams are destroyed.
+  Promise.all([addEntries(tar, objects), pipeline(tar, inBlocks(), gzip)]).catch((error: unknown) =>
+    gzip.destroy(error instanceof Error ? error : new Error(String(error))),
+  );
+  yield* gzip as AsyncIterable<Uint8Array>;
 }
 
 /** The chunk size for zlib. Each call costs more than compressing the three small pieces of a tar entry. */
@@ -56,16 +61,16 @@ function inBlocks(): Transform {
 }
 
 async function addEntries(tar: ReturnType<typeof pack>, objects: readonly ArchivedObject[]): Promise<void> {
-  const add = (name: string, content: string): Promise<void> =>
+  const add = (name: string, content: Buffer): Promise<void> =>
     new Promise((resolve, reject) => {
       tar.entry({ name, mode: MODE, mtime: TIME, type: 'file' }, content, (error) =>
         error === null || error === undefined ? resolve() : reject(error),
       );
     });
-  await add('metadata/version', `${VELERO_FORMAT_VERSION}\n`);
+  await add('metadata/version', Buffer.from(`${VELERO_FORMAT_VERSION}\n`));
   const placed = objects.map((entry) => ({ ...entry, ...archivePaths(refOf(entry.object), entry.type) }));
   for (const { object, path, preferred } of placed.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
-    const json = JSON.stringify(withExpandedManagedFields(object));
+    const json = Buffer.from(JSON.stringify(withExpandedManagedFields(object)));
     await add(path, json);
     await add(preferred, json);
   }
@@ -78,16 +83,32 @@ async function addEntries(tar: ReturnType<typeof pack>, objects: readonly Archiv
  */
 export async function readArchive(archive: Uint8Array): Promise<ReadonlyMap<string, KubeObject>> {
   const objects = new Map<string, KubeObject>();
-  await eachObject(archive, (object) => objects.set(objectKey(object), object));
+  await eachObject([archive], (object) => objects.set(objectKey(object), object));
   return objects;
 }
 
 /**
  * Visits the objects in an archive sequentially, holding only one in memory at a time.
- * @throws PointDamagedError if the archive is invalid, and whatever `visit` throws
+ * @throws PointDamagedError if the archive is invalid, and whatever `chunks` or `visit` throws
  */
-export async function eachObject(archive: Uint8Array, visit: (object: KubeObject) => unknown): Promise<void> {
+export async function eachObject(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  visit: (object: KubeObject) => unknown,
+): Promise<void> {
   const tar = extract();
+  // An error of the store or the visitor must not be reported as damage.
+  const callerErrors: unknown[] = [];
+  const rethrow = (error: unknown): never => {
+    callerErrors.push(error);
+    throw error;
+  };
+  async function* source(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* chunks;
+    } catch (error) {
+      rethrow(error);
+    }
+  }
   const read = async (): Promise<void> => {
     for await (const entry of tar) {
       const { name } = entry.header;
@@ -95,14 +116,20 @@ export async function eachObject(archive: Uint8Array, visit: (object: KubeObject
         entry.resume();
         continue;
       }
-      visit(parseObject(name, await text(entry)));
+      const json = await text(entry);
+      try {
+        visit(parseObject(name, json));
+      } catch (error) {
+        rethrow(error);
+      }
     }
   };
   try {
-    await Promise.all([pipeline(Readable.from([archive]), createGunzip({ chunkSize: BLOCK }), tar), read()]);
+    await Promise.all([pipeline(source(), createGunzip({ chunkSize: BLOCK }), tar), read()]);
   } catch (error) {
-    if (error instanceof PointDamagedError) throw error;
-    throw new PointDamagedError('the archive cannot be unpacked', { cause: error });
+    throw callerErrors.length > 0
+      ? callerErrors[0]
+      : new PointDamagedError('the archive cannot be unpacked', { cause: error });
   }
 }
 

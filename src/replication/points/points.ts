@@ -1,13 +1,14 @@
 /** Opens recovery points with every digest checked, and removes points that were never published. */
-import type { KubeObject } from '../../api/object.ts';
+import { createHash } from 'node:crypto';
+import { type KubeObject, objectKey } from '../../api/object.ts';
 import { type PointManifest, pointManifest } from '../../domain/protection/point.ts';
 import { elapsed, type Instant, type Millis, minutes } from '../../domain/time.ts';
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
-import { objectDigest, sha256 } from '../objects/digest.ts';
+import { objectDigest } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { readArchive } from './archive.ts';
+import { eachObject } from './archive.ts';
 import {
   archiveKey,
   MANIFESTS,
@@ -24,6 +25,9 @@ import { storeProblem } from './store-problem.ts';
 
 /** An unpublished point younger than this may still be in progress. It far exceeds the duration of any capture. */
 export const HALF_WRITTEN_AGE: Millis = minutes(60);
+
+/** An archive is downloaded in parts of this size, so that its size does not affect memory use. */
+export const ARCHIVE_PART_BYTES = 4 * 1024 * 1024;
 
 /**
  * Returns the scenario's newest point with its full manifest, or undefined if there is none.
@@ -60,6 +64,7 @@ function parseManifest(body: Uint8Array): PointManifest | undefined {
 /**
  * Reads a whole point and verifies it against its digests.
  * @param expectedDigest the published manifest digest, if known
+ * @param retain returns the form in which an object is kept in memory
  * @throws PointDamagedError, StoreError
  */
 export async function openPoint(
@@ -67,9 +72,11 @@ export async function openPoint(
   name: string,
   signal: AbortSignal,
   expectedDigest?: string,
+  retain: (object: KubeObject) => KubeObject = (object) => object,
 ): Promise<OpenPoint> {
   const { manifest, digest } = await checkedManifest(store, name, expectedDigest, signal);
-  const objects = await readArchive(await archiveOf(store, manifest, signal));
+  const objects = new Map<string, KubeObject>();
+  await eachArchived(store, manifest, (object) => objects.set(objectKey(object), retain(object)), signal);
   const problem = findArchiveProblem(manifest, objects);
   if (problem !== undefined) throw damagedPointError(store, name, problem);
   return { manifest, digest, object: (key) => objects.get(key) };
@@ -83,7 +90,7 @@ export async function checkPoint(
   signal: AbortSignal,
 ): Promise<void> {
   const { manifest } = await checkedManifest(store, name, digest, signal);
-  await archiveOf(store, manifest, signal);
+  await checkArchive(store, manifest, signal);
 }
 
 async function checkedManifest(
@@ -100,16 +107,38 @@ async function checkedManifest(
 }
 
 /**
- * Returns a point's archive after checking that both the manifest and the archive match their published digests.
+ * Visits the objects of a published point, and checks that its manifest and archive match their published digests.
+ * The objects can be trusted only once this has returned.
  * @throws PointDamagedError, StoreError
  */
-export async function storedArchive(
+export async function eachStoredObject(
   store: Store,
   { manifest, digest }: PublishedPoint,
+  visit: (object: KubeObject) => unknown,
   signal: AbortSignal,
-): Promise<Uint8Array> {
+): Promise<void> {
   await storedManifest(store, manifest.name, digest, signal);
-  return archiveOf(store, manifest, signal);
+  await eachArchived(store, manifest, visit, signal);
+}
+
+async function eachArchived(
+  store: Store,
+  manifest: PointManifest,
+  visit: (object: KubeObject) => unknown,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await eachObject(archiveParts(store, manifest, signal), visit);
+  } catch (error) {
+    // Unpacking fails before the digest is known. A mismatch is the better explanation, and it names the point.
+    const hasParts = manifest.archive.bytes >= ARCHIVE_PART_BYTES;
+    if (hasParts && error instanceof PointDamagedError) await checkArchive(store, manifest, signal);
+    throw error;
+  }
+}
+
+async function checkArchive(store: Store, manifest: PointManifest, signal: AbortSignal): Promise<void> {
+  for await (const _ of archiveParts(store, manifest, signal)) signal.throwIfAborted();
 }
 
 async function storedManifest(
@@ -126,16 +155,23 @@ async function storedManifest(
   return { body, digest };
 }
 
-async function archiveOf(
+/** Downloads an archive. The last part is yielded only if the whole archive matches its digest. */
+async function* archiveParts(
   store: Store,
-  { name, archive: { sha256: expected } }: PointManifest,
+  { name, archive }: PointManifest,
   signal: AbortSignal,
-): Promise<Uint8Array> {
-  const archive = await store.get(archiveKey(name), signal);
-  if (archive === undefined) throw damagedPointError(store, name, 'its archive is missing');
-  if (sha256(archive) !== expected)
-    throw damagedPointError(store, name, 'its archive does not match its digest');
-  return archive;
+): AsyncGenerator<Uint8Array> {
+  const hash = createHash('sha256');
+  for (let offset = 0; ; offset += ARCHIVE_PART_BYTES) {
+    const part = await store.getRange(archiveKey(name), { offset, length: ARCHIVE_PART_BYTES }, signal);
+    if (part === undefined) throw damagedPointError(store, name, 'its archive is missing');
+    hash.update(part);
+    const isLast = part.byteLength !== ARCHIVE_PART_BYTES || offset > archive.bytes;
+    if (isLast && hash.digest('hex') !== archive.sha256)
+      throw damagedPointError(store, name, 'its archive does not match its digest');
+    yield part;
+    if (isLast) return;
+  }
 }
 
 /** @param what describes the damage */

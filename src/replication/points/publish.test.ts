@@ -1,8 +1,9 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silent } from '../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -11,11 +12,20 @@ import { instant, toRfc3339 } from '../../domain/time.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
-import { objectDigest } from '../objects/digest.ts';
+import { objectDigest, sha256 } from '../objects/digest.ts';
+import { writeArchive } from './archive.ts';
 import { archiveKey, backupKey, manifestKey, nameStem, ownershipMarkerKey, pointName } from './layout.ts';
 import { createManifestCache, listPoints } from './list.ts';
-import { checkPoint, collectHalfWritten, HALF_WRITTEN_AGE, newestPoint, openPoint } from './points.ts';
+import {
+  ARCHIVE_PART_BYTES,
+  checkPoint,
+  collectHalfWritten,
+  HALF_WRITTEN_AGE,
+  newestPoint,
+  openPoint,
+} from './points.ts';
 import { freeName, type Publication, publish } from './publish.ts';
+import { MAX_BUFFERED_BYTES } from './upload-archive.ts';
 
 const START = instant(Date.parse('2026-11-23T12:00:00.000Z'));
 const signal = new AbortController().signal;
@@ -88,6 +98,8 @@ function failingAt(n: number, mode: 'once' | 'dead'): Store {
   return {
     location: store.location,
     get: (key, s) => store.get(key, s),
+    getRange: (key, range, s) => store.getRange(key, range, s),
+    putStream: (key, chunks, s) => change(() => store.putStream(key, chunks, s)),
     list: (prefix, s) =>
       failed && mode === 'dead' ? Promise.reject(new Error('dead')) : store.list(prefix, s),
     put: (key, body, s) => change(() => store.put(key, body, s)),
@@ -282,3 +294,43 @@ test.each([1, 44, 45, 46, 60, 179, 180, 181, 300])(
     expect(short.length).toBeLessThanOrEqual(60);
   },
 );
+
+describe('a large point', () => {
+  const large = secret('db', randomBytes(ARCHIVE_PART_BYTES / 2 + 1000).toString('base64'));
+  const streamed = (name: string): Publication => {
+    const { draft, ...rest } = publication(name, [large]);
+    const objects = draft.objects.map((object) => ({ ...object, bytes: MAX_BUFFERED_BYTES + 1 }));
+    return { ...rest, draft: { ...draft, objects } };
+  };
+  const unreachable = new StoreError('StoreUnavailable', 'the store cannot be reached');
+
+  test('is streamed with the same bytes as an archive built in memory, and opens unchanged', async () => {
+    const { manifest, digest } = await publish(streamed('dr-shop-1'), store, silent, signal);
+    expect(manifest.archive.bytes).toBeGreaterThan(ARCHIVE_PART_BYTES);
+    expect(manifest.archive.sha256).toBe(sha256(await writeArchive(streamed('dr-shop-1').objects)));
+    expect((await openPoint(store, 'dr-shop-1', signal, digest)).object(objectKey(large))).toEqual(large);
+  });
+
+  test('is copied within the store if its archive is unchanged', async () => {
+    const { manifest: like } = await publish(streamed('dr-shop-1'), store, silent, signal);
+    const withoutUploads = { ...store, putStream: () => Promise.reject(unreachable) };
+    const { digest } = await publish({ ...streamed('dr-shop-2'), like }, withoutUploads, silent, signal);
+    await expect(checkPoint(store, 'dr-shop-2', digest, signal)).resolves.toBeUndefined();
+  });
+
+  test('is damaged if its first part is changed, but not if the store fails halfway', async () => {
+    await publish(streamed('dr-shop-1'), store, silent, signal);
+    const failing: Store = {
+      ...store,
+      getRange: (key, range, s) =>
+        range.offset > 0 ? Promise.reject(unreachable) : store.getRange(key, range, s),
+    };
+    await expect(openPoint(failing, 'dr-shop-1', signal)).rejects.toBe(unreachable);
+
+    const body = Buffer.from((await store.get(archiveKey('dr-shop-1'), signal)) ?? []);
+    await store.put(archiveKey('dr-shop-1'), body.fill(0, 20, 200), signal);
+    await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow(
+      'its archive does not match its digest',
+    );
+  });
+});

@@ -9,9 +9,8 @@ import { describeError } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
-import { type ArchivedObject, writeArchive } from './archive.ts';
+import type { ArchivedObject } from './archive.ts';
 import {
-  archiveKey,
   BACKUPS,
   backupFolder,
   backupKey,
@@ -25,6 +24,7 @@ import {
   ownershipMarkerKey,
 } from './layout.ts';
 import { confirmOwnership, ownershipMarkerBody, parseJson, reservePointName } from './ownership-marker.ts';
+import { uploadArchive } from './upload-archive.ts';
 import { backupResource, extraFiles, isOurBackup } from './velero-files.ts';
 
 /** A manifest without the fields that are known only after the archive is written. */
@@ -103,14 +103,10 @@ async function writeAll(
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
   const { name } = draft;
-  const archive = await writeArchive(objects);
   const manifest: PointManifest = {
     ...draft,
-    archive: { sha256: sha256(archive), bytes: archive.byteLength },
+    archive: await uploadArchive({ draft, objects, like }, store, signal),
   };
-  const isSame = like?.archive.sha256 === manifest.archive.sha256;
-  const isCopied = isSame && (await store.copy(archiveKey(like.name), archiveKey(name), signal));
-  if (!isCopied) await store.put(archiveKey(name), archive, signal);
   const extras = extraFiles(
     manifest,
     objects.map(({ object }) => object),

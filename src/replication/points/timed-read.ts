@@ -1,8 +1,8 @@
 /** Opens a recovery point and measures the download of its archive, which is nearly all of its size. */
-import { between, type Clock } from '../../domain/time.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { between, type Clock, millis } from '../../domain/time.ts';
 import type { Store } from '../../store/store.ts';
 import type { ArchiveRead, OpenPoint } from '../engine.ts';
-import { archiveKey } from './layout.ts';
 import { openPoint } from './points.ts';
 
 /** Times only the download, not unpacking or checking. @throws PointDamagedError, StoreError */
@@ -11,17 +11,18 @@ export async function openTimed(
   name: string,
   clock: Pick<Clock, 'now' | 'tick'>,
   signal: AbortSignal,
+  retain?: (object: KubeObject) => KubeObject,
 ): Promise<OpenPoint> {
   let read: ArchiveRead | undefined;
-  const get: Store['get'] = async (key, until) => {
+  // Only the archive is read in ranges.
+  const getRange: Store['getRange'] = async (key, range, until) => {
     const begunAt = clock.tick();
-    const body = await store.get(key, until);
-    if (key === archiveKey(name) && body !== undefined) {
-      const took = between(begunAt, clock.tick());
-      read = { from: store.location, bytes: body.byteLength, took, at: clock.now() };
-    }
-    return body;
+    const part = await store.getRange(key, range, until);
+    const took = millis((read?.took ?? 0) + between(begunAt, clock.tick()));
+    const bytes = (read?.bytes ?? 0) + (part?.byteLength ?? 0);
+    read = { from: store.location, bytes, took, at: clock.now() };
+    return part;
   };
-  const point = await openPoint({ ...store, get }, name, signal);
+  const point = await openPoint({ ...store, getRange }, name, signal, undefined, retain);
   return { ...point, read };
 }

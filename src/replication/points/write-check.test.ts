@@ -11,6 +11,8 @@ test('an unwritable store is reported before the source is read', async () => {
   const store = {
     location: 'file:///points',
     put: refuse,
+    putStream: refuse,
+    getRange: async () => undefined,
     create: refuse,
     copy: refuse,
     remove: refuse,

@@ -126,6 +126,8 @@ export function killedAt(
     location: store.location,
     calls: () => calls,
     put: (key, body, signal, pace) => call(() => store.put(key, body, signal, pace)),
+    putStream: (key, chunks, signal, pace) => call(() => store.putStream(key, chunks, signal, pace)),
+    getRange: (key, range, signal) => call(() => store.getRange(key, range, signal)),
     create: (key, body, signal) => call(() => store.create(key, body, signal)),
     copy: (from, to, signal) => call(() => store.copy(from, to, signal)),
     get: (key, signal) => call(() => store.get(key, signal)),

@@ -53,6 +53,8 @@ export function killedAtWrite(n: number, moment: Moment): Process {
     store: (real) => ({
       location: real.location,
       put: (...call) => living(() => real.put(...call)),
+      putStream: (...call) => living(() => real.putStream(...call)),
+      getRange: (...call) => living(() => real.getRange(...call)),
       create: (...call) => living(() => real.create(...call)),
       copy: (...call) => living(() => real.copy(...call)),
       get: (...call) => living(() => real.get(...call)),

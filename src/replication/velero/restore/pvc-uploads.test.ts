@@ -25,6 +25,8 @@ async function storeWith(objects: readonly KubeObject[]): Promise<Store> {
   return {
     location: 'memory',
     put: unexpected,
+    putStream: unexpected,
+    getRange: unexpected,
     create: unexpected,
     copy: unexpected,
     list: unexpected,

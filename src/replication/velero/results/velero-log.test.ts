@@ -57,7 +57,14 @@ describe('a reason', () => {
       throw new Error('only read');
     };
     const calls = { put: unexpected, create: unexpected, copy: unexpected, list: unexpected };
-    return { location: 's3://points', ...calls, remove: unexpected, get };
+    return {
+      location: 's3://points',
+      ...calls,
+      putStream: unexpected,
+      getRange: unexpected,
+      remove: unexpected,
+      get,
+    };
   };
   const withLogFrom = (get: () => Promise<Uint8Array | undefined>) =>
     withLog('it failed: no class', 'log', storeWith(get), signal);
