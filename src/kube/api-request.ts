@@ -24,6 +24,8 @@ export interface ApiRequest {
   readonly attempts?: number | undefined;
   /** Defaults to the transport's call or list deadline. */
   readonly deadline?: Millis;
+  /** Turns the body of a successful response into its `text`, once per attempt. By default the whole body is read. */
+  readonly read?: (body: AsyncIterable<Buffer>) => Promise<string>;
 }
 
 export type ApiResponse =

@@ -28,8 +28,13 @@ export interface ListOptions {
   readonly fieldSelector?: string;
   /** Objects for which it is false are dropped as they arrive, to save memory. By default all are kept. */
   readonly keep?: (object: KubeObject) => boolean;
-  /** Applied to each object as it arrives. By default objects are unchanged. */
+  /**
+   * Applied to each object as it arrives, and again if its page is repeated. If it throws, so does the list.
+   * By default objects are unchanged.
+   */
   readonly transform?: (object: KubeObject) => KubeObject;
+  /** Called after a page with the server's estimate of the length of the whole list, if it gives one. */
+  readonly onEstimate?: (count: number) => void;
 }
 
 /** An API whose discovery failed. The cluster may hold objects of its kinds that cannot be listed now. */

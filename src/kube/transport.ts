@@ -234,7 +234,8 @@ async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal
   try {
     const response = await startHttp(dispatcher, toHttp(caller.connection, request, headers, signal), signal);
     caller.lastAnswer = caller.options.clock.tick();
-    const text = await response.body.text();
+    const read = response.statusCode === 200 ? request.read : undefined;
+    const text = await (read?.(response.body) ?? response.body.text());
     return { status: response.statusCode, text, after: retryAfter(response.headers['retry-after']) };
   } catch (error) {
     // No request got a response while this one waited, so the pool's idle connections are probably dead too.

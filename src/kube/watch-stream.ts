@@ -17,7 +17,9 @@ export async function* watchEvents(bytes: AsyncIterable<Uint8Array>): AsyncGener
   const decoder = new TextDecoder();
   let rest = '';
   for await (const chunk of bytes) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    // Only the new text is split, because a large event arrives in many chunks.
+    const [first = '', ...others] = decoder.decode(chunk, { stream: true }).split('\n');
+    const lines = [rest + first, ...others];
     rest = lines.pop() ?? '';
     for (const line of lines) if (line.trim() !== '') yield parseEvent(line);
   }
