@@ -1,6 +1,8 @@
 /** Entry point of the operator: parses the command line and handles signals. The rest is in `operator.ts`. */
 import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
 import { pino } from 'pino';
 import { decodeText } from './api/text-file.ts';
 import { systemClock } from './clock.ts';
@@ -8,6 +10,9 @@ import { EXIT_GRACE_MILLIS, forceExit } from './force-exit.ts';
 import { inClusterConnection } from './kube/in-cluster.ts';
 import { type Connection, parseKubeconfig } from './kube/kubeconfig.ts';
 import { describeError } from './kube/log.ts';
+import { largeValues } from './memory/large-values.ts';
+import { scratchFile } from './memory/scratch-file.ts';
+import { createMemory, limitsFor } from './memory/size-limits.ts';
 import { runOperator } from './operator.ts';
 import { type Options, parseOptions } from './options.ts';
 import { threadsFrom } from './store/file-slots.ts';
@@ -36,7 +41,9 @@ async function main(): Promise<number> {
   const stop = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());
   const threads = threadsFrom(process.env['UV_THREADPOOL_SIZE']);
-  const ambient = { clock: systemClock, random: Math.random, log, threads };
+  const limits = limitsFor(getHeapStatistics().heap_size_limit);
+  const memory = createMemory(largeValues(scratchFile(tmpdir()), log), limits);
+  const ambient = { clock: systemClock, random: Math.random, log, threads, memory };
   const code = await runOperator(options, connection, ambient, stop.signal).then(
     () => (stop.signal.aborted ? 0 : 1),
     (error: unknown) => {

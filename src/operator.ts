@@ -17,6 +17,7 @@ import type { Reconcile } from './kube/reconciler.ts';
 import { startRegionClusters } from './kube/region-clusters.ts';
 import type { RenewableCluster } from './kube/renewable-cluster-types.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from './kube/work-queue.ts';
+import type { Memory } from './memory/size-limits.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { runObserver } from './observer.ts';
 import type { Options } from './options.ts';
@@ -30,6 +31,7 @@ export interface Ambient {
   readonly log: Log;
   /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
+  readonly memory: Memory;
 }
 
 /** For the post-restore hooks of one step. Each hook also has its own timeout, which the user sets. */
@@ -50,9 +52,10 @@ export async function runOperator(
 ): Promise<void> {
   const { clock, random, log } = ambient;
   const metrics = createMetrics(clock);
+  const client = { clock, random, log, observer: metrics.client };
   const connect = (to: Connection, name: string): RenewableCluster =>
-    createCluster(to, { name, clock, random, log, observer: metrics.client });
-  const objective = connect(connection, 'objective');
+    createCluster(to, { ...client, name, offload: ambient.memory.offload });
+  const objective = createCluster(connection, { ...client, name: 'objective' });
   // A replica that is not the leader has nothing to sync, so it is ready immediately.
   const missing = new Set<string>();
   const server = await serve(options.listen, { missing: () => [...missing] }, metrics);

@@ -28,6 +28,7 @@ import type { Log } from './kube/log.ts';
 import type { Reconcile } from './kube/reconciler.ts';
 import { secretReader } from './kube/secrets.ts';
 import { type WorkQueue } from './kube/work-queue.ts';
+import type { Memory } from './memory/size-limits.ts';
 import { type Metrics } from './metrics/metrics.ts';
 import type { Options } from './options.ts';
 import { proberFor } from './probes/prober.ts';
@@ -53,6 +54,7 @@ export interface ReconcilerDeps {
   readonly log: Log;
   /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
+  readonly memory: Memory;
   readonly metrics: Metrics;
   readonly objective: Cluster;
   /** Undefined when it could not be read. */
@@ -73,7 +75,7 @@ export function createReconcilers(
   const secrets = secretReader(objective, options.namespace);
   const stores = createStores(options.storeDir, { secrets, clock, random, threads });
   const limits = clusterLimits(clock);
-  const mirrors = createMirrors({ clock, log }, leadership.signal);
+  const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
   const moverServices = { secrets, random, slots: createSlots(), transfers };
   const engines = createEngines({
@@ -83,6 +85,7 @@ export function createReconcilers(
     log,
     limits,
     mirrors,
+    memory: deps.memory,
     moverServices,
     objective: objectiveUid,
   });

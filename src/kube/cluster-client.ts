@@ -27,19 +27,22 @@ export interface ClusterOptions extends Omit<TransportOptions, 'cluster'> {
   /** Default {@link PAGE_SIZE}. */
   readonly pageSize?: number;
   readonly informerTiming?: InformerTiming;
+  /** Converts every object that the server returns to an equal one that needs less memory. */
+  readonly offload?: (object: KubeObject) => KubeObject;
 }
 
 interface Client {
   readonly options: ClusterOptions;
   readonly transport: Transport;
   readonly discovery: Discovery;
+  readonly offload: (object: KubeObject) => KubeObject;
 }
 
 /** Connects lazily: nothing is sent before the first call. */
 export function createCluster(connection: Connection, options: ClusterOptions): RenewableCluster {
-  const { name: cluster, pageSize = PAGE_SIZE } = options;
+  const { name: cluster, pageSize = PAGE_SIZE, offload = (object) => object } = options;
   const transport = createTransport(connection, { ...options, cluster });
-  const client: Client = { options, transport, discovery: createDiscovery(transport, options.log) };
+  const client: Client = { options, transport, offload, discovery: createDiscovery(transport, options.log) };
   const closed = new AbortController();
   const log = watchLog(options.log, options.clock);
   return {
@@ -48,8 +51,10 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     discover: (signal, how) => client.discovery.preferred(signal, how ?? {}),
     typeFor: (object, signal) => client.discovery.typeFor(object, signal),
     get: (type, key, signal) => get(client, type, key, signal),
-    list: (type, selection, signal) =>
-      listAll(transport, type, selection, pageSize, signal, selection.transform),
+    list: (type, selection, signal) => {
+      const { transform = (object) => object } = selection;
+      return listAll(transport, type, selection, pageSize, signal, (object) => transform(offload(object)));
+    },
     apply: (object, applyOptions, signal) => apply(client, object, applyOptions, signal),
     create: (object, signal, createOptions) => create(client, object, createOptions?.dryRun === true, signal),
     replace: (object, signal) => replace(client, object, signal),
@@ -66,7 +71,12 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
       const list = (listSignal: AbortSignal, change: (object: KubeObject) => KubeObject) =>
         listAll(transport, type, { ...informerOptions, attempts: 1 }, pageSize, listSignal, change);
       const until = { signal, closed: closed.signal };
-      return startInformer({ ...options, log, transport, timing, list }, type, informerOptions, until);
+      const { transform = withoutManagedFields } = informerOptions;
+      const offloading = {
+        ...informerOptions,
+        transform: (object: KubeObject) => transform(offload(object)),
+      };
+      return startInformer({ ...options, log, transport, timing, list }, type, offloading, until);
     },
     renew: (renewed) => transport.renew(renewed),
     close: async () => {
@@ -77,14 +87,14 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
 }
 
 async function get(
-  { transport }: Client,
+  { transport, offload }: Client,
   type: ResourceType,
   key: Key,
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
   const request = { verb: 'get', method: 'GET', path: objectPath(type, key), ...subject(type, key) } as const;
   const response = await transport.call({ ...request, repeat: 'repeatable' }, signal);
-  return response.kind === 'ok' ? objectFrom(transport, request, response.text) : undefined;
+  return response.kind === 'ok' ? offload(objectFrom(transport, request, response.text)) : undefined;
 }
 
 async function apply(
@@ -217,9 +227,13 @@ async function remove(
 }
 
 /** Sends an object and reads the object that comes back. */
-async function send({ transport }: Client, request: ApiRequest, signal: AbortSignal): Promise<KubeObject> {
+async function send(
+  { transport, offload }: Client,
+  request: ApiRequest,
+  signal: AbortSignal,
+): Promise<KubeObject> {
   const response = await transport.call(request, signal);
-  if (response.kind === 'ok') return objectFrom(transport, request, response.text);
+  if (response.kind === 'ok') return offload(objectFrom(transport, request, response.text));
   const { cluster } = transport;
   throw new KubeError('NotFound', `${describeCall({ cluster, ...request })}: it does not exist`, {
     cluster,

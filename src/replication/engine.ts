@@ -38,7 +38,7 @@ export type CaptureResult =
   | { readonly kind: 'captured'; readonly point: PublishedPoint; readonly isResumed?: true }
   /** The newest point still matched the source at `asOf`, from which its age now counts. Nothing was published. */
   | { readonly kind: 'unchanged'; readonly point: PublishedPoint; readonly asOf: Instant }
-  /** A hook or a volume copy failed. Nothing was published. */
+  /** A hook or a volume copy failed, or the scenario exceeds a size limit. Nothing was published. */
   | { readonly kind: 'incomplete'; readonly messages: readonly string[] }
   /** There is no restore order, because of a cycle or an edge that matches no object. Nothing was published. */
   | { readonly kind: 'unorderable'; readonly problem: Exclude<GraphResult, { kind: 'graph' }> }
@@ -119,7 +119,10 @@ export interface Engine {
     regions: Regions,
     signal: AbortSignal,
   ): Promise<CaptureResult>;
-  /** Previews a capture without changing the store or any region. @throws KubeError, InvalidRulesError */
+  /**
+   * Previews a capture without changing the store or any region.
+   * @throws KubeError, InvalidRulesError, ScenarioTooLargeError
+   */
   preview(
     scenario: ScenarioIdentity,
     spec: DRScenarioSpec,
@@ -129,7 +132,7 @@ export interface Engine {
   /**
    * Reads the point back from the store and compares it with the source.
    * @param spec the spec that the point was captured with
-   * @throws KubeError, StoreError
+   * @throws KubeError, StoreError, ScenarioTooLargeError
    */
   verify(
     point: PublishedPoint,

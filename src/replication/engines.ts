@@ -3,6 +3,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Clusters } from '../kube/cluster.ts';
 import type { Log } from '../kube/log.ts';
+import type { Memory } from '../memory/size-limits.ts';
 import { type Stores, storeSpecKey } from '../store/stores.ts';
 import type { Engine } from './engine.ts';
 import { nativeEngine } from './native.ts';
@@ -22,6 +23,7 @@ export interface EnginesDeps {
   readonly limits: ClusterLimits;
   /** Mirrors of the source regions, shared by all engines. */
   readonly mirrors: Mirrors;
+  readonly memory: Memory;
   readonly moverServices: MoverServices;
   /** Uid of the objective cluster, when known. */
   readonly objective: string | undefined;
@@ -34,7 +36,7 @@ export interface Engines {
 }
 
 export function createEngines(deps: EnginesDeps): Engines {
-  const { stores, clock, log, limits, mirrors, objective } = deps;
+  const { stores, clock, log, limits, mirrors, memory, objective } = deps;
   const engines = new Map<string, Engine>();
   const cached = (key: string, create: () => Engine): Engine => {
     const engine = engines.get(key) ?? create();
@@ -46,7 +48,7 @@ export function createEngines(deps: EnginesDeps): Engines {
     const store = stores.at(place);
     const mover = { ...deps.moverServices, store, bucket: place.s3, clock, log };
     const native = cached(storeSpecKey(place), () => ({
-      ...nativeEngine({ store, clock, log, limits, mirrors, objective, mover }),
+      ...nativeEngine({ store, clock, log, limits, mirrors, memory, objective, mover }),
       // Any store can contain Velero backups, whichever engine creates the points.
       importBackup: (...args) => importVeleroBackup({ store, clock }, ...args),
     }));

@@ -6,6 +6,7 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Log } from '../kube/log.ts';
+import { type Memory, ScenarioTooLargeError } from '../memory/size-limits.ts';
 import { createRateLimiter, parseBandwidth, type RateLimiter } from '../store/rate-limit.ts';
 import { rateLimited, type Store } from '../store/store.ts';
 import { capture } from './capture/capture.ts';
@@ -16,9 +17,10 @@ import type { Engine } from './engine.ts';
 import { createManifestCache } from './points/list.ts';
 import { missingPoints } from './points/missing.ts';
 import { mayRemove } from './points/ownership-marker.ts';
-import { checkPoint, collectHalfWritten, openPoint, publishedPoint } from './points/points.ts';
+import { checkPoint, collectHalfWritten, publishedPoint } from './points/points.ts';
 import { flagForeignPoints, pruneSurveyed } from './points/prune.ts';
 import { erasePoint } from './points/publish.ts';
+import { retainer } from './points/retain.ts';
 import { holdPoint, surveyWithHolds } from './points/retention-holds.ts';
 import { openTimed } from './points/timed-read.ts';
 import { wantedPoint } from './points/wanted-point.ts';
@@ -52,6 +54,8 @@ export interface NativeEngineDeps {
   readonly limits?: ClusterLimits;
   /** Shared by all engines in this process. Without mirrors, every capture reads the whole source. */
   readonly mirrors?: Mirrors;
+  /** Shared by all engines in this process. Without it, all objects stay in the heap and no size limit applies. */
+  readonly memory?: Memory;
   /** If absent, the mover is unavailable. */
   readonly mover?: Mover;
 }
@@ -62,6 +66,7 @@ export function nativeEngine({
   log,
   limits = clusterLimits(clock),
   mirrors,
+  memory,
   objective,
   mover,
 }: NativeEngineDeps): Engine {
@@ -80,16 +85,34 @@ export function nativeEngine({
   const manifests = createManifestCache();
   const trials = createDriverKnowledge(clock);
   const { samples } = trials;
-  const deps = { store, clock, log, busy, mirrors, cache, manifests, objective, trials, samples, mover };
+  const deps = {
+    store,
+    clock,
+    log,
+    busy,
+    mirrors,
+    memory,
+    cache,
+    manifests,
+    objective,
+    trials,
+    samples,
+    mover,
+  };
+  const open = (name: string, signal: AbortSignal) =>
+    openTimed(store, name, clock, signal, retainer(memory, name));
   return {
-    capture: (scenario, spec, regions, signal) =>
-      capture(
-        { ...deps, store: rateLimited(store, rateLimiterOf(spec, clock)) },
-        scenario,
-        spec,
-        regions,
-        signal,
-      ),
+    capture: async (scenario, spec, regions, signal) => {
+      const limited = { ...deps, store: rateLimited(store, rateLimiterOf(spec, clock)) };
+      try {
+        return await capture(limited, scenario, spec, regions, signal);
+      } catch (error) {
+        if (!(error instanceof ScenarioTooLargeError)) throw error;
+        cache.delete(scenarioKey(scenario));
+        mirrors?.of(regions.source).evict(scenarioKey(scenario));
+        return { kind: 'incomplete', messages: [error.message] };
+      }
+    },
     preview: (scenario, spec, regions, signal) => survey(deps, scenario, spec, regions, signal),
     verify: (point, spec, regions, signal) => verify(deps, point, spec, regions, signal),
     points: async (scenario, signal) => {
@@ -129,7 +152,7 @@ export function nativeEngine({
         region,
         mover,
         open: async (opening: AbortSignal) =>
-          wantedPoint(await openPoint(store, point, opening), resources, replication.transforms),
+          wantedPoint(await open(point, opening), resources, replication.transforms),
         pointsInUse: (listing: AbortSignal) => pointsInUse({ maker, store, busy, listed }, listing),
       };
       return maintainVolumes(context, signal);
@@ -142,7 +165,7 @@ export function nativeEngine({
     },
     manifest: async (name, signal) => (await publishedPoint(store, name, signal))?.manifest,
     check: (name, digest, signal) => checkPoint(store, name, digest, signal),
-    open: (name, signal) => openTimed(store, name, clock, signal),
+    open,
     preflight: (point, scenario, target, signal) =>
       preflight(point, scenario, restoreSessions.of(point, limits.limited(target)).target, signal),
     dryRun: (point, scenario, target, before, budget, signal) =>
@@ -158,13 +181,14 @@ export function nativeEngine({
     handOver: (point, target, signal) =>
       handOver(point, restoreSessions.of(point, limits.limited(target)).target, signal),
     reconcileStandby: async ({ spec, point: name, ...kept }, target, signal) => {
-      const opened = await openPoint(store, name, signal);
+      const opened = await open(name, signal);
       const point = wantedPoint(opened, spec.resources, spec.replication.transforms);
       return keepStandby({ ...kept, point, target: limits.limited(target), log }, signal);
     },
     removeStandby: (scenario, target, signal) => endStandby(limits.limited(target), scenario, signal),
     forget: (scenario) => {
       cache.delete(scenarioKey(scenario));
+      memory?.forget(scenarioKey(scenario));
       samples.forget(scenarioKey(scenario));
     },
     verifyVolumes: (point, keys, cluster, signal) => {

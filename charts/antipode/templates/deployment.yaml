@@ -116,9 +116,10 @@ spec:
           {{- else }}
           emptyDir: {}
           {{- end }}
+        # Holds the encrypted scratch file for large Secrets and ConfigMaps, which grows to at most 4 GiB.
         - name: tmp
           emptyDir:
-            sizeLimit: 1Gi
+            sizeLimit: 5Gi
       {{- with .Values.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}

@@ -13,6 +13,7 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { describeError } from '../../kube/log.ts';
+import { ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { StoreError } from '../../store/store.ts';
@@ -114,5 +115,6 @@ const describeSlowStep = (where: string): string =>
 const isPermanentError = (error: unknown): error is Error =>
   error instanceof PointDamagedError ||
   error instanceof ReadTimeoutError ||
+  error instanceof ScenarioTooLargeError ||
   error instanceof InvalidRulesError ||
   error instanceof InvalidTransformsError;

@@ -3,6 +3,7 @@
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { describeError } from '../../kube/log.ts';
+import { ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { StoreError } from '../../store/store.ts';
@@ -14,6 +15,7 @@ export function explainFailure(error: unknown): string {
     error instanceof StoreError ||
     error instanceof ReadTimeoutError ||
     error instanceof PointDamagedError ||
+    error instanceof ScenarioTooLargeError ||
     error instanceof InvalidRulesError ||
     error instanceof InvalidTransformsError;
   return isExpected ? error.message : `internal error, see the operator's log: ${describeError(error)}`;

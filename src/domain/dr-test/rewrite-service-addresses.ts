@@ -7,6 +7,7 @@ import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
 import type { Mapping } from '../transforms/names.ts';
+import { mapFields } from '../transforms/rewrite.ts';
 
 interface ServiceName {
   readonly namespace: string;
@@ -53,7 +54,8 @@ function rewritten(value: unknown, changed: (text: string) => string): unknown {
   if (typeof value === 'string') return changed(value);
   if (Array.isArray(value)) return value.map((item: unknown) => rewritten(item, changed));
   if (!isFields(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, rewritten(inner, changed)]));
+  // An unchanged map is shared, because a copy would keep its offloaded values in memory.
+  return mapFields(value, (_, inner) => rewritten(inner, changed));
 }
 
 /** Decodes as Latin-1, which preserves every byte outside the addresses, even in binary data. */

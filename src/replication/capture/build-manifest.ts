@@ -13,13 +13,13 @@ import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain
 import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { fieldManagersOf } from '../objects/field-managers.ts';
-import { withExpandedManagedFields } from '../objects/managed-fields.ts';
 import type { Draft } from '../points/publish.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';
 import type { VolumeData } from '../volumes/choose/choose.ts';
 import { baselineFields, type ScenarioBaselines } from './baselines.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
+import { archivedBytes } from './measure-objects.ts';
 
 export interface DraftParts {
   readonly name: string;
@@ -123,7 +123,7 @@ function pointObject(key: string, { object }: SourceObject, why: Inclusion | und
     apiVersion: object.apiVersion,
     digest: objectDigest(object),
     resourceVersion: object.metadata.resourceVersion ?? '',
-    bytes: Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object))),
+    bytes: archivedBytes(object),
     ...(why?.kind === 'supports' ? { why: { by: why.by, rule: why.rule, field: why.field } } : {}),
     ...(makers.length === 0 ? {} : { makers: [...makers] }),
   };

@@ -41,6 +41,7 @@ import {
 } from './capture-cache.ts';
 import { isStored, loadLastCapture } from './check-stored-point.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from './collect.ts';
+import { measureObjects } from './measure-objects.ts';
 import { readerWarnings } from './reader-warnings.ts';
 import { restoreOrderOf } from './restore-order.ts';
 import { captureWithData, pvcsIn, type VolumeCaptureResult } from './with-data.ts';
@@ -179,6 +180,7 @@ async function conclude(
   const collection = again?.collection ?? first;
   const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
+  await measureObjects(collection, signal);
   const dependencies = dependencyDetailsOf(collection);
   const before = await previousManifest(current, signal);
   const previousBaselines = last?.baselines ?? baselinesFromManifest(before, spec.source.region);

@@ -20,6 +20,7 @@ import type { Inclusion, LeftOut, Reference } from '../../domain/graph/types.ts'
 import { unknownNameWarnings } from '../../domain/graph/unknown-names.ts';
 import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import type { SizeBudget } from '../../memory/size-limits.ts';
 import { directReader } from '../source/direct-reader.ts';
 import type { Kinds, SourceReader } from '../source/reader.ts';
 import { keyOf, type Listed, listNamespaces, type SourceObject } from '../source/source.ts';
@@ -71,13 +72,14 @@ export function dependencyDetailsOf({ included, chosen, leftOut, support }: Coll
   };
 }
 
-/** Reads everything directly from the API server. @throws KubeError, InvalidRulesError */
+/** Reads everything directly from the API server. @throws KubeError, InvalidRulesError, ScenarioTooLargeError */
 export async function collect(
   spec: DRScenarioSpec,
   source: Cluster,
   signal: AbortSignal,
+  budget?: SizeBudget,
 ): Promise<Collection> {
-  return collectFrom(spec, await directReader(source, signal), signal);
+  return collectFrom(spec, await directReader(source, signal, budget), signal);
 }
 
 /** @throws KubeError, InvalidRulesError */

@@ -10,26 +10,32 @@ import { NO_BASELINES } from './baselines.ts';
 import { draftOf, orderOf } from './build-manifest.ts';
 import type { CaptureDeps } from './capture.ts';
 import { collectFrom, dependencyDetailsOf } from './collect.ts';
+import { measureObjects } from './measure-objects.ts';
 import { readerWarnings } from './reader-warnings.ts';
 import { restoreOrderOf } from './restore-order.ts';
 import { pvcsIn } from './with-data.ts';
 
-type SurveyDeps = Pick<CaptureDeps, 'clock' | 'trials' | 'mover'>;
+type SurveyDeps = Pick<CaptureDeps, 'clock' | 'memory' | 'trials' | 'mover'>;
 
 /** See Engine.survey. @throws KubeError, InvalidRulesError */
 export async function survey(
-  { clock, trials, mover }: SurveyDeps,
+  { clock, memory, trials, mover }: SurveyDeps,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
   regions: Regions,
   signal: AbortSignal,
 ): Promise<CapturePreview> {
   // Bypass the mirrors, so that a preview starts no watches for an idle scenario.
-  const view = await viewOf({ clock }, { ...scenario, spec, source: regions.source }, signal);
+  const view = await viewOf(
+    { clock, memory },
+    { ...scenario, spec, source: regions.source, isPreview: true },
+    signal,
+  );
   const collection = await collectFrom(spec, view.reader, signal);
   const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
   const { graph } = order;
+  await measureObjects(collection, signal);
   const dependencies = dependencyDetailsOf(collection);
   const request = { claims: pvcsIn(collection), spec, regions, maker: { owner: scenario }, mover };
   const data = await dataOf({ ...request, copiedBefore: new Set() }, trials, signal);

@@ -76,7 +76,13 @@ export async function openPoint(
 ): Promise<OpenPoint> {
   const { manifest, digest } = await checkedManifest(store, name, expectedDigest, signal);
   const objects = new Map<string, KubeObject>();
-  await eachArchived(store, manifest, (object) => objects.set(objectKey(object), retain(object)), signal);
+  const visit = (stored: KubeObject): void => {
+    const object = retain(stored);
+    // The digest is cached. Computing all of them at the end would block the event loop for a large point.
+    objectDigest(object, manifest.formatVersion);
+    objects.set(objectKey(object), object);
+  };
+  await eachArchived(store, manifest, visit, signal);
   const problem = findArchiveProblem(manifest, objects);
   if (problem !== undefined) throw damagedPointError(store, name, problem);
   return { manifest, digest, object: (key) => objects.get(key) };

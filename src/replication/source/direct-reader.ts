@@ -3,18 +3,28 @@
  * get falls back to a list, because RBAC often allows list without get.
  */
 import type { KubeObject } from '../../api/object.ts';
+import { kindName } from '../../domain/graph/kinds.ts';
 import type { Cluster, ObjectList, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Key } from '../../kube/reconciler.ts';
+import type { SizeBudget } from '../../memory/size-limits.ts';
 import { compactSourceObject, kindsOf, listOptions, type SourceReader } from './reader.ts';
 import { checkStarted } from './server-ready.ts';
 
-/** Returns a reader that sends every read to the API server. @throws KubeError */
-export async function directReader(source: Cluster, signal: AbortSignal): Promise<SourceReader> {
+/** Returns a reader that sends every read to the API server, and counts it in `budget`. @throws KubeError */
+export async function directReader(
+  source: Cluster,
+  signal: AbortSignal,
+  budget?: SizeBudget,
+): Promise<SourceReader> {
   return {
     kinds: await kindsOf(source, signal),
-    list: (type, namespace, listSignal) => listFrom(source, type, namespace, listSignal),
-    get: (type, key, getSignal) => getFrom(source, type, key, getSignal),
+    list: (type, namespace, listSignal) => listFrom(source, type, namespace, listSignal, budget),
+    get: async (type, key, getSignal) => {
+      const object = await getFrom(source, type, key, getSignal);
+      if (object !== undefined) budget?.add(object);
+      return object;
+    },
   };
 }
 
@@ -36,14 +46,31 @@ async function retryIfDenied<T>(
   }
 }
 
-/** Lists a kind in one namespace, or cluster-wide if `namespace` is undefined. @throws KubeError */
-export const listFrom = (
+/**
+ * Lists a kind in one namespace, or cluster-wide if `namespace` is undefined.
+ * @param budget counts each object as it arrives, so that a list that is too large stops early
+ * @throws KubeError, ScenarioTooLargeError
+ */
+export function listFrom(
   cluster: Cluster,
   type: ResourceType,
   namespace: string | undefined,
   signal: AbortSignal,
-): Promise<ObjectList> =>
-  retryIfDenied(cluster, () => cluster.list(type, listOptions(namespace), signal), signal);
+  budget?: SizeBudget,
+): Promise<ObjectList> {
+  const options = listOptions(namespace);
+  const transform = (object: KubeObject): KubeObject => {
+    const compact = options.transform(object);
+    budget?.add(compact);
+    return compact;
+  };
+  const onEstimate = (count: number) => budget?.expect(kindName(type.group, type.kind), namespace, count);
+  return retryIfDenied(
+    cluster,
+    () => cluster.list(type, { ...options, transform, onEstimate }, signal),
+    signal,
+  );
+}
 
 /** @returns undefined when there is none. @throws KubeError */
 export const getFrom = (

@@ -2,11 +2,13 @@
  * The mirror of one kind: a watch-based cache of the objects that scenarios read, and how recently it is known to have
  * been current. mirror.ts decides which kinds are mirrored.
  */
-import type { KubeObject } from '../../api/object.ts';
+import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import { between, type Millis, type Tick } from '../../domain/time.ts';
 import type { Cluster, Informer, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
+import { type Size, SizeTally, sizeOf } from '../../memory/object-size.ts';
+import { exceeds } from '../../memory/size-limits.ts';
 import { caughtUpAt, isSameVersionSequence, type Mark } from './mirror-marks.ts';
 import { compactSourceObject, type SourceList } from './reader.ts';
 
@@ -35,24 +37,48 @@ export interface MirroredKind {
   comparable: boolean | undefined;
   /** By namespace: when an API list last matched the cache, and the cache content at that time. */
   readonly checks: Map<string, { readonly at: Tick; readonly content: readonly KubeObject[] }>;
+  /** The namespace ('' for a cluster-scoped kind) that outgrew the size limit. The watch has then stopped. */
+  oversized(): string | undefined;
   stop(): void;
 }
 
+/** @param limit for the objects of one namespace, which can grow at any time between two captures */
 export function startKind(
   cluster: Cluster,
   type: ResourceType,
   coverage: Coverage,
   startedAfter: Mark,
+  limit: Size | undefined,
 ): MirroredKind {
   const stop = new AbortController();
   const keep = ({ metadata: { namespace, name } }: KubeObject): boolean =>
     namespace === undefined
       ? coverage.everything || coverage.names.has(name)
       : coverage.namespaces.has(namespace);
+  const sizes = new Map<string, SizeTally>();
+  let oversized: string | undefined;
+  const transform = (object: KubeObject): KubeObject => {
+    const compact = compactSourceObject(object);
+    if (limit === undefined) return compact;
+    const { namespace = '', name } = object.metadata;
+    const tally = sizes.get(namespace) ?? new SizeTally();
+    sizes.set(namespace, tally);
+    tally.set(name, sizeOf(compact));
+    if (exceeds(tally, limit)) {
+      oversized ??= namespace;
+      stop.abort(new Error('the kind is too large to mirror'));
+    }
+    return compact;
+  };
+  const onChange = (ref: ObjectRef): void => {
+    if (informer.get(ref) === undefined) sizes.get(ref.namespace ?? '')?.delete(ref.name);
+  };
+  const informer = cluster.informer(type, { keep, transform, onChange }, stop.signal);
   return {
     type,
     coverage,
-    informer: cluster.informer(type, { keep, transform: compactSourceObject }, stop.signal),
+    informer,
+    oversized: () => oversized,
     startedAfter,
     comparable: undefined,
     checks: new Map(),

@@ -1,6 +1,7 @@
 /** Tests, with scripted watches, when a mirror may answer from its cache and when it must query the API. */
 import { describe, expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
+import { largeSecret } from '../../../test/support/memory.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -67,7 +68,7 @@ function source() {
       return informer;
     },
   });
-  const mirror = createMirror(cluster, { clock, log: silent });
+  const mirror = createMirror(cluster, { clock, log: silent, limit: { total: 100_000, inMemory: 100_000 } });
   const lease = (namespace = 'shop') => {
     const wanted = { ...part, namespace };
     mirror.lease(`dr/${namespace}`, new Map([[partKey(wanted), wanted]]), minutes(60));
@@ -281,5 +282,30 @@ describe('an earlier read', () => {
     const { reader } = await look();
     state.secrets = now;
     expect(await areUnchanged(reader.reads(), (await look()).reader, signal)).toBe(false);
+  });
+});
+
+describe('a namespace that outgrows the size limit', () => {
+  test('stops its watch at once, and the watch restarts for the other namespaces only', async () => {
+    const { state, mirror, lease, filled, look } = source();
+    lease('other');
+    await filled();
+    for (const name of ['x', 'y']) state.started[0]?.transform?.(largeSecret(name, 60));
+    expect(state.stopped).toBe(1);
+    expect(await look()).toMatchObject({ asked: ['list'] });
+
+    await mirror.maintain(signal);
+    const kept = ['shop', 'other'].map((namespace) => state.started[1]?.keep?.(secret('a', '1', namespace)));
+    expect(kept).toEqual([false, true]);
+  });
+
+  test('does not count deleted objects', async () => {
+    const { state, filled } = source();
+    await filled();
+    for (const name of ['x', 'y']) {
+      state.started[0]?.transform?.(largeSecret(name, 60));
+      state.started[0]?.onChange?.({ group: '', kind: 'Secret', namespace: 'shop', name });
+    }
+    expect(state.stopped).toBe(0);
   });
 });

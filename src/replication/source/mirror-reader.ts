@@ -8,6 +8,7 @@ import type { Clock, Millis, Tick } from '../../domain/time.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { Key } from '../../kube/reconciler.ts';
+import type { SizeBudget } from '../../memory/size-limits.ts';
 import { getFrom, listFrom } from './direct-reader.ts';
 import type { Mirror } from './mirror.ts';
 import { areSame, check, contentOf, isFresh, objectOf, type ReadScope } from './mirror-kind.ts';
@@ -30,6 +31,8 @@ export interface ReaderOptions {
   /** Older cached data is read from the API instead. Zero bypasses the cache. */
   readonly freshness: Millis;
   readonly clock: Clock;
+  /** Counts every object that is read. A read throws ScenarioTooLargeError once it is exceeded. */
+  readonly budget?: SizeBudget | undefined;
 }
 
 /** The maximum number of concurrent requests, the same as for a capture. */
@@ -74,6 +77,7 @@ function once(state: ReaderState, part: ReadScope, read: () => Promise<SourceLis
   const cached = state.requests.get(key);
   if (cached !== undefined) return cached;
   const pending = read().then((result) => {
+    for (const object of result.items) state.budget?.add(object);
     state.reads.set(key, { ...part, found: result.items });
     return result;
   });
@@ -96,7 +100,7 @@ async function list(
     return { items: contentOf(kind, namespace), resourceVersion: position };
   }
   const before = clock.tick();
-  const listed = await listFrom(mirror.cluster, type, namespace, signal);
+  const listed = await listFrom(mirror.cluster, type, namespace, signal, state.budget);
   notLaterThan(state, before);
   return kind === undefined ? listed : check(kind, namespace, listed, before);
 }

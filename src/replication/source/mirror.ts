@@ -10,6 +10,7 @@ import { between, type Clock, type Millis, minutes, seconds, type Tick, tick } f
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Log } from '../../kube/log.ts';
+import type { Size } from '../../memory/object-size.ts';
 import {
   type Coverage,
   checkHistory,
@@ -35,6 +36,8 @@ const WATCH_RETRY_INTERVAL: Millis = minutes(1);
 export interface MirrorDeps {
   readonly clock: Clock;
   readonly log: Log;
+  /** The size limit for one kind in one namespace. Default: none. */
+  readonly limit?: Size | undefined;
 }
 
 /** The parts that one scenario reads, and when that registration expires. */
@@ -51,6 +54,8 @@ export interface Mirror {
   currentAsOf(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
   /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
   lease(scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void;
+  /** Ends a scenario's lease and frees its cached objects. The watches that others need restart in the next round. */
+  evict(scenario: string): void;
   /** Returns the kinds that cannot be watched, which every capture must list. */
   unwatched(): readonly string[];
   /** Runs one maintenance round: takes a mark, then starts and stops watches. @throws the signal's reason */
@@ -97,13 +102,14 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
       promoteSynced(state);
       const kind = state.kinds.get(idOf(part.type));
       const isSame = kind?.type.version === part.type.version && kind.type.resource === part.type.resource;
-      return isSame && covers(kind.coverage, part) ? kind : undefined;
+      return isSame && kind.oversized() === undefined && covers(kind.coverage, part) ? kind : undefined;
     },
     currentAsOf: (kind, namespace) => currentAsOf(kind, state.marks, namespace),
     lease: (scenario, parts, hold) => {
       const until = tick(deps.clock.tick() + hold);
       state.leases.set(scenario, { until, parts });
     },
+    evict: (scenario) => evict(state, scenario),
     unwatched: () => [...state.refused].flatMap(([id, { isServed }]) => (isServed ? [id] : [])).toSorted(),
     maintain: (signal) => maintain(state, signal),
     isWanted: () => state.leases.size > 0,
@@ -118,7 +124,39 @@ async function maintain(state: State, signal: AbortSignal): Promise<void> {
   for (const [scenario, { until }] of state.leases) if (until < now) state.leases.delete(scenario);
   await takeMark(state, signal);
   promoteSynced(state);
+  dropOversized(state);
   startAndStop(state);
+}
+
+function evict({ leases, kinds, next }: State, scenario: string): void {
+  if (!leases.delete(scenario)) return;
+  const wanted = wantedOf(leases);
+  for (const running of [kinds, next]) {
+    for (const [id, kind] of running) {
+      if (coversAll(wanted.get(id)?.coverage ?? emptyCoverage(), kind.coverage)) continue;
+      kind.stop();
+      running.delete(id);
+    }
+  }
+}
+
+/** Evicts the scenarios that read an oversized kind. Their next capture reads the API, and reports the size. */
+function dropOversized(state: State): void {
+  const { kinds, next, leases, cluster, log } = state;
+  for (const running of [kinds, next]) {
+    for (const [id, kind] of running) {
+      const namespace = kind.oversized();
+      if (namespace === undefined) continue;
+      running.delete(id);
+      log.warn(
+        { cluster: cluster.name, kind: id, namespace },
+        'a kind exceeds the size limit of a scenario, so it is no longer watched in this namespace',
+      );
+      const isOversized = (part: ReadScope) => idOf(part.type) === id && (part.namespace ?? '') === namespace;
+      for (const [scenario, { parts }] of leases)
+        if ([...parts.values()].some(isOversized)) evict(state, scenario);
+    }
+  }
 }
 
 /** Reads the source's current version. On failure the cache simply ages, which readers detect. */
@@ -187,7 +225,7 @@ function startAndStop(state: State): void {
     if (last !== undefined && between(last.at, clock.tick()) < WATCH_RETRY_INTERVAL) continue;
     if (last !== undefined) refused.set(id, { ...last, at: clock.tick() });
     next.get(id)?.stop();
-    next.set(id, startKind(cluster, type, coverage, mark));
+    next.set(id, startKind(cluster, type, coverage, mark, state.limit));
   }
 }
 

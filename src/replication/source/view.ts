@@ -14,6 +14,7 @@ import {
   parseDuration,
 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import type { Memory } from '../../memory/size-limits.ts';
 import { directReader } from './direct-reader.ts';
 import { kindsFingerprint, mirrorReader, partKey, type Read } from './mirror-reader.ts';
 import type { Mirrors } from './mirrors.ts';
@@ -23,6 +24,8 @@ export interface ViewDeps {
   readonly clock: Clock;
   /** Without mirrors, every read goes to the API. */
   readonly mirrors?: Mirrors | undefined;
+  /** Without it, the size of a view is not limited. */
+  readonly memory?: Memory | undefined;
 }
 
 export interface ViewRequest {
@@ -33,6 +36,8 @@ export interface ViewRequest {
   readonly source: Cluster;
   /** Bypasses the cache, because the objects must match snapshots that were just taken. */
   readonly bypassCache?: boolean;
+  /** The objects are not retained, so they do not count towards the sum over all scenarios afterwards. */
+  readonly isPreview?: boolean;
 }
 
 export interface View {
@@ -57,9 +62,11 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
   const { source, spec } = request;
   // Take the time before the first read, so that no object that existed at this time can be missed.
   const startedAt = clock.now();
+  const scenario = `${request.namespace}/${request.name}`;
+  const budget = deps.memory?.budget(request.isPreview === true ? undefined : scenario);
   if (mirrors === undefined)
     return {
-      reader: await directReader(source, signal),
+      reader: await directReader(source, signal, budget),
       asOf: () => startedAt,
       reads: () => undefined,
       unwatched: [],
@@ -69,7 +76,7 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
   const freshness = request.bypassCache === true ? millis(0) : maxCacheAge(rpo);
   const startTick = clock.tick();
-  const reader = await mirrorReader(mirror, { freshness, clock }, signal);
+  const reader = await mirrorReader(mirror, { freshness, clock, budget }, signal);
   return {
     reader,
     asOf: () => instant(Math.floor(startedAt - between(reader.asOf(), startTick))),
@@ -77,11 +84,7 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
     unwatched: mirror.unwatched(),
     done: () => {
       const parts = reader.reads().map(({ type, namespace, name }) => ({ type, namespace, name }));
-      mirror.lease(
-        `${request.namespace}/${request.name}`,
-        new Map(parts.map((part) => [partKey(part), part])),
-        leaseDuration(rpo),
-      );
+      mirror.lease(scenario, new Map(parts.map((part) => [partKey(part), part])), leaseDuration(rpo));
       mirrors.keep(source);
     },
   };

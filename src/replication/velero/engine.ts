@@ -6,6 +6,7 @@
 import type { Clock } from '../../domain/time.ts';
 import type { Clusters } from '../../kube/cluster.ts';
 import type { Log } from '../../kube/log.ts';
+import { type Memory, ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import type { Store } from '../../store/store.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { CaptureResult, Engine } from '../engine.ts';
@@ -26,6 +27,8 @@ export interface VeleroEngineDeps {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Clock;
   readonly log: Log;
+  /** Without it, no size limit applies. */
+  readonly memory?: Memory;
   /** Uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
 }
@@ -61,9 +64,10 @@ export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSetti
   };
 }
 
-/** Rethrows any error other than a VeleroProblem. */
+/** Rethrows any error other than a VeleroProblem or a ScenarioTooLargeError. */
 function asIncomplete(error: unknown): CaptureResult {
-  if (error instanceof VeleroProblem) return { kind: 'incomplete', messages: [error.message] };
+  if (error instanceof VeleroProblem || error instanceof ScenarioTooLargeError)
+    return { kind: 'incomplete', messages: [error.message] };
   throw error;
 }
 

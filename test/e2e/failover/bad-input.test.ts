@@ -1,7 +1,7 @@
 /** Tests user errors and broken environments: each is reported clearly, and nothing that was protected is lost. */
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { executionsOf, untilExecuted } from '../../../hack/harness/executions.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -167,6 +167,37 @@ describe('a scenario', () => {
       reason: 'UnknownDependency',
       message: expect.stringContaining('Deployment/bad-edge/typo'),
     });
+  });
+
+  it('above the size limit is refused with its size and the fix, while another stays protected', async () => {
+    const before = await protectedNamespace('modest');
+    // Values below 8 KiB stay in memory, so 70 MB exceed the limit. Large values would need more than 1 GiB.
+    const data = Object.fromEntries(Array.from({ length: 125 }, (_, key) => [`k${key}`, 'x'.repeat(8000)]));
+    const items = Array.from({ length: 70 }, (_, index) => aConfigMap('oversized', `c${index}`, data));
+    await apply(lab.source, [aNamespace('oversized')]);
+    onTestFinished(async () => {
+      await lab.source.kubectl(['delete', 'namespace', 'oversized', '--wait=false']);
+    });
+    await lab.source.kubectl(['create', '--validate=false', '-f', '-'], {
+      input: items.map((item) => JSON.stringify(item)).join('\n'),
+    });
+    await declare('oversized', ['oversized']);
+
+    const refused = await until(
+      'oversized',
+      'refused',
+      (seen) => conditionIn(seen, 'Replicated')?.reason === 'CaptureFailed',
+    );
+    expect(conditionIn(refused, 'Replicated')?.message).toMatch(
+      /estimated [\d.]+ MiB.*limit of [\d.]+ MiB.*ConfigMap in namespace oversized.*excludeKinds/,
+    );
+    expect(pointOf(refused)).toBeUndefined();
+    await apply(lab.source, [aConfigMap('modest', 'settings', { a: 'changed' })]);
+    await until(
+      'modest',
+      'captured again',
+      (seen) => pointOf(seen) !== pointOf(before) && seen['phase'] === 'Protected',
+    );
   });
 });
 

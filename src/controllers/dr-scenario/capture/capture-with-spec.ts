@@ -8,6 +8,7 @@ import { pointData } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import type { Instant } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import { ScenarioTooLargeError } from '../../../memory/size-limits.ts';
 import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
 import type { CaptureDeps } from '../deps.ts';
@@ -164,6 +165,7 @@ export function refusedCapture(
 /** Converts an expected error into a failure. Rethrows any other error, which the worker loop retries. */
 export function toCaptureFailure(error: unknown, { source, recovery }: DRScenarioSpec): CaptureFailure {
   if (error instanceof StoreError) return failure('CaptureFailed', error.message);
+  if (error instanceof ScenarioTooLargeError) return failure('CaptureFailed', error.message);
   if (error instanceof InvalidRulesError) return failure('InvalidRule', error.message);
   if (error instanceof KubeError) {
     const isUnavailable =

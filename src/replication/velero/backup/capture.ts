@@ -8,6 +8,8 @@ import { selectsNothing } from '../../../domain/graph/selects-nothing.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
+import { sizeOf } from '../../../memory/object-size.ts';
+import { scenarioKey } from '../../capture/capture-cache.ts';
 import { type Collection, collect } from '../../capture/collect.ts';
 import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
 import type { CaptureResult, Regions } from '../../engine.ts';
@@ -77,10 +79,15 @@ async function collectKnown(
   spec: DRScenarioSpec,
   scenario: ScenarioIdentity,
   source: Cluster,
-  { store, log, manifests }: VeleroDeps,
+  { store, log, manifests, memory }: VeleroDeps,
   signal: AbortSignal,
 ): Promise<Collection> {
-  const live = await collect(spec, source, signal);
+  // Velero's archive is read into memory whole, so offloaded values count as in memory too.
+  const budget = memory?.budget(scenarioKey(scenario), (object) => {
+    const { total } = sizeOf(object);
+    return { total, inMemory: total };
+  });
+  const live = await collect(spec, source, signal, budget);
   if (live.kinds.failed.length === 0) return live;
   const newest = await newestPoint(store, scenario, manifests, log, signal);
   const captured = newest?.manifest.objects.map(({ key }) => key) ?? [];

@@ -9,6 +9,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
+import type { Memory } from '../../../memory/size-limits.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Collection } from '../../capture/collect.ts';
 import { type CaptureResult, PointDamagedError } from '../../engine.ts';
@@ -39,6 +40,7 @@ export interface VeleroDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: VeleroSettings;
+  readonly memory?: Memory | undefined;
   /** The points that this process is capturing. They are never garbage collected as incomplete. */
   readonly busy: Set<string>;
   /** The cache of the manifests in the store. */

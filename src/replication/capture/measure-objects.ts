@@ -1,0 +1,34 @@
+/**
+ * Computes the digests and sizes that a manifest records, in advance and with pauses. For hundreds of megabytes this
+ * takes seconds, and blocking the event loop for that long could cost the operator its lease.
+ */
+import { setImmediate } from 'node:timers/promises';
+import type { KubeObject } from '../../api/object.ts';
+import { objectDigest } from '../objects/digest.ts';
+import { withExpandedManagedFields } from '../objects/managed-fields.ts';
+import type { Collection } from './collect.ts';
+
+const BYTES_BETWEEN_PAUSES = 4 * 1024 * 1024;
+
+const knownBytes = new WeakMap<KubeObject, number>();
+
+/** The size of an object's file in the archive. */
+export function archivedBytes(object: KubeObject): number {
+  const bytes =
+    knownBytes.get(object) ?? Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object)));
+  knownBytes.set(object, bytes);
+  return bytes;
+}
+
+/** Fills the caches of `objectDigest` and {@link archivedBytes}. @throws the signal's reason */
+export async function measureObjects({ included }: Collection, signal: AbortSignal): Promise<void> {
+  let sincePause = 0;
+  for (const { object } of included.values()) {
+    objectDigest(object);
+    sincePause += archivedBytes(object);
+    if (sincePause < BYTES_BETWEEN_PAUSES) continue;
+    sincePause = 0;
+    await setImmediate();
+    signal.throwIfAborted();
+  }
+}
