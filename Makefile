@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-kind bench bench-timing bench-data bench-dr-test bench-drill bench-region bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-kind bench bench-timing bench-data bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -53,6 +53,9 @@ bench-dr-test: node_modules/.installed ## Compare a DR test with a failover from
 	@node --import tsx test/bench/dr-test.ts $(ARGS)
 
 bench-drill: bench-dr-test
+
+bench-large-objects: node_modules/.installed ## Measure peak memory with 300 Secrets of 700 kB (ARGS="--s3 --count 1000")
+	@node --import tsx test/bench/large-objects.ts $(ARGS)
 
 bench-region: node_modules/.installed ## Compare a regional failover of 100 shops with kubectl apply (ARGS="20" for 20)
 	@node --import tsx test/bench/region.ts $(ARGS)
