@@ -73,7 +73,7 @@ spec:
             spec:
               description: Desired state.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
                   message: '`objects` is required for a Restore and not allowed for other kinds'
@@ -107,7 +107,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 recoveryPoint:
-                  description: Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After a mass deletion, a Restore uses the last point that has the deleted objects.
+                  description: Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.
                   default: latest
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
@@ -141,6 +141,9 @@ spec:
                     maxLength: 512
                   maxItems: 256
                   x-kubernetes-list-type: set
+                skipPreflight:
+                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it.'
+                  type: boolean
                 approval:
                   description: 'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.'
                   type: string
@@ -283,6 +286,168 @@ spec:
                       description: Warning for a recovery point that this scenario has not verified against the source.
                       type: string
                       maxLength: 4096
+                    damagedPoints:
+                      description: Newer recovery points that were skipped because they are damaged.
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      maxItems: 100
+                      x-kubernetes-list-type: atomic
+                    noWorkloads:
+                      description: No restored workload has replicas, so readiness does not show that any Pod runs.
+                      type: boolean
+                    checks:
+                      description: 'For a Switchover or Failback: the checks that must pass before DNS is switched.'
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Name shown in the report, e.g. `order can be placed`.
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                          http:
+                            description: Sends an HTTP request to a Service.
+                            type: object
+                            properties:
+                              service:
+                                description: The Service, with its source namespace. Requests go through the API server's proxy, so no network route is needed.
+                                type: string
+                                minLength: 1
+                                maxLength: 330
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
+                              scheme:
+                                description: URL scheme.
+                                type: string
+                                enum:
+                                  - http
+                                  - https
+                              method:
+                                description: HTTP method.
+                                type: string
+                                enum:
+                                  - GET
+                                  - HEAD
+                                  - POST
+                                  - PUT
+                                  - DELETE
+                              path:
+                                description: Request path, including any query string.
+                                type: string
+                                minLength: 1
+                                maxLength: 2048
+                                pattern: ^\/\S*$
+                              headers:
+                                description: Request headers.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Header name. Authentication headers are not allowed.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 128
+                                      pattern: ^[-A-Za-z0-9_]+$
+                                    value:
+                                      description: Header value.
+                                      type: string
+                                      minLength: 0
+                                      maxLength: 4096
+                                      pattern: ^[^\r\n]*$
+                                  required:
+                                    - name
+                                    - value
+                                maxItems: 16
+                                x-kubernetes-list-type: atomic
+                              body:
+                                description: Request body. It is sent to production only with `beforeDNS`.
+                                type: string
+                                maxLength: 65536
+                              expect:
+                                description: The expected response.
+                                type: object
+                                properties:
+                                  status:
+                                    description: 'Expected status code. Default: any from 200 to 299.'
+                                    type: integer
+                                    minimum: 100
+                                    maximum: 599
+                                    format: int32
+                                  bodyMatches:
+                                    description: JavaScript regular expression that the response body must contain a match for.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 1024
+                            required:
+                              - service
+                          exec:
+                            description: Runs a command in a Pod.
+                            type: object
+                            properties:
+                              namespace:
+                                description: Namespace of the Pods, with its source name.
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              podSelector:
+                                description: Selects the Pods. The command runs in one of them.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                maxProperties: 16
+                              container:
+                                description: 'Container name. Default: the Pod''s first container.'
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              command:
+                                description: Command and arguments, run without a shell. The check passes on exit code 0.
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 4096
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: atomic
+                            required:
+                              - namespace
+                              - podSelector
+                              - command
+                          job:
+                            description: Runs a Job.
+                            type: object
+                            properties:
+                              fromCronJob:
+                                description: A CronJob of the application, which may be suspended. It is run once, and the check passes when the Job completes.
+                                type: string
+                                minLength: 1
+                                maxLength: 330
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
+                            required:
+                              - fromCronJob
+                          beforeDNS:
+                            description: Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.
+                            type: boolean
+                          timeout:
+                            description: How long to wait for the check to pass.
+                            type: string
+                            minLength: 2
+                            maxLength: 16
+                            pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                        required:
+                          - name
+                      maxItems: 32
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     store:
                       description: The store that the recovery point is read from, with defaults resolved.
                       type: object
@@ -818,6 +983,49 @@ spec:
                         planned:
                           description: 'A Switchover or Failback: the source is fenced first, and a failure is rolled back.'
                           type: boolean
+                        earlier:
+                          description: Regions that earlier moves left and that have been neither fenced nor retired.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              region:
+                                description: Name of a RegionHealth.
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                              namespaces:
+                                description: The application's namespaces in this region.
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 63
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                maxItems: 64
+                                x-kubernetes-list-type: atomic
+                              members:
+                                description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 600
+                                maxItems: 4096
+                                x-kubernetes-list-type: atomic
+                              tooMany:
+                                description: The scenario has more than 1000 members, so the region cannot be fenced.
+                                type: boolean
+                            required:
+                              - region
+                              - namespaces
+                          maxItems: 12
+                          x-kubernetes-list-type: atomic
+                        unsettledSince:
+                          description: When the application left the target region, if its unreplicated changes there are not recorded yet.
+                          type: string
+                          format: date-time
+                          maxLength: 40
                         closable:
                           description: Antipode is permitted to fence the region that the application leaves.
                           type: boolean
@@ -1232,7 +1440,7 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                   body:
-                                    description: Request body. It is never sent to production.
+                                    description: Request body. It is sent to production only with `beforeDNS`.
                                     type: string
                                     maxLength: 65536
                                   expect:
@@ -1300,6 +1508,9 @@ spec:
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
                                 required:
                                   - fromCronJob
+                              beforeDNS:
+                                description: Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.
+                                type: boolean
                               timeout:
                                 description: How long to wait for the check to pass.
                                 type: string

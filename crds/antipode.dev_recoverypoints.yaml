@@ -118,6 +118,14 @@ spec:
                   type: string
                   format: date-time
                   maxLength: 40
+                damage:
+                  description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                  type: string
+                  maxLength: 4096
+                sourceCluster:
+                  description: UID of the cluster that the point was captured from.
+                  type: string
+                  maxLength: 64
                 objects:
                   description: Number of objects.
                   type: integer

@@ -122,6 +122,10 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
+                      scenario:
+                        description: 'The DRScenario, as `namespace/name`, whose application answers this probe. While it is fenced in this region, a failing probe does not make the region Degraded. Default: this applies only if every scenario in the region is fenced.'
+                        type: string
+                        maxLength: 317
                       http:
                         description: An HTTP request.
                         type: object
@@ -359,7 +363,7 @@ spec:
                         maxItems: 64
                         x-kubernetes-list-type: atomic
                       hooks:
-                        description: Whether their hooks may run commands in the Pods of those namespaces.
+                        description: Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.
                         default: false
                         type: boolean
                       patches:

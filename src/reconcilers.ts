@@ -132,6 +132,7 @@ export function createReconcilers(
     regions: regionHealthReconciler({
       ...common,
       probes: proberFor(clock),
+      watched,
       observer: metrics,
       observerName: objective.name,
       objectiveUid,
@@ -146,6 +147,7 @@ export function createReconcilers(
       ...dns,
       observer: metrics,
       hooks,
+      store,
       turns,
       watched,
       objectiveUid,

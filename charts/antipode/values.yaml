@@ -135,6 +135,9 @@ recovery:
   # Allows DR tests in this region: deleting test namespaces, and running commands and proxying to Services in
   # them. An admission policy restricts these permissions to test namespaces.
   tests: false
+  # Allows checks with beforeDNS during a switchover or failback. It grants access to Services and exec into
+  # Pods in all namespaces. With bothWays, set it in both regions.
+  moveChecks: false
 
 # part=source, part=recovery: enables fencing, reverse replication, switchover and failback. Set it in both
 # regions. It grants the permissions of part=recovery and recovery.removal, and deletion of PVCs, which is

@@ -22,6 +22,7 @@ spec:
           service: shop/web
           path: /healthz
           expect: { status: 200 }
+        # beforeDNS: true also runs it in a switchover or failback, which requires recovery.moveChecks=true.
       - name: orders exist
         exec: # passes if the command exits with 0
           namespace: shop-data

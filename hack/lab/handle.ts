@@ -8,7 +8,7 @@ import { runKubectl } from './kubectl.ts';
 import { issueClient } from './pki/certificate.ts';
 import { kubeconfigFor, readAdministrator, readAuthority } from './processes/cluster-files.ts';
 import { compact } from './processes/compaction.ts';
-import { seedRecord } from './processes/dns-records.ts';
+import { addRecord, seedRecord } from './processes/dns-records.ts';
 import { linkOf } from './processes/links.ts';
 import type { ProgramRequest } from './processes/programs.ts';
 import type { Lab, LabCluster, LabZone, StartedProgram } from './types.ts';
@@ -37,6 +37,7 @@ export function labHandle(facts: LabFacts, control: Control): Lab {
     dns: {
       zone: facts.dns.zone,
       server: facts.dns.server,
+      addRecord: (hostname, value) => addRecord(facts.dns, hostname, value),
       seedForeignRecord: (hostname, address, owner) => seedRecord(facts.dns, { hostname, address, owner }),
     },
     run: (name, command, environment = {}) => control.run({ name, command, environment }),

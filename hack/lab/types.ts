@@ -129,4 +129,6 @@ export interface LabLink {
 export interface LabDns {
   /** Publishes a record under another external-dns owner ID, so that our external-dns cannot take it over. */
   seedForeignRecord(hostname: string, address: string, owner: string): Promise<void>;
+  /** Publishes a record directly in the DNS provider, as an administrator would. */
+  addRecord(hostname: string, value: { readonly address: string } | { readonly text: string }): Promise<void>;
 }

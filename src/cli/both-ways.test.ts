@@ -54,7 +54,14 @@ describe('antipode switchover and failback', () => {
     ['failback shop --yes', 1, 'already runs in its primary region eu-west', inPrimary],
     ['switchover shop --yes', 1, 'already runs in eu-north', inRecovery],
     ['switchover shop --yes --from eu-north', 1, 'not in eu-north', inPrimary],
-    ['switchover shop --yes', 1, 'whether both regions can be fenced', scenario()],
+    [
+      'switchover shop --yes',
+      1,
+      'both regions must allow fencing',
+      scenario({
+        status: { ...status, conditions: [{ ...closable, status: 'False', reason: 'MayNotClose' }] },
+      }),
+    ],
     ['switchover shop', 2, 'pass --yes to switch over', inPrimary],
   ])('%s starts nothing, exits with %i and reports: %s', async (text, expected, why, current) => {
     const { code, stderr, objective } = await run(text.split(' '), { objective: [current], options });

@@ -7,11 +7,11 @@ import { unverifiedData } from '../domain/overview/volume-lines.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { span } from './durations.ts';
-import type { Outcome } from './outcome.ts';
+import { type Outcome, problem } from './outcome.ts';
 import { progressPrinter, type StartOptions } from './start-execution.ts';
 
 /** @returns the outcome if the user declined, or undefined to proceed */
-export function confirmFailover(
+export async function confirmFailover(
   facts: ScenarioFacts,
   options: StartOptions & YesOption,
   cli: CliContext,
@@ -19,6 +19,9 @@ export function confirmFailover(
   const { name } = facts.scenario;
   const preview = previewFailover(facts, options.point ?? 'latest');
   const { from, to, source } = preview;
+  // A repeated failover continues with the point of the first.
+  if (preview.mustNamePoint === true && !isFailoverUnfinished(facts))
+    return problem(`${name} cannot fail over: ${preview.noPoint}`);
   const needsFromOption = isReversed(facts.scenario) && options.from === undefined && mayServe(preview);
   const unverified = unverifiedData(facts.scenario);
   const lines = [
@@ -34,6 +37,9 @@ export function confirmFailover(
   progressPrinter(options.output, cli)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
   return promptForName(name, 'fail over', options, cli);
 }
+
+const isFailoverUnfinished = ({ scenario: { status } }: ScenarioFacts): boolean =>
+  status.attemptedPlacement !== undefined || status.placement?.state === 'Partial';
 
 const mayServe = ({ source }: FailoverPreview): boolean => source === 'Serves' || source === 'Unknown';
 

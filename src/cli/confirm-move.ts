@@ -19,7 +19,7 @@ export async function confirmMove(
   cli: CliContext,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
-  const preview = previewMove(facts);
+  const preview = previewMove(facts, options.skipPreflight);
   const obstacle = checkDirection(kind, options.from, preview) ?? preview.blocker;
   if (obstacle !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${obstacle}`);
   const lines = ['the application is DOWN during the move', ...preview.consequences];

@@ -98,6 +98,10 @@ export const addMoveCommands: AddCommand = (program, cli, ended) => {
   const add = (kind: PlannedKind, where: string): Command =>
     withYesOption(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], cli)
       .description(`Move the application ${where} without data loss; it is down during the move`)
+      .option(
+        '--skip-preflight',
+        'move even if captures, DNS or the dry run in the target region show problems',
+      )
       .action(async (scenario: string, options: StartOptions & YesOption) => {
         const request = executionRequest(scenario, kind, options);
         ended(await startFor(request, options, cli, (facts) => confirmMove(kind, facts, options, cli)));

@@ -1,9 +1,10 @@
-/** Follows an execution until it finishes, printing a line for each finished step. */
+/** Follows an execution until it finishes, printing a line for each finished step and for each step that is waiting. */
+
 import type { StepStatus } from '../api/v1alpha1/dr-execution.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { describeStep } from '../domain/execution/step-kinds.ts';
 import { spanOf } from '../domain/execution/step-span.ts';
-import { elapsed, seconds } from '../domain/time.ts';
+import { elapsed, seconds, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { CliContext } from './context.ts';
@@ -13,6 +14,10 @@ import type { ScenarioKey } from './read-scenario.ts';
 import { line } from './terminal-escape.ts';
 
 const POLL_INTERVAL = seconds(1);
+/** Most steps finish sooner, and need no line of their own. */
+const WAITING_AFTER = seconds(5);
+/** Progress figures change with every poll. */
+const WAITING_REPEAT = seconds(15);
 
 export type Followed =
   | { readonly kind: 'ended'; readonly execution: ReadExecution }
@@ -32,6 +37,7 @@ export async function follow(
   print: (text: string) => void,
 ): Promise<Followed> {
   const printedSteps = new Set<string>();
+  const waitingLines = createWaitingLines(clock);
   let lastLine = '';
   const printIfChanged = (text: string): void => {
     if (text !== lastLine) print(`${text}\n`);
@@ -52,6 +58,15 @@ export async function follow(
           print(`${stepLine(step)}\n`);
         }
         if (hasEnded(execution)) return { kind: 'ended', execution };
+        for (const text of waitingLines(steps)) print(`${text}\n`);
+        // A paused execution, or one that waits for approval of its DNS switch, has no running step.
+        if (
+          steps.length > 0 &&
+          message !== undefined &&
+          message !== '' &&
+          steps.every(({ phase }) => phase !== 'Running')
+        )
+          printIfChanged(line(message));
       }
       await clock.sleep(POLL_INTERVAL, signal);
     }
@@ -59,6 +74,24 @@ export async function follow(
     if (signal.aborted) return { kind: 'left' };
     throw error;
   }
+}
+
+/** Returns a function that lists the steps whose reason for waiting is new. */
+function createWaitingLines(clock: CliContext['clock']): (steps: readonly StepStatus[]) => readonly string[] {
+  const known = new Map<string, { readonly printAt: number; readonly message?: string }>();
+  return (steps) =>
+    steps.flatMap((step) => {
+      if (step.phase !== 'Running') return [];
+      const now = clock.tick();
+      const last = known.get(step.id) ?? { printAt: now + WAITING_AFTER };
+      known.set(step.id, last);
+      const { message = 'in progress' } = step;
+      if (now < last.printAt || message === last.message) return [];
+      known.set(step.id, { printAt: now + WAITING_REPEAT, message });
+      return [
+        `${toRfc3339(clock.now()).slice(11, 19)}  ${line(describeStep(step))}: waiting: ${line(message)}`,
+      ];
+    });
 }
 
 async function readOrRetry(

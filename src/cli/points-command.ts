@@ -23,7 +23,7 @@ const POINTS = resourceOf(recoveryPointKind);
 interface PointLine
   extends Pick<
     RecoveryPointStatus,
-    'sequence' | 'verifiedAt' | 'provenAt' | 'data' | 'bytes' | 'size' | 'missing' | 'sourceRegion'
+    'sequence' | 'verifiedAt' | 'provenAt' | 'data' | 'bytes' | 'size' | 'missing' | 'damage' | 'sourceRegion'
   > {
   readonly name: string;
   readonly capturedAt: string;
@@ -68,12 +68,26 @@ async function pointsOf(
       bytes,
       size,
       missing,
+      damage,
       sourceRegion,
     } = parsed.status;
     const kept = parsed.spec.keep === undefined ? {} : { kept: parsed.spec.keep };
     const { name } = object.metadata;
     return [
-      { name, capturedAt, sequence, verifiedAt, provenAt, data, bytes, size, missing, sourceRegion, ...kept },
+      {
+        name,
+        capturedAt,
+        sequence,
+        verifiedAt,
+        provenAt,
+        data,
+        bytes,
+        size,
+        missing,
+        damage,
+        sourceRegion,
+        ...kept,
+      },
     ];
   });
   return newestFirst(lines);
@@ -99,7 +113,7 @@ function pointsText(points: readonly PointLine[], now: Instant): string {
     since(point.provenAt, now),
     point.data ?? '-',
     point.size ?? '-',
-    point.missing === true ? 'incomplete or missing in the store' : line(point.kept ?? ''),
+    point.missing === true ? 'incomplete or missing in the store' : line(point.damage ?? point.kept ?? ''),
   ]);
   const titles = ['POINT', ...from('FROM'), 'AGE', 'VERIFIED', 'PROVEN', 'DATA', 'SIZE', 'KEPT'];
   return `${table([titles, ...rows]).join('\n')}\n`;

@@ -22,6 +22,7 @@ export interface StartOptions extends AnswerOptions {
   readonly reason?: string;
   readonly point?: string;
   readonly from?: string;
+  readonly skipPreflight?: boolean;
   /** False with `--no-wait`. */
   readonly wait: boolean;
 }
@@ -40,12 +41,13 @@ export const progressPrinter = (
 export const executionRequest = (
   scenario: string,
   kind: ExecutionRequest['kind'],
-  { reason, point, from }: StartOptions,
+  { reason, point, from, skipPreflight }: StartOptions,
 ): ExecutionRequest => ({
   scenario,
   kind,
   ...(reason === undefined ? {} : { reason }),
   ...(from === undefined ? {} : { from }),
+  ...(skipPreflight === true && { skipPreflight }),
   ...(point === undefined ? {} : { recoveryPoint: point }),
 });
 

@@ -1,7 +1,8 @@
 /** Extracts from a RegionHealth the facts that decisions about scenarios and executions need. */
+
 import type { RegionHealthSpec, RegionHealthStatus } from '../api/v1alpha1/region-health.ts';
-import { findCondition } from '../domain/conditions.ts';
 import type { RegionFacts } from '../domain/execution/admit.ts';
+import { isUnused } from '../domain/health/takeover.ts';
 import { fromRfc3339 } from '../domain/time.ts';
 
 /**
@@ -17,7 +18,7 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     failingSince: parseInstant(failingSince),
     lastServed: parseInstant(lastServedAt),
     withheld,
-    isUnproven: findCondition(status.conditions ?? [], 'Healthy')?.reason === 'NoProbePassedYet',
+    isUnproven: isUnused(status),
     message,
     access: spec?.access,
   };

@@ -127,3 +127,17 @@ test.each([
   const problem = accessProblem(spec({ store }), { ...facts, policy }) ?? 'allowed';
   expect(problem).toMatch(isAllowed ? /^allowed$/ : /access\.stores/);
 });
+
+test.each([
+  { http: { service: 'kube-system/dns:80' } },
+  { exec: { namespace: 'kube-system', podSelector: { app: 'dns' }, command: ['id'] } },
+  { job: { fromCronJob: 'kube-system/dns' } },
+])('a check that runs in production needs the permission for hooks in its namespace: %j', (action) => {
+  const withCheck = (beforeDNS: boolean) =>
+    drScenarioSpec.parse({ ...spec(), verification: { checks: [{ name: 'c', beforeDNS, ...action }] } });
+  const ownOnly = { ...facts, recovery: rules({ ...team, into: ['shop'], hooks: true }) };
+
+  expect(accessProblem(withCheck(true), ownOnly)).toContain('into: [kube-system], hooks: true');
+  expect(accessProblem(withCheck(true), facts)).toBeUndefined();
+  expect(accessProblem(withCheck(false), ownOnly)).toBeUndefined();
+});

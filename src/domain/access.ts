@@ -64,6 +64,9 @@ export function accessProblem(
     problemIn(spec.recovery.region, namespace, recovery ?? byDefault, [
       ...spec.resources.namespaces.map((name) => namespaceRequest(renamed(name), 'into')),
       ...hookRequests(true, renamed, 'into'),
+      ...spec.verification.checks
+        .filter(({ beforeDNS }) => beforeDNS === true)
+        .map((check) => checkRequest(renamed(namespaceOfCheck(check)))),
       ...(isPatching ? [PATCH] : []),
     ]),
     storeProblem(spec.replication.store, policy.stores),
@@ -110,6 +113,15 @@ const hookRequest = (name: string, field: 'namespaces' | 'into'): AccessRequest 
   isGranted: (rule) => rule.hooks && covers(rule[field], name),
   missing: `${field}: [${name}], hooks: true`,
 });
+
+/** A check with `beforeDNS` runs against production, so it needs the same permission as a hook. */
+const checkRequest = (name: string): AccessRequest => ({
+  ...hookRequest(name, 'into'),
+  what: `run checks with beforeDNS in the namespace ${name}`,
+});
+
+const namespaceOfCheck = ({ http, exec, job }: DRScenarioSpec['verification']['checks'][number]): string =>
+  exec?.namespace ?? (http?.service ?? job?.fromCronJob)?.split('/')[0] ?? '';
 
 /** Patches can modify cluster-scoped objects and create Pods that the source cluster would not admit. */
 const PATCH: AccessRequest = {

@@ -7,6 +7,7 @@ import { arrayAt, fieldsAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { distinctName } from '../api/ownership.ts';
 import type { CheckSpec } from '../api/v1alpha1/dr-scenario-verification.ts';
+import { checkTimeout } from '../domain/dr-test/check-timeout.ts';
 import { formatDuration, type Millis, millis, seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
@@ -21,6 +22,8 @@ export interface CheckContext {
   readonly namespaceOf: (namespace: string) => string;
   /** Returns a restored object by its refKey in the DR test. */
   readonly object: (key: string) => KubeObject | undefined;
+  /** Set in a production namespace, where the Job of an earlier run may still exist. It identifies this run. */
+  readonly productionRun?: string;
 }
 
 export type CheckResult =
@@ -45,7 +48,7 @@ export function runCheck(
   const { http, exec, job } = check;
   if (http !== undefined) return request(http, timeout, place, signal);
   if (exec !== undefined) return command(exec, timeout, place, signal);
-  if (job !== undefined) return runJob(job, check.name, place, signal);
+  if (job !== undefined) return runJob(job, check, place, signal);
   return Promise.resolve({ kind: 'bad', message: 'the check has no action: set http, exec or job' });
 }
 
@@ -135,11 +138,12 @@ async function command(
 }
 
 const NAME_LIMIT = 63;
+const PRODUCTION_JOB_TTL_SECONDS = 3600;
 
 async function runJob(
   { fromCronJob }: NonNullable<CheckSpec['job']>,
-  check: string,
-  { target, namespaceOf, object }: CheckContext,
+  check: CheckSpec,
+  { target, namespaceOf, object, productionRun }: CheckContext,
   signal: AbortSignal,
 ): Promise<CheckResult> {
   const { namespace: there, name: cronJob } = parseReference(fromCronJob);
@@ -150,11 +154,25 @@ async function runJob(
       kind: 'bad',
       message: `the recovery point has no CronJob ${fromCronJob}: correct job.fromCronJob`,
     };
-  const name = distinctName('antipode-check', [check], NAME_LIMIT);
+  const name = distinctName(
+    'antipode-check',
+    productionRun === undefined ? [check.name] : [check.name, productionRun],
+    NAME_LIMIT,
+  );
   const job = await getOne(target, { group: 'batch', kind: 'Job' }, { namespace, name }, signal);
   if (job === undefined) {
     const metadata = { namespace, name };
-    const newJob = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: template['spec'] };
+    // Nothing cleans up a production namespace, and after a rollback the Job must not keep running there.
+    const expiry = productionRun !== undefined && {
+      activeDeadlineSeconds: Math.ceil(checkTimeout(check) / 1000),
+      ttlSecondsAfterFinished: PRODUCTION_JOB_TTL_SECONDS,
+    };
+    const newJob = {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata,
+      spec: { ...fieldsAt(template, 'spec'), ...expiry },
+    };
     await createIfAbsent(newJob, target, signal);
   }
   const ended = arrayAt(job, 'status', 'conditions').find(

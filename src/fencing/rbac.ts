@@ -40,13 +40,18 @@ async function missingIn(cluster: Cluster, signal: AbortSignal): Promise<string 
   return undefined;
 }
 
-async function isAllowed(
+/** @throws KubeError */
+export async function isAllowed(
   cluster: Cluster,
   verb: string,
-  { group, resource }: ResourceType,
+  {
+    group,
+    resource,
+    subresource,
+  }: Pick<ResourceType, 'group' | 'resource'> & { readonly subresource?: string },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const spec = { resourceAttributes: { verb, group, resource } };
+  const spec = { resourceAttributes: { verb, group, resource, subresource } };
   const review = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SelfSubjectAccessReview',

@@ -111,6 +111,8 @@ export const isCheck = ({ kind }: Pick<ReportStep, 'kind'>): boolean => kind ===
 
 const RESULTS: Readonly<Record<string, ReportCheck['result']>> = { Succeeded: 'Passed', Failed: 'Failed' };
 
+const CONDITION_RESULTS = { True: 'Passed', False: 'Failed', Unknown: 'Unknown' } as const;
+
 function checksOf({ plan, steps = [], conditions = [] }: DRExecutionStatus): ReportCheck[] {
   const serving = findCondition(conditions, 'Serving');
   const point = plan && {
@@ -125,7 +127,7 @@ function checksOf({ plan, steps = [], conditions = [] }: DRExecutionStatus): Rep
       : [
           {
             name: 'Users are served',
-            result: serving.status === 'True' ? ('Passed' as const) : ('Failed' as const),
+            result: CONDITION_RESULTS[serving.status],
             message: serving.message,
           },
         ]),

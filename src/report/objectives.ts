@@ -1,7 +1,9 @@
 /** Compares an execution's results with the scenario's RPO and RTO. Pure. */
+
 import type { DRExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import { counted } from '../domain/counted.ts';
 import { isInPlaceRestore } from '../domain/execution/plan-kind.ts';
+import { isKnownToRunPods } from '../domain/execution/workload-evidence.ts';
 import { emptyVolumeCount, isLossGrowing } from '../domain/stored-text.ts';
 import { parseDuration } from '../domain/time.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
@@ -22,7 +24,10 @@ export function objectivesOf({
   const isRestored =
     plan.drill !== undefined && steps.every((step) => step.kind !== 'Restore' || step.phase === 'Succeeded');
   const isComplete = phase === 'Succeeded' || isRestored;
-  return { rpo: rpoOf(objectives.rpo, report), rto: rtoOf(objectives.rto, report, isComplete) };
+  const rto = rtoOf(objectives.rto, report, isComplete);
+  const isUnfounded = rto.result === 'Met' && !isKnownToRunPods(plan, steps);
+  const why = 'nothing shows that a Pod of the application ran';
+  return { rpo: rpoOf(objectives.rpo, report), rto: isUnfounded ? { ...rto, result: 'Unknown', why } : rto };
 }
 
 function rpoOf(target: string, report: Report): ReportObjective {

@@ -162,6 +162,7 @@ function depsOf(objective: Cluster, recovery: Cluster, engine: Engine, point: Op
     clusters: { objective, region: () => ({ kind: 'available', cluster: recovery }) },
     engine: () => withPoint,
     storePlace: () => ({ filesystem: { path: '/nowhere' } }),
+    store: unexpected,
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),

@@ -46,6 +46,8 @@ export interface TestRegion {
   controlPlane: ControlPlaneMode;
   /** The number of ready nodes in each zone, out of three. */
   readonly ready: Map<string, number>;
+  /** Whether the cluster has application Pods. */
+  hasPods: boolean;
   /** Names of probes that are refused. */
   readonly refusing: Set<string>;
   readonly cluster: Cluster;
@@ -56,6 +58,8 @@ export interface TestRegion {
 export function testRegion(name: string, region: string, zones: readonly string[]): TestRegion {
   const nodes = (): KubeObject[] =>
     [...state.ready].flatMap(([zone, ready]) => [0, 1, 2].map((index) => node(region, zone, index < ready)));
+  const pods = (): KubeObject[] =>
+    state.hasPods ? [{ apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'shop', name: 'web' } }] : [];
   const answer = async <T>(value: () => T, signal: AbortSignal): Promise<T> => {
     state.inFlight += 1;
     try {
@@ -78,6 +82,7 @@ export function testRegion(name: string, region: string, zones: readonly string[
   const state: TestRegion = {
     controlPlane: 'up',
     ready: new Map(zones.map((zone) => [zone, 3])),
+    hasPods: true,
     refusing: new Set(),
     inFlight: 0,
     cluster: partialCluster(name, {
@@ -87,7 +92,8 @@ export function testRegion(name: string, region: string, zones: readonly string[
           signal,
         ),
       raw: (_path, signal) => answer(() => 'ok', signal),
-      list: (_type, _options, signal) => answer(() => ({ items: nodes(), resourceVersion: '1' }), signal),
+      list: ({ kind }, _options, signal) =>
+        answer(() => ({ items: kind === 'Pod' ? pods() : nodes(), resourceVersion: '1' }), signal),
       informer: () => informer,
     }),
   };

@@ -139,12 +139,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.scenario }} is not protected in its new region"
-          description: "Nothing has been replicated since the application moved. Replication is reversed once the previous region is fenced. Run kubectl dr status: the Fenced condition shows what it is waiting for."
+          description: "Nothing has been replicated since the application moved. Run kubectl dr status to see why replication has not been reversed."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeUnprotectedAfterFailover.md
       # States that need an administrator alert after 5 minutes, others after an hour. A running execution controls the fences.
       - record: antipode:scenario_closing
         expr: |
-          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent"})
+          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed"})
           unless max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Closable", status="False"})
       - alert: AntipodeRegionNotClosed
         expr: |

@@ -106,6 +106,15 @@ rules:
     resources: [services/proxy, pods/exec]
     verbs: [get, create, update, delete]
   {{- end }}
+  {{- if .Values.recovery.moveChecks }}
+  # For checks with beforeDNS, which query Services and run commands in production namespaces.
+  - apiGroups: [""]
+    resources: [services/proxy]
+    verbs: [get, create, update, patch, delete]
+  - apiGroups: [""]
+    resources: [pods/exec]
+    verbs: [get, create]
+  {{- end }}
   # The OwnerReferencesPermissionEnforcement admission plugin (enabled on OpenShift, for example) requires this
   # to create objects with blockOwnerDeletion. Kubernetes serves nothing at this path.
   - apiGroups: ["*"]

@@ -32,6 +32,7 @@ metadata:
 spec:
   policyName: {{ $name }}-removes-tests-only
   validationActions: [Deny]
+{{- if not .Values.recovery.moveChecks }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -66,4 +67,5 @@ metadata:
 spec:
   policyName: {{ $name }}-asks-tests-only
   validationActions: [Deny]
+{{- end }}
 {{- end }}

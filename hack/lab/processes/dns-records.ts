@@ -18,16 +18,18 @@ export async function seedRecord(
   record: { readonly hostname: string; readonly address: string; readonly owner: string },
 ): Promise<void> {
   const ownership = `heritage=external-dns,external-dns/owner=${record.owner},external-dns/resource=service/elsewhere/foreign`;
-  await put(dns.etcd, recordKey(record.hostname), {
-    host: record.address,
-    ttl: TTL_SECONDS,
-    targetstrip: EXTRA_PARTS,
-  });
-  await put(dns.etcd, recordKey(`a-${record.hostname}`), {
-    text: `"${ownership}"`,
-    ttl: TTL_SECONDS,
-    targetstrip: EXTRA_PARTS,
-  });
+  await addRecord(dns, record.hostname, { address: record.address });
+  await addRecord(dns, `a-${record.hostname}`, { text: `"${ownership}"` });
+}
+
+/** Writes an A or a TXT record. */
+export async function addRecord(
+  dns: { readonly etcd: string },
+  hostname: string,
+  value: { readonly address: string } | { readonly text: string },
+): Promise<void> {
+  const content = 'address' in value ? { host: value.address } : value;
+  await put(dns.etcd, recordKey(hostname), { ...content, ttl: TTL_SECONDS, targetstrip: EXTRA_PARTS });
 }
 
 /** Returns the etcd key of a record that the lab seeds. */

@@ -19,7 +19,7 @@ const rule = z.object({
   hooks: z
     .boolean()
     .default(false)
-    .describe('Whether their hooks may run commands in the Pods of those namespaces.'),
+    .describe('Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.'),
   patches: z
     .boolean()
     .default(false)

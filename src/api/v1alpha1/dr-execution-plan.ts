@@ -25,6 +25,19 @@ export const plan = z.object({
   pointUnproven: messageText
     .optional()
     .describe('Warning for a recovery point that this scenario has not verified against the source.'),
+  damagedPoints: z
+    .array(objectName)
+    .max(100)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('Newer recovery points that were skipped because they are damaged.'),
+  noWorkloads: z
+    .literal(true)
+    .optional()
+    .describe('No restored workload has replicas, so readiness does not show that any Pod runs.'),
+  checks: frozenVerification.shape.checks
+    .optional()
+    .describe('For a Switchover or Failback: the checks that must pass before DNS is switched.'),
   store: store
     .unwrap()
     .optional()

@@ -20,7 +20,7 @@ const { exclude } = resources.shape;
 /** CEL rule that makes every field except `control` immutable. */
 const UNCHANGED = [
   ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
-  ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from'].map(
+  ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from', 'skipPreflight'].map(
     (field) =>
       `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   ),
@@ -42,7 +42,7 @@ export const drExecutionSpec = z
     recoveryPoint: pointName
       .default('latest')
       .describe(
-        'Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After a mass deletion, a Restore uses the last point that has the deleted objects.',
+        'Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.',
       ),
     leaveOut: exclude.describe(
       'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
@@ -50,6 +50,12 @@ export const drExecutionSpec = z
     objects: exclude.describe(
       "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces and PVCs are never changed.",
     ),
+    skipPreflight: z
+      .boolean()
+      .optional()
+      .describe(
+        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it.',
+      ),
     approval: z
       .literal('Required')
       .optional()

@@ -107,6 +107,12 @@ export const dns = z
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe("DNS servers to query, as `host:port`. Default: the zone's NS records."),
+    registry: z
+      .enum(['TXT', 'Other'])
+      .optional()
+      .describe(
+        'Where external-dns records ownership. TXT (default): Antipode checks that each record has an ownership record. Other: you confirm that external-dns owns the records, because it uses another registry or encrypts its TXT records.',
+      ),
     txtPrefix: txtAffix('txt-prefix'),
     txtSuffix: txtAffix('txt-suffix'),
     txtWildcardReplacement: txtAffix('txt-wildcard-replacement'),

@@ -1,5 +1,7 @@
 /** `spec.failover` of a DRScenario: what starts a failover, and the safety limits. */
+
 import { z } from 'zod';
+import { objectName } from './common.ts';
 import { durationText } from './text.ts';
 
 export const priority = z
@@ -37,7 +39,15 @@ export const failover = z
       .enum(['Automatic', 'Manual'])
       .optional()
       .describe(
-        'Automatic (default): replication is reversed once the previous region is fenced. Manual: it is not reversed until you set this to Automatic.',
+        'Automatic (default): replication is reversed once the previous region is fenced, or at once if it is unreachable. Manual: it is not reversed until you set this to Automatic.',
+      ),
+    retiredRegions: z
+      .array(objectName)
+      .max(16)
+      .optional()
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .describe(
+        'Former regions of this scenario in which you guarantee that the application cannot run again. Antipode stops trying to fence them.',
       ),
     keepDivergence: durationText('1s')
       .optional()

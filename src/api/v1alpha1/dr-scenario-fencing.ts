@@ -1,6 +1,8 @@
 /** Fencing status of a DRScenario: the fences, and the previous region's unreplicated changes. */
+
 import { z } from 'zod';
 import { messageText, objectName, timestamp } from './common.ts';
+import { MAX_EARLIER_REGIONS } from './placement.ts';
 
 const fence = z.object({
   region: objectName.describe('Name of a RegionHealth.'),
@@ -19,7 +21,7 @@ const fence = z.object({
 export type FenceStatus = z.infer<typeof fence>;
 export const fencesStatus = z
   .array(fence)
-  .max(4)
+  .max(MAX_EARLIER_REGIONS + 4)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['region'] });
 
 export const MAX_LISTED_CHANGES = 32;

@@ -19,6 +19,8 @@ export const notifyEvent = z.enum([
   'FailoverEnded',
   'RPOMissed',
   'ProofFailed',
+  'ActionRequired',
+  'QuorumLost',
 ]);
 export type NotifyEvent = z.infer<typeof notifyEvent>;
 

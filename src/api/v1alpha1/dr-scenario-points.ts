@@ -1,6 +1,7 @@
 /** Recovery points as listed in the status of a DRScenario. */
+
 import { z } from 'zod';
-import { objectName, timestamp } from './common.ts';
+import { messageText, objectName, timestamp } from './common.ts';
 import { store } from './dr-scenario-store.ts';
 
 export const pointStatus = z.object({
@@ -21,6 +22,14 @@ export const pointStatus = z.object({
       'The last time the source was confirmed to match this point. It advances while the source is unchanged.',
     ),
   provenAt: timestamp.optional().describe('When a DR test of this point last succeeded.'),
+  damage: messageText
+    .optional()
+    .describe('Why the stored point failed a later integrity check. It no longer counts as verified.'),
+  sourceCluster: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('UID of the cluster that the point was captured from.'),
   objects: z.int().describe('Number of objects.'),
   bytes: z.int().describe('Size in the store, in bytes.'),
   digest: z.string().max(80).describe('Digest of the manifest, `sha256:<hex>`.'),

@@ -58,7 +58,11 @@ const http = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Request headers.'),
-  body: z.string().max(65_536).optional().describe('Request body. It is never sent to production.'),
+  body: z
+    .string()
+    .max(65_536)
+    .optional()
+    .describe('Request body. It is sent to production only with `beforeDNS`.'),
   expect: z
     .object({
       status: z
@@ -110,6 +114,12 @@ const check = z
     http: http.optional().describe('Sends an HTTP request to a Service.'),
     exec: exec.optional().describe('Runs a command in a Pod.'),
     job: job.optional().describe('Runs a Job.'),
+    beforeDNS: z
+      .boolean()
+      .optional()
+      .describe(
+        'Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.',
+      ),
     timeout: durationText('1s').default('30s').describe('How long to wait for the check to pass.'),
   })
   .meta({

@@ -1,4 +1,5 @@
 /** DRScenario: what to protect, in which regions and with which objectives, and the current state of protection. */
+
 import { z } from 'zod';
 import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
@@ -14,7 +15,7 @@ import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
 import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
 import type { KindDefinition } from './kind-definition.ts';
-import { placement } from './placement.ts';
+import { attemptedPlacement, placement } from './placement.ts';
 import { durationText } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
@@ -70,6 +71,7 @@ export const drScenarioStatus = z.object({
   placement: placement
     .optional()
     .describe('Where the last failover, switchover or failback placed the application.'),
+  attemptedPlacement: attemptedPlacement.optional(),
   gates: fencesStatus.optional().describe('State of the fence in each region.'),
   divergence: divergenceStatus
     .optional()
@@ -144,6 +146,7 @@ export const drScenarioStatus = z.object({
       at: timestamp.describe('When the test finished.'),
       execution: objectName.describe('Name of the DRExecution.'),
       recoveryPoint: objectName.describe('The recovery point that was tested.'),
+      region: objectName.optional().describe('The region that it was restored in.'),
     })
     .optional()
     .describe('The last successful DR test.'),

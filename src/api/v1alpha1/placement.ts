@@ -60,6 +60,15 @@ const reversed = z
   .describe('Present while replication is reversed.');
 export type Reversed = z.infer<typeof reversed>;
 
+export const MAX_EARLIER_REGIONS = 12;
+
+const earlier = z
+  .array(side)
+  .max(MAX_EARLIER_REGIONS)
+  .meta(ATOMIC)
+  .optional()
+  .describe('Regions that earlier moves left and that have been neither fenced nor retired.');
+
 export const placement = z.object({
   epoch,
   state: z
@@ -73,6 +82,7 @@ export const placement = z.object({
   startedAt: timestamp.describe('The earliest time the application may have run in the active region.'),
   active: side.describe('The active region.'),
   left: side.optional().describe('The region that is kept fenced, if any.'),
+  earlier,
   departure: departure.optional(),
   closedAt: timestamp
     .optional()
@@ -82,6 +92,13 @@ export const placement = z.object({
 });
 export type Placement = z.infer<typeof placement>;
 
+export const attemptedPlacement = placement
+  .pick({ epoch: true, execution: true, startedAt: true, active: true, left: true, earlier: true })
+  .describe(
+    'The target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.',
+  );
+export type AttemptedPlacement = z.infer<typeof attemptedPlacement>;
+
 export const move = z.object({
   epoch,
   from: side.describe('The region that the application leaves.'),
@@ -89,6 +106,12 @@ export const move = z.object({
   planned: flag.describe(
     'A Switchover or Failback: the source is fenced first, and a failure is rolled back.',
   ),
+  earlier,
+  unsettledSince: timestamp
+    .optional()
+    .describe(
+      'When the application left the target region, if its unreplicated changes there are not recorded yet.',
+    ),
   closable: flag.describe('Antipode is permitted to fence the region that the application leaves.'),
   returns: flag.describe(
     'The application ran in the target region before, so its leftover objects are replaced.',

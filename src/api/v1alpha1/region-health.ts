@@ -34,6 +34,13 @@ const probe = z
     zone: labelValue
       .optional()
       .describe('The zone that this probe checks. If absent, it checks the whole region.'),
+    scenario: z
+      .string()
+      .max(317)
+      .optional()
+      .describe(
+        'The DRScenario, as `namespace/name`, whose application answers this probe. While it is fenced in this region, a failing probe does not make the region Degraded. Default: this applies only if every scenario in the region is fenced.',
+      ),
     http: httpProbe.optional().describe('An HTTP request.'),
     tcp: tcpProbe.optional().describe('A TCP connection.'),
   })

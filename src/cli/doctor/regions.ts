@@ -25,6 +25,7 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   ObserverIsolated: 'check the network of the objective cluster',
   TooFewObservers: 'fix the observers named in the message; until then, failover must be started manually',
   WaitingForObservers: 'run doctor again in a moment',
+  ScaledToZero: 'run a DR test to check that its autoscaler adds nodes',
   NoProbePassedYet: 'correct the probe, or deploy the endpoint that it checks',
 };
 

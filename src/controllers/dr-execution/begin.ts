@@ -6,12 +6,17 @@
  * Reads that outlast a pass continue in the background. Until they finish, the execution stays Pending and every
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
+
 import { isTransientRefusal, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import { moves } from '../../domain/execution/move-kinds.ts';
 import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { reduce } from '../../domain/execution/reducer.ts';
+import { firstFew } from '../../domain/first-few.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
-import { millis, seconds } from '../../domain/time.ts';
+import type { Millis } from '../../domain/time.ts';
+import { elapsed, fromRfc3339, millis, parseDuration, seconds } from '../../domain/time.ts';
 import { after, done, type Key, type Next } from '../../kube/reconciler.ts';
+import { PointDamagedError } from '../../replication/engine.ts';
 import { hasFinalizer } from '../fencing-finalizer.ts';
 import { decideAdmission } from './admission.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
@@ -20,6 +25,7 @@ import { type Execution, gather } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
 import { addMoveFinalizers } from './move/finalizers.ts';
 import { readPoint, reasonOf, waitingToRead } from './open-point.ts';
+import type { Admitted } from './plan-execution.ts';
 import { type Planned, planExecution } from './plan-execution.ts';
 import { requestOf } from './running-status.ts';
 import { publish } from './status.ts';
@@ -43,6 +49,10 @@ export async function beginExecution(
   const world = await gatherAdmission(execution, deps, signal);
   const decision = waitIfTransient(
     world,
+    elapsed(
+      fromRfc3339(execution.object.metadata.creationTimestamp ?? '') ?? world.facts.now,
+      world.facts.now,
+    ),
     await admitAndPlan(world, execution, cache, deps, signal).catch(classifyError),
   );
   const now = deps.clock.now();
@@ -106,8 +116,49 @@ async function admitAndPlan(
 ): Promise<Decision> {
   if (execution.spec.control?.cancelled === true)
     return refuse('Cancelled', 'the execution was cancelled before it started; nothing was changed');
-  const admitted = await decideAdmission(world, execution, cache, deps, signal);
-  if (admitted.kind !== 'admitted') return admitted;
+
+  for (;;) {
+    const known = withDamaged(world, [...cache.damaged.keys()]);
+    const admitted = await decideAdmission(known, execution, cache, deps, signal);
+    if (admitted.kind === 'refused' && cache.damaged.size > 0) return afterDamage(admitted, cache);
+    if (admitted.kind !== 'admitted') return admitted;
+    try {
+      return await readAndPlan(known, admitted, execution, cache, deps, signal);
+    } catch (error) {
+      if (!(error instanceof PointDamagedError) || !mayFallBack(execution)) throw error;
+      deps.log.warn({ execution: execution.name, point: admitted.point.name }, error.message);
+      cache.damaged.set(admitted.point.name, error.message);
+    }
+  }
+}
+
+/** A DR test exists to find damage, and a user who names a point wants that one. */
+const mayFallBack = ({ spec }: Execution): boolean => moves(spec.kind) && spec.recoveryPoint === 'latest';
+
+const withDamaged = (world: AdmissionWorld, damaged: readonly string[]): AdmissionWorld => ({
+  ...world,
+  facts: { ...world.facts, scenario: world.facts.scenario && { ...world.facts.scenario, damaged } },
+});
+
+/** Names the damage as the cause. The next attempt reads those points again, because they may have been repaired. */
+function afterDamage(refusal: Refusal, cache: Cache): Refusal {
+  const { damaged } = cache;
+  cache.damaged = new Map();
+  if (refusal.rule !== 'NoVerifiedRecoveryPoint' && refusal.rule !== 'MaxDataLoss') return refusal;
+  const alternative =
+    refusal.rule === 'MaxDataLoss' ? refusal.message : 'no other verified recovery point is intact';
+  return refuse('RecoveryPointDamaged', `${firstFew([...damaged.values()], 2, '; ')}; ${alternative}`);
+}
+
+/** @throws the errors that `classifyError` handles */
+async function readAndPlan(
+  world: AdmissionWorld,
+  admitted: Admitted,
+  execution: Execution,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Decision> {
   const queued = deps.turns?.requestPreparation(execution, world.facts);
   if (queued !== undefined) return queued;
   const { spec, point } = admitted;
@@ -139,9 +190,21 @@ function classifyError(error: unknown): Waiting | Refusal {
     : refuse(reason, message);
 }
 
-/** An automatic execution waits for a transient condition to clear instead of being refused. */
-function waitIfTransient({ facts }: AdmissionWorld, decision: Decision): Decision {
-  if (decision.kind !== 'refused' || !isTransientRefusal(facts, decision)) return decision;
+/**
+ * An automatic execution waits for a transient condition to clear instead of being refused. A planned move waits for
+ * the operator's own work, but only for `failover.stepTimeout`, so that it does not start when nobody expects it.
+ */
+function waitIfTransient({ facts }: AdmissionWorld, age: Millis, decision: Decision): Decision {
+  if (decision.kind !== 'refused') return decision;
+  const timeout = parseDuration(facts.scenario?.acceptedSpec?.failover.stepTimeout ?? '') ?? 0;
+  if (decision.isTemporary === true && age < timeout)
+    return {
+      kind: 'waiting',
+      reason: decision.rule,
+      message: `waiting: ${decision.message}`,
+      retryAfter: seconds(1),
+    };
+  if (!isTransientRefusal(facts, decision)) return decision;
   const { rule: reason, message } = decision;
   const retryAfter = reason === 'RecoveryPointDamaged' ? DAMAGED_RETRY_INTERVAL : RETRY_INTERVAL;
   return { kind: 'waiting', reason, message, retryAfter };

@@ -333,7 +333,7 @@ describe('an automatic failover', () => {
 
     const damaged = {
       phase: 'Pending',
-      message: 'recovery point point-1: it is not there',
+      message: 'recovery point point-1: it is not there; no other verified recovery point is intact',
       conditions: [{ reason: 'RecoveryPointDamaged' }],
     };
     expect(await operator.during(seconds(20))).toMatchObject(damaged);

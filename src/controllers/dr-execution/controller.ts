@@ -10,6 +10,7 @@
  * If the process is killed at any point, its successor finds every step that may have had an effect marked
  * Running, and runs it again.
  */
+
 import { drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { refuse } from '../../domain/execution/admit.ts';
 import { reduce, runningSteps } from '../../domain/execution/reducer.ts';
@@ -27,6 +28,7 @@ import { exclusively } from './exclusively.ts';
 import { handOverFields } from './field-ownership.ts';
 import { type Execution, gather, type RunningWorld, regionFacts, type World } from './gather.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
+import { failIfTargetLost } from './move/target-lost.ts';
 import { isPaused, requestOf } from './running-status.ts';
 import { readOnChange } from './scenario-of.ts';
 import { publish } from './status.ts';
@@ -128,7 +130,8 @@ async function advance(
   }
   const due = dueSteps(runningSteps(world.steps), cache, deps.clock.tick());
   const acting = { ...world, acceptedSpec: scenario.spec };
-  const observations = await act(due, acting, cache, deps, signal);
+  const observations =
+    (await failIfTargetLost(due, world, deps, signal)) ?? (await act(due, acting, cache, deps, signal));
   const now = deps.clock.now();
   const ages = new Map(world.steps.map(({ id }) => [id, ageOf(cache, id, deps.clock.tick())]));
   const { control = {} } = execution.spec;

@@ -2,6 +2,7 @@
  * Computes the status of an execution when it is refused, waits, starts or completes a pass. All decisions are made
  * here or in the reducer. Pure.
  */
+
 import { truncate } from '../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
@@ -14,6 +15,7 @@ import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/red
 import { type ExecutionReport, type ReportFacts, reportOf } from '../../domain/execution/report.ts';
 import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
 import { describeServing, servingOf } from '../../domain/execution/serving.ts';
+import { isKnownToRunPods } from '../../domain/execution/workload-evidence.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import {
@@ -117,9 +119,7 @@ export function nextStatus(
 ): DRExecutionStatus {
   const { generation } = execution;
   const outcome = outcomeOf(steps);
-  const serving = isMove(plan)
-    ? servingCondition(steps, plan.recoveryRegion, outcome.kind !== 'unfinished')
-    : undefined;
+  const serving = isMove(plan) ? servingCondition(steps, plan, outcome.kind !== 'unfinished') : undefined;
   const previous = execution.status.conditions ?? [];
   const status = {
     ...execution.status,
@@ -156,7 +156,7 @@ export function nextStatus(
     const update = condition('Complete', 'False', 'StepsFailed', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
-  const update = condition('Complete', 'True', ...describeSuccess(plan, report));
+  const update = condition('Complete', 'True', ...describeSuccess(plan, steps, report));
   const { message } = update;
   return { ...ended, phase: 'Succeeded', message, report, conditions: conditions(update) };
 }
@@ -173,9 +173,12 @@ function adviceAfter({ move, drill, recoveryPoint, recoveryRegion }: ExecutionPl
 
 function describeSuccess(
   plan: ExecutionPlan,
+  steps: readonly StepStatus[],
   { lost, took, warnings }: ExecutionReport,
 ): [DRExecutionReason, string] {
   const summary = `took ${took}; ${counted(warnings.length, 'warning')} in the report`;
+  if (plan.drill !== undefined && !isKnownToRunPods(plan, steps))
+    return ['NothingRan', `${plan.recoveryPoint} was restored in ${plan.recoveryRegion}, but ${NOTHING_RAN}`];
   if (plan.drill !== undefined) return ['Proven', describePassedTest(plan, plan.drill.checks.length, took)];
   if (plan.move?.planned === true)
     return ['Moved', `moved to ${plan.recoveryRegion}: lost ${lost}, ${summary}`];
@@ -185,6 +188,9 @@ function describeSuccess(
     `restored objects in ${plan.recoveryRegion} to their state ${lost} earlier: ${summary}`,
   ];
 }
+
+const NOTHING_RAN =
+  'nothing shows that a Pod of the application ran, so this is not a passed DR test. If an operator creates the Pods, list its kinds in verification.customResources and add a check to verification.checks';
 
 /** Reports only what was observed: without user-defined checks, that is readiness alone. */
 function describePassedTest(
@@ -202,10 +208,15 @@ function describePassedTest(
 /** Returns undefined while the outcome is still open. */
 function servingCondition(
   steps: readonly StepStatus[],
-  region: string,
+  plan: ExecutionPlan,
   isOver: boolean,
 ): ConditionUpdate | undefined {
+  const { recoveryRegion: region, recoveryPoint } = plan;
   const serving = servingOf(steps);
+  if (serving !== undefined && !isKnownToRunPods(plan, steps)) {
+    const message = `${recoveryPoint} has no workload with replicas, so it is unknown whether anything serves users: check the Pods in ${region}`;
+    return condition('Serving', 'Unknown', 'NoWorkloads', message);
+  }
   if (serving !== undefined)
     return condition('Serving', 'True', 'ApplicationServes', describeServing(serving, region));
   const message = `the application is not known to be serving traffic from ${region}`;
@@ -247,6 +258,8 @@ export function limitsOf(plan: ExecutionPlan): Limits {
   return {
     step: parseDuration(plan.stepTimeout) ?? minutes(5),
     dns: parseDuration(plan.dnsTimeout) ?? minutes(2),
-    check: millis(Math.max(0, ...(plan.drill?.checks ?? []).map(checkTimeout)) + CHECK_GRACE_PERIOD),
+    check: millis(
+      Math.max(0, ...(plan.drill?.checks ?? plan.checks ?? []).map(checkTimeout)) + CHECK_GRACE_PERIOD,
+    ),
   };
 }

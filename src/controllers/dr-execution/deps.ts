@@ -1,4 +1,5 @@
 /** The dependencies of the execution controller, and the in-memory state that it keeps between passes. */
+
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -16,9 +17,11 @@ import type { Cluster, Clusters } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
+import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { Engine, Imported, OpenPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
+import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
 import { type Watched } from '../notifications/audience.ts';
@@ -43,6 +46,7 @@ export interface ExecutionDeps {
   readonly engine: (spec: DRScenarioSpec) => Engine;
   /** Resolves the scenario's store with all defaults applied. The result is recorded in the plan. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
+  readonly store: (spec: DRScenarioSpec) => Store;
   readonly announcer: DnsPublisher;
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
@@ -76,6 +80,10 @@ export interface Cache {
   point: TransformedPoint | undefined;
   /** For a Restore: the keys of the objects that were requested by name. See RestoreOptions. */
   overwrites: ReadonlySet<string> | undefined;
+  /** Describes the damage of each recovery point that turned out to be damaged, by name, newest first. */
+  damaged: Map<string, string>;
+  /** The progress of a planned move's dry run, which may take several passes. */
+  dryRun: DryRunProgress | undefined;
   /** The read of the recovery point. All steps share it because the point is large. */
   readonly read: BackgroundRead<OpenPoint>;
   /** The listing of the scenario's points in the store. */
@@ -113,6 +121,8 @@ export const emptyCache = (): Cache => ({
   scenario: undefined,
   point: undefined,
   overwrites: undefined,
+  damaged: new Map(),
+  dryRun: undefined,
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),
   backup: createBackgroundRead(),

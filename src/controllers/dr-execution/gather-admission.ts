@@ -1,17 +1,19 @@
 /** Reads the input of the safety rules for a new execution. */
+
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
 import type { PublishedTargets } from '../../domain/dns/desired.ts';
-import { type AdmissionFacts, AUTOMATIC_LABEL } from '../../domain/execution/admit.ts';
+import { type AdmissionFacts, AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../domain/execution/admit.ts';
 import { lastEndedMove } from '../../domain/execution/failover-cooldown.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
 import { MOVES } from '../../domain/execution/move-kinds.ts';
+import { moveObstacleOf } from '../../domain/execution/move-obstacle.ts';
 import { unfinishedOf } from '../../domain/execution/resume.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import { summarizePvcData } from '../../domain/protection/data-at-risk.ts';
-import { unconfirmedDeletion } from '../../domain/protection/mass-deletion.ts';
+import { unconfirmedDeletion } from '../../domain/protection/unconfirmed-deletion.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -99,12 +101,14 @@ export async function gatherAdmission(
     facts: {
       spec: execution.spec,
       automatic: execution.object.metadata.labels?.[AUTOMATIC_LABEL] === 'true',
+      resumes: execution.object.metadata.annotations?.[RESUMES_ANNOTATION],
       scenario:
         scenario === undefined
           ? undefined
           : {
               acceptedSpec,
               ...rules,
+              moveObstacle: moveObstacleOf(scenario.status, execution.spec.skipPreflight === true),
               // The scenario's status lags behind a finished move until the scenario is reconciled.
               activeRegion: move?.isWhole === true ? move.region : scenario.status.activeRegion,
               points: knownPoints(objects, scenario.status, accepted).offered,

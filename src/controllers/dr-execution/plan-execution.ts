@@ -2,6 +2,7 @@
  * Builds the plan of an admitted execution from the admission input and the recovery point: the steps, and a copy
  * of every setting that must not change while it runs. Pure.
  */
+
 import { parseRefKey } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
@@ -13,9 +14,10 @@ import { describeUnverifiedPoint } from '../../domain/execution/choose-point.ts'
 import { dnsDependenciesOf } from '../../domain/execution/dns-dependencies.ts';
 import { unmatchedNames } from '../../domain/execution/exclusions.ts';
 import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
-import { planSteps } from '../../domain/execution/plan.ts';
+import { checkStep, planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { ranBefore } from '../../domain/execution/resume.ts';
+import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts';
 import { TOO_MANY_MEMBERS } from '../../domain/fencing/decisions.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isDataElsewhere, pointData } from '../../domain/protection/point-data.ts';
@@ -76,13 +78,26 @@ export function planExecution(
   const dnsProblems = unswitchableRecords(spec.dns.records, world.names);
   if (move?.planned && dnsProblems.length > 0) return refuse('NamesStuck', dnsProblems.join('; '));
   if (move?.planned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY_MEMBERS);
+  const { damaged = [] } = world.facts.scenario ?? {};
+  const moveChecks = isPlannedMove(kind)
+    ? spec.verification.checks.filter(({ beforeDNS }) => beforeDNS === true)
+    : [];
   const plan = {
     ...freezePlan(world, admitted, store),
     ...(moved.length === 0 ? {} : { moved }),
     ...(drTest && { drill: drTest }),
     ...(move && { move }),
+    ...(damaged.length > 0 && { damagedPoints: [...damaged] }),
+    ...(kind !== 'Restore' && !hasRunningWorkload(wanted) && { noWorkloads: true as const }),
+    ...(moveChecks.length > 0 && { checks: moveChecks }),
   };
-  return { kind: 'planned', plan, steps: planned.steps.toSpliced(1, 0, ...fenceSteps), stuck: dnsProblems };
+  const checkSteps = moveChecks.map(({ name }) => checkStep(name));
+  return {
+    kind: 'planned',
+    plan,
+    steps: planned.steps.toSpliced(-1, 0, ...checkSteps).toSpliced(1, 0, ...fenceSteps),
+    stuck: dnsProblems,
+  };
 }
 
 /** Collects the namespaces and checks of a DR test. */

@@ -222,5 +222,5 @@ function startedCondition(name: string, phase: string, message: string | undefin
   const text = `DRExecution ${name} is ${phase}${includesMessage ? `: ${message}` : ''}`;
   return phase === 'Refused'
     ? condition('AutomaticFailover', 'False', 'FailoverDenied', text)
-    : condition('AutomaticFailover', 'True', 'FailoverStarted', text);
+    : condition('AutomaticFailover', phase === 'Failed' ? 'False' : 'True', 'FailoverStarted', text);
 }

@@ -243,6 +243,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
         cancel: ignore,
       },
       dnsChecks: { start: () => undefined, cancel: ignore },
+      integrity: { start: () => undefined, cancel: ignore },
       preview: { start: () => undefined, cancel: ignore },
       volumeMaintenance: { start: () => undefined, cancel: ignore },
       standby: { start: () => undefined, cancel: ignore },

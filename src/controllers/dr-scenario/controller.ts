@@ -2,6 +2,7 @@
  * Reconciles a DRScenario: schedules captures to meet the RPO, starts automatic failovers and scheduled DR tests, and
  * publishes the status. Slow work runs in the background jobs of jobs.ts, so a reconcile never waits for a region.
  */
+
 import { textAt } from '../../api/fields.ts';
 import {
   type DRScenarioSpec,
@@ -35,6 +36,7 @@ import { type GatherDeps, gather } from './gather.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
 import type { ScenarioJobs } from './jobs.ts';
 import { discoveryRequestOf } from './points/discovery.ts';
+import { integrityRequestOf } from './points/integrity.ts';
 import { type SyncPointsDeps, syncRecoveryPoints } from './points/sync-points.ts';
 import { previewRequestOf, previewResultFor, sourceViewOf } from './preview/preview.ts';
 import { type ReportDeps, report } from './report.ts';
@@ -214,6 +216,7 @@ function startJobs(
     preview: previewResultFor(previewRequest, jobs.preview.start(key, previewRequest)),
     checkedRecords: jobs.dnsChecks.start(key, dnsCheckRequestOf(inputs, decision))?.names,
     discovered: jobs.discovery.start(key, discoveryRequestOf(inputs, decision.effectiveSpec)),
+    integrity: jobs.integrity.start(key, integrityRequestOf(inputs, decision)),
     replication: jobs.captures.state(key),
     maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision)),
     transfers: transfers.of(identityOf(inputs)),

@@ -71,7 +71,7 @@ function withDrTestResults(known: KnownPoints, executions: readonly ExecutionVie
   if (testedAtByDigest.size === 0) return known;
   const offered = known.offered.map((point) => {
     const provenAt = testedAtByDigest.get(point.digest);
-    return provenAt === undefined ? point : { ...point, provenAt };
+    return provenAt === undefined || point.damage !== undefined ? point : { ...point, provenAt };
   });
   return { ...known, offered };
 }

@@ -2,6 +2,7 @@
  * Declares the background jobs of a scenario. Each job has its own queue and worker pool, so that a slow store or an
  * unreachable region delays neither the scenario's reconcile nor the other jobs. Queue names are metric labels.
  */
+
 import { millis, minutes } from '../../domain/time.ts';
 import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
@@ -17,6 +18,7 @@ import { createReachabilityPoller } from './fencing/reachability-poller.ts';
 import type { FencingDeps } from './fencing/read-fences.ts';
 import { createDiscovery } from './points/discovery.ts';
 import { createGarbageCollection } from './points/garbage-collection.ts';
+import { createIntegrityChecks } from './points/integrity.ts';
 import { createPreviews } from './preview/preview.ts';
 import { createStandbys, type StandbyDeps } from './standby/standby.ts';
 import { createMaintenance } from './volumes/maintenance.ts';
@@ -61,6 +63,9 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     ),
     discovery: declareJob({ name: 'finds', workers: 2, deadline: STORE_READ_DEADLINE }, (queue) =>
       createDiscovery(withQueue(queue)),
+    ),
+    integrity: declareJob({ name: 'integrity', workers: 1, deadline: STORE_READ_DEADLINE }, (queue) =>
+      createIntegrityChecks(withQueue(queue)),
     ),
     dnsChecks: declareJob({ name: 'names', workers: 4 }, (queue) => createDnsChecks(withQueue(queue))),
     preview: declareJob({ name: 'looks', workers: 4, deadline: STORE_READ_DEADLINE }, (queue) =>

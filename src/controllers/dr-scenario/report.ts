@@ -52,6 +52,11 @@ export function report(
     if (inputs.parsed.status.graph?.warnings?.includes(warning) === true) continue;
     deps.events.record(inputs.object, 'Warning', 'UnknownDependency', warning);
   }
+  for (const { name: point, damage } of status.recoveryPoints ?? []) {
+    const isKnown = inputs.points.offered.some((known) => known.name === point && known.damage !== undefined);
+    if (damage !== undefined && !isKnown)
+      deps.events.record(inputs.object, 'Warning', 'RecoveryPointDamaged', damage);
+  }
   for (const condition of status.conditions ?? []) {
     const before = findCondition(inputs.parsed.status.conditions ?? [], condition.type);
     if (before?.status === condition.status && before.reason === condition.reason) continue;
@@ -77,6 +82,16 @@ function reportProblem(
     events.record(object, 'Warning', 'RecoveryPointsMissing', problem);
 }
 
+/** Omits a prediction that exceeds the RTO only because of unmeasured steps, because it would raise an alert. */
+function predictedRtoOf(spec: DRScenarioSpec, { rto, feasibility }: DRScenarioStatus): Millis | undefined {
+  const predicted = optionalMillis(rto?.predictedP50Millis);
+  const isMeasured =
+    rto?.basis === 'measured' || feasibility?.findings?.some(({ reason }) => reason === 'RTOTooShort');
+  return isMeasured === true || (predicted ?? 0) <= (parseDuration(spec.objectives.rto) ?? 0)
+    ? predicted
+    : undefined;
+}
+
 function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
   const { recoveryPoint, replication, rpo, rto } = status;
   const duration = replication?.lastCaptureMillis;
@@ -87,7 +102,7 @@ function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
     currentAsOf: recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint),
     achievedRpo: optionalMillis(rpo?.achievedMillis),
     achievedRto: optionalMillis(rto?.achievedMillis),
-    predictedRto: optionalMillis(rto?.predictedP50Millis),
+    predictedRto: predictedRtoOf(spec, status),
     claims: { copied, missing: atRisk.length },
     volumes: { unprotected, transfers: status.transfers ?? [] },
     lastCapture:

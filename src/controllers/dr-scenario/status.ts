@@ -1,4 +1,5 @@
 /** Builds the status of a scenario from its inputs, the decision and the results of its jobs. Pure. */
+
 import { truncateToSchema } from '../../api/truncate.ts';
 import {
   type DRScenarioSpec,
@@ -33,6 +34,7 @@ import { drTestView } from './dr-test/schedule.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/view.ts';
 import type { ScenarioInputs } from './inputs.ts';
 import type { Discovered } from './points/discovery.ts';
+import type { IntegrityResult } from './points/integrity.ts';
 import { pointsAfter } from './points/points-after.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type Preview, type SourceView, sourceViewOf } from './preview/preview.ts';
@@ -50,6 +52,7 @@ export interface JobResults extends DnsOutcome {
   readonly standby?: StandbyView;
   /** The points found in the store while none are listed. Undefined until a search has finished. */
   readonly discovered?: Discovered | undefined;
+  readonly integrity?: IntegrityResult | undefined;
   /** Updates to the fencing conditions. */
   readonly gates?: readonly ConditionUpdate[];
   readonly maintenance?: MaintenanceResult | undefined;
@@ -99,7 +102,7 @@ export function statusFor(
     acceptedGeneration: decision.acceptedGeneration,
     acceptedSpec: decision.accepted,
     activeRegion: decision.activeRegion,
-    phase: phaseOf(decision, updates, claims, vanished),
+    phase: phaseOf(inputs, decision, updates, claims, vanished),
     recoveryPoint,
     recoveryPoints: points,
     vanished,
@@ -210,6 +213,7 @@ const ageOf = (point: PointStatus | undefined, now: Instant) => {
 };
 
 function phaseOf(
+  { regions }: ScenarioInputs,
   decision: Decision,
   updates: readonly ConditionUpdate[],
   claims: PvcDataSummary | undefined,
@@ -220,9 +224,12 @@ function phaseOf(
   if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
   if (decision.effectiveSpec.suspend) return 'Suspended';
   const protection = updates.find(({ type }) => type === 'Protected');
-  // The Protected phase also requires volume data. The Protected condition only describes the recovery point.
+  // The Protected phase also requires volume data and a region to fail over to. The Protected condition only describes the recovery point.
   const isFullyProtected =
-    claims?.atRisk.length === 0 && claims.unprotected.length === 0 && vanished?.point === undefined;
+    claims?.atRisk.length === 0 &&
+    claims.unprotected.length === 0 &&
+    vanished?.point === undefined &&
+    regions.get(decision.effectiveSpec.recovery.region)?.verdict !== 'Failed';
   if (protection?.status === 'True') return isFullyProtected ? 'Protected' : 'AtRisk';
   return protection?.reason === 'NoRecoveryPoint' ? 'Protecting' : 'AtRisk';
 }

@@ -67,11 +67,19 @@ function loopbackRemedy(server: string): string {
 const EXPIRY_WARNING_PERIOD = minutes(7 * 24 * 60);
 
 /** The expiry time uses the issuer's clock, so this only warns. The API server decides whether to reject them. */
-function credentials({ access }: RegionCheckResults, now: Instant): Update {
+function credentials({ access, controlPlane }: RegionCheckResults, now: Instant): Update {
   const type = 'CredentialsCurrent';
   if (access.kind === 'unavailable')
     return { type, status: 'Unknown', reason: access.reason, message: access.message };
   const end = access.credentialsEnd;
+  const isCurrent = end === undefined || elapsed(now, end.at) > EXPIRY_WARNING_PERIOD;
+  if (isCurrent && controlPlane.kind === 'silent' && controlPlane.reason === 'Unauthorized')
+    return {
+      type,
+      status: 'Unknown',
+      reason: 'Unauthorized',
+      message: 'the API server rejects the credentials, although they have not expired',
+    };
   if (end === undefined)
     return {
       type,

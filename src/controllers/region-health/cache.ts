@@ -24,6 +24,8 @@ export interface RegionCache {
   readonly lastServed: Instant | undefined;
   /** The zones where nodes were last seen. Empty if the current cluster never had any. */
   readonly zones: readonly string[];
+  /** Whether the cluster was scaled to zero and has had no node since. */
+  readonly isIdle: boolean;
   /** The cluster where the region's nodes were last seen, if any. */
   readonly cluster: ClusterIdentity | undefined;
   /** The sequence number of the last observation. */
@@ -62,6 +64,7 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
     proofs: passedProbesFromStatus(subject),
     lastServed: status.lastServedAt === undefined ? undefined : fromRfc3339(status.lastServedAt),
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],
+    isIdle: findCondition(status.conditions ?? [], 'Discovered')?.reason === 'ScaledToZero',
     cluster: status.clusterUid === undefined ? undefined : { client: undefined, uid: status.clusterUid },
     sequence: own?.sequence ?? 0,
     vote: resume(undefined),

@@ -2,12 +2,15 @@
  * Checks a region's API server once, with a short timeout: reads /readyz and lists the nodes. Failures are returned as
  * results and not thrown, because detecting them is the purpose of the check.
  */
+
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
+import { needsNode } from '../../domain/health/idle.ts';
 import type { Clock, Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
+import { PODS } from '../../kube/resource-types.ts';
 import type { NodeWatch } from './node-watch.ts';
 
 /** Identifies a cluster across observations. */
@@ -19,7 +22,13 @@ export interface ClusterIdentity {
 }
 
 export type ControlPlaneCheck =
-  | { readonly kind: 'answers'; readonly nodes: readonly KubeObject[]; readonly cluster: ClusterIdentity }
+  | {
+      readonly kind: 'answers';
+      readonly nodes: readonly KubeObject[];
+      readonly cluster: ClusterIdentity;
+      /** The cluster has no nodes, and no Pod needs one. */
+      readonly isIdle?: boolean;
+    }
   | {
       readonly kind: 'silent';
       readonly reason: RegionHealthReason;
@@ -53,11 +62,23 @@ export async function checkControlPlane(
     return await withDeadline(clock, timeout, signal, async (bounded) => {
       await watch.cluster.raw('/readyz', bounded, { attempts: ATTEMPTS });
       const [nodes, uid] = await Promise.all([watch.nodes(bounded), watch.uid(bounded)]);
-      return { kind: 'answers', nodes, cluster: { client: watch.cluster, uid } };
+      const isIdle = nodes.length === 0 && !(await mayNeedNodes(watch.cluster, bounded));
+      return { kind: 'answers', nodes, cluster: { client: watch.cluster, uid }, ...(isIdle && { isIdle }) };
     });
   } catch (error) {
     signal.throwIfAborted();
     return explain(error);
+  }
+}
+
+/** Also true if RBAC denies listing Pods. @throws KubeError */
+async function mayNeedNodes(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  try {
+    const { items } = await cluster.list(PODS, { keep: needsNode }, signal);
+    return items.length > 0;
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return true;
+    throw error;
   }
 }
 

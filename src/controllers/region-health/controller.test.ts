@@ -1,6 +1,7 @@
 import { pino } from 'pino';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { type ManualClock, manualClock } from '../../../test/support/manual-clock.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import {
   available,
   type TestObjective,
@@ -9,6 +10,7 @@ import {
   testProber,
   testRegion,
 } from '../../../test/support/region.ts';
+import type { KubeObject } from '../../api/object.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { OPEN_TO_ALL } from '../../domain/access.ts';
 import { findCondition } from '../../domain/conditions.ts';
@@ -26,6 +28,7 @@ let west: TestRegion;
 let north: TestRegion;
 let access: Map<string, ClusterAccess>;
 let events: string[];
+let scenarios: readonly KubeObject[];
 let reconcile: Reconcile;
 const metrics = new Map<string, string>();
 
@@ -66,6 +69,7 @@ function start(): Reconcile {
     observerLinks: { read: async () => new Map(), close: async () => undefined },
     accessPolicy: OPEN_TO_ALL,
     objectiveRegion: async () => 'us-east-1',
+    watched: { scenarios: () => scenarios },
     lifetime: new AbortController().signal,
   });
 }
@@ -81,6 +85,7 @@ beforeEach(() => {
   ]);
   events = [];
   metrics.clear();
+  scenarios = [];
   objective.put('west', spec('west-1', true));
   objective.put('north', spec('north-1', true));
   reconcile = start();
@@ -572,6 +577,47 @@ describe('a zone', () => {
     west.ready.clear();
     await timeTo('Failed');
     expect(objective.status('west').message).toContain('no nodes remain');
+  });
+
+  test('is forgotten when the cluster is scaled to zero, also while the Pods of a failover wait for nodes', async () => {
+    const healthy = () => objective.status('west').conditions?.find(({ type }) => type === 'Healthy');
+    await run(seconds(1));
+    west.ready.clear();
+    west.hasPods = false;
+    for (const zone of ZONES) west.refusing.add(`west-1-${zone}`);
+    await run(seconds(120));
+    expect(healthy()).toMatchObject({ status: 'Unknown', reason: 'ScaledToZero' });
+
+    west.hasPods = true;
+    reconcile = start();
+    await run(seconds(120));
+    expect(healthy()).toMatchObject({ status: 'Unknown', reason: 'ScaledToZero' });
+  });
+
+  test('is Failed without nodes and Pods if a scenario is active in the region', async () => {
+    scenarios = [anObject('DRScenario', 'dr/shop', { status: { activeRegion: 'west' } })];
+    objective.put('west', spec('west-1', false));
+    await run(seconds(1));
+    west.ready.clear();
+    west.hasPods = false;
+    await timeTo('Failed');
+    expect(objective.status('west').message).toContain('no nodes remain');
+  });
+
+  test('stays Healthy while its probes fail only because the application is fenced', async () => {
+    const fenced = anObject('DRScenario', 'dr/shop', {
+      status: { activeRegion: 'north', gates: [{ region: 'west', state: 'Closed' }] },
+    });
+    await run(seconds(1));
+    scenarios = [fenced];
+    for (const zone of ZONES) west.refusing.add(`west-1-${zone}`);
+    await run(seconds(120));
+    expect(objective.status('west').verdict).toBe('Healthy');
+
+    // The probes may belong to the other application.
+    scenarios = [fenced, anObject('DRScenario', 'dr/blog', { status: { activeRegion: 'west' } })];
+    await run(seconds(120));
+    expect(objective.status('west').verdict).not.toBe('Healthy');
   });
 
   test.each(['kubeconfig', 'process'])('is also Failed after a new %s for the same cluster', async (what) => {

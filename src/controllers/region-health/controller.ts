@@ -2,9 +2,11 @@
  * The RegionHealth reconciler. Every interval it checks a region, evaluates it, publishes the status and records Events
  * for changes. Each round cancels its own requests, so an unresponsive region delays only its own round.
  */
+
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
+import { isAnsweredByFenced, tenancyOf } from '../../domain/health/fenced-probes.ts';
 import type { RegionObservation } from '../../domain/health/isolation.ts';
 import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster, ClusterAccess, Clusters } from '../../kube/cluster.ts';
@@ -13,6 +15,7 @@ import type { Log } from '../../kube/log.ts';
 import { after, done, type Key, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import type { ConditionState } from '../../metrics/condition-metrics.ts';
 import type { Prober } from '../../probes/prober.ts';
+import type { Watched } from '../notifications/audience.ts';
 import { publishStatus } from '../resources.ts';
 import { currentCache, type RegionCache, type Round } from './cache.ts';
 import { collectVotes, type QuorumDecision } from './collect-votes.ts';
@@ -55,12 +58,14 @@ export interface RegionHealthDeps {
   readonly objectiveUid: string | undefined;
   /** Undefined when running as an observer, which shares its view of every region and ignores `spec.quorum`. */
   readonly observerLinks: ObserverLinks | undefined;
+  /** Absent when running as an observer, which knows no scenarios. */
+  readonly watched?: Pick<Watched, 'scenarios'>;
   /** Aborts when this replica stops or loses leadership, which ends the node watches. */
   readonly lifetime: AbortSignal;
 }
 
 /** In-memory state by RegionHealth name. */
-interface Watched {
+interface RegionStates {
   readonly caches: Map<string, RegionCache>;
   readonly rounds: Map<string, Round>;
   readonly watches: Map<string, NodeWatch>;
@@ -76,7 +81,7 @@ const STATUS_REFRESH_INTERVAL = seconds(30);
 const MIN_PAUSE = millis(100);
 
 export function regionHealthReconciler(deps: RegionHealthDeps): Reconcile {
-  const watched: Watched = {
+  const states: RegionStates = {
     caches: new Map(),
     rounds: new Map(),
     watches: new Map(),
@@ -85,20 +90,20 @@ export function regionHealthReconciler(deps: RegionHealthDeps): Reconcile {
   return async (key, signal) => {
     const subject = await readSubject(key, deps.objective, signal);
     if (subject.kind !== 'valid') {
-      forget(key.name, watched);
+      forget(key.name, states);
       await deps.observerLinks?.close(key.name);
       return handleInvalidOrDeleted(key, subject, deps, signal);
     }
     const access = deps.clusters.region(key.name);
     // The object exists, so the informer that creates the region clients will see it shortly.
     if (access.kind === 'unavailable' && access.reason === 'RegionNotFound') return after(CLIENT_RETRY_DELAY);
-    const early = timeUntilNextCheck(subject, access, watched.rounds.get(key.name), deps.clock);
+    const early = timeUntilNextCheck(subject, access, states.rounds.get(key.name), deps.clock);
     if (early !== undefined) return after(early);
-    return observe(subject, access, watched, deps, signal);
+    return observe(subject, access, states, deps, signal);
   };
 }
 
-function forget(name: string, { caches, rounds, watches, contactChecks }: Watched): void {
+function forget(name: string, { caches, rounds, watches, contactChecks }: RegionStates): void {
   watches.get(name)?.stop();
   for (const map of [caches, rounds, watches, contactChecks]) map.delete(name);
 }
@@ -141,41 +146,51 @@ function identityOf(access: ClusterAccess): unknown {
 async function observe(
   subject: ValidSubject,
   access: ClusterAccess,
-  watched: Watched,
+  states: RegionStates,
   deps: RegionHealthDeps,
   signal: AbortSignal,
 ): Promise<Next> {
   const { clock, observerName } = deps;
   const { name } = subject.object.metadata;
-  const cache = currentCache(watched.caches.get(name), subject, observerName);
-  const watch = watchOf(name, access, watched.watches, deps.lifetime);
+  const cache = currentCache(states.caches.get(name), subject, observerName);
+  const watch = watchOf(name, access, states.watches, deps.lifetime);
   const { spec, rules } = subject;
   const polledAt = clock.tick();
   const [results, readings] = await Promise.all([
     checkRegion(subject, access, watch, deps, signal),
     deps.observerLinks?.read(name, spec.quorum?.observers ?? [], rules.controlPlaneTimeout, signal),
   ]);
-  const own = decide(subject, results, cache, watched.contactChecks.values(), observerName);
+  const tenancy = tenancyOf(name, deps.watched?.scenarios() ?? []);
+  const fencedProbes = subject.probes.flatMap((probe) =>
+    isAnsweredByFenced(probe.scenario, tenancy) ? [probe.name] : [],
+  );
+  const own = decide(
+    subject,
+    { ...results, fencedProbes, hasActiveScenario: tenancy.active.length > 0 },
+    cache,
+    states.contactChecks.values(),
+    observerName,
+  );
   const decision = collectVotes(subject, own, {
     cluster: deps.objectiveUid,
     readings,
     polledAt,
     now: clock.tick(),
   });
-  watched.caches.set(name, decision.cache);
-  if (decision.contactCheck === undefined) watched.contactChecks.delete(name);
-  else watched.contactChecks.set(name, decision.contactCheck);
+  states.caches.set(name, decision.cache);
+  if (decision.contactCheck === undefined) states.contactChecks.delete(name);
+  else states.contactChecks.set(name, decision.contactCheck);
   const round: Round = {
     checkedAt: results.at,
     pause: decision.next,
     generation: subject.generation,
     access: identityOf(access),
-    publishedAt: watched.rounds.get(name)?.publishedAt,
+    publishedAt: states.rounds.get(name)?.publishedAt,
   };
   // Record the round before publishing, so that a retry after a failed write does not check again early.
-  watched.rounds.set(name, round);
+  states.rounds.set(name, round);
   const publishedAt = await publish(subject, results, decision, round.publishedAt, deps, signal);
-  watched.rounds.set(name, { ...round, publishedAt });
+  states.rounds.set(name, { ...round, publishedAt });
   return after(millis(Math.max(MIN_PAUSE, round.pause - between(results.at, clock.tick()))));
 }
 

@@ -25,13 +25,13 @@ const VERDICT_REASONS: Readonly<Record<Verdict, RegionHealthReason>> = {
   Unknown: 'NothingKnown',
 };
 
-const WHY_UNKNOWN: readonly RegionHealthReason[] = ['ObserverIsolated', 'NoProbePassedYet'];
+const WHY_UNKNOWN: readonly RegionHealthReason[] = ['ObserverIsolated', 'NoProbePassedYet', 'ScaledToZero'];
 
 function verdictEvents(before: RegionHealthStatus, after: RegionHealthStatus): readonly RegionEvent[] {
   const { verdict, message = '' } = after;
   if (verdict === undefined || verdict === before.verdict) return [];
-  const type = verdict === 'Healthy' ? 'Normal' : 'Warning';
   const healthyReason = findCondition(after.conditions ?? [], 'Healthy')?.reason;
+  const type = verdict === 'Healthy' || healthyReason === 'ScaledToZero' ? 'Normal' : 'Warning';
   const reason = WHY_UNKNOWN.find((known) => known === healthyReason) ?? VERDICT_REASONS[verdict];
   const recovered = before.verdict === 'Failed' && (verdict === 'Healthy' || verdict === 'Degraded');
   // A verdict that changes only because observers were lost is not a recovery.

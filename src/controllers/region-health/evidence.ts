@@ -18,6 +18,7 @@ export interface Collected {
   readonly probes: RegionCache['probes'];
   readonly proofs: PassedProbes;
   readonly zones: readonly string[];
+  readonly isIdle: boolean;
   /** The cluster where the region's nodes were last seen. */
   readonly cluster: ClusterIdentity | undefined;
 }
@@ -32,16 +33,24 @@ export function collect(region: string, results: RegionCheckResults, cache: Regi
       passRecordOf(cache.proofs, probe),
     ),
   }));
-  const historiesIn = (zone: string | undefined): ProbeHistory[] =>
-    histories.filter(({ probe }) => probe.zone === zone).map(({ history }) => history);
   const observed = observeNodes(region, results, cache);
-  const { discovered } = observed;
-  const probed = histories.flatMap(({ probe }) => probe.zone ?? []);
+  const { discovered, controlPlane } = observed;
+  // While the API server is unreachable, every failing probe counts, so that a fenced region can still be marked Failed.
+  const expected = histories.filter(
+    ({ probe, history }) =>
+      controlPlane.kind === 'answers' &&
+      history.last.kind === 'failed' &&
+      (controlPlane.isIdle === true || results.fencedProbes?.includes(probe.name) === true),
+  );
+  const counted = histories.filter((entry) => !expected.includes(entry));
+  const historiesIn = (zone: string | undefined): ProbeHistory[] =>
+    counted.filter(({ probe }) => probe.zone === zone).map(({ history }) => history);
+  const probed = counted.flatMap(({ probe }) => probe.zone ?? []);
   const names = [...new Set([...discovered, ...probed])].toSorted();
   return {
     evidence: {
       region,
-      controlPlane: observed.controlPlane,
+      controlPlane,
       zonesDiscovered: discovered.length > 0,
       zones: names.map((name) => ({
         name,
@@ -49,10 +58,12 @@ export function collect(region: string, results: RegionCheckResults, cache: Regi
         probes: historiesIn(name),
       })),
       probes: historiesIn(undefined),
+      ...(expected.length > 0 && { ignoredProbes: expected.map(({ probe }) => probe.name) }),
     },
     probes: new Map(histories.map(({ probe: { name, asked }, history }) => [name, { asked, history }])),
     proofs: updatePassedProbes(cache.proofs, results.probes),
     zones: discovered,
+    isIdle: controlPlane.kind === 'answers' ? controlPlane.isIdle === true : cache.isIdle,
     cluster: observed.cluster,
   };
 }
@@ -73,7 +84,7 @@ interface ObservedNodes {
 
 function observeNodes(
   region: string,
-  { controlPlane }: RegionCheckResults,
+  { controlPlane, hasActiveScenario }: RegionCheckResults,
   cache: RegionCache,
 ): ObservedNodes {
   const { cluster } = cache;
@@ -88,11 +99,21 @@ function observeNodes(
     return { controlPlane: answer, zones, discovered, cluster: controlPlane.cluster, othersReady };
   }
   const relation = cluster === undefined ? 'untold' : compare(cluster, controlPlane.cluster);
+  // An idle cluster forgets its zones, so it stays idle while the first Pods of a failover wait for nodes.
+  const wasIdle = controlPlane.nodes.length === 0 && cache.isIdle;
+  const isIdle =
+    relation !== 'another' && hasActiveScenario !== true && (controlPlane.isIdle === true || wasIdle);
   return {
-    controlPlane: { kind: 'answers', regionsSeen, found: false, another: relation === 'another' },
+    controlPlane: {
+      kind: 'answers',
+      regionsSeen,
+      found: false,
+      another: relation === 'another',
+      ...(isIdle && { isIdle }),
+    },
     zones,
     // Cached zones do not apply to another cluster, where they would suggest that all nodes are gone.
-    discovered: relation === 'same' ? cache.zones : [],
+    discovered: relation === 'same' && !isIdle ? cache.zones : [],
     cluster,
     othersReady,
   };

@@ -50,6 +50,10 @@ export interface RegionCheckResults {
   readonly access: ClusterAccess;
   readonly controlPlane: ControlPlaneCheck;
   readonly probes: readonly { readonly probe: PlannedProbe; readonly outcome: ProbeOutcome }[];
+  /** The names of the probes whose application is fenced in the region. Default: none. */
+  readonly fencedProbes?: readonly string[];
+  /** A region that should be running an application is never idle, even if its Pods vanished with its nodes. */
+  readonly hasActiveScenario?: boolean;
 }
 
 /** @throws KubeError when the objective cluster cannot be read */

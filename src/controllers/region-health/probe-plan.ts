@@ -8,6 +8,8 @@ export interface PlannedProbe {
   /** Undefined for a region-level probe. */
   readonly zone: string | undefined;
   readonly target: ProbeTarget;
+  /** The scenario whose application answers the probe, if the spec names one. */
+  readonly scenario?: string | undefined;
   /**
    * A digest of the target. An edited probe starts with an empty history and must pass again. The digest is stored in
    * the status, so it must stay the same across versions.
@@ -30,8 +32,8 @@ export function planProbes(spec: RegionHealthSpec): ProbePlan {
         kind: 'invalid',
         message: `spec.probes[${probe.name}]: needs exactly one of a valid http.url and tcp`,
       };
-    const { name, zone } = probe;
-    probes.push({ name, zone, target, asked: digestOf(target) });
+    const { name, zone, scenario } = probe;
+    probes.push({ name, zone, scenario, target, asked: digestOf(target) });
   }
   return { kind: 'plan', probes };
 }

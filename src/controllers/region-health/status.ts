@@ -161,7 +161,14 @@ function zoneStatus(zone: ZoneVerdict, before: RegionHealthStatus, now: Instant)
   };
 }
 
-function discovered({ cache: { zones }, anotherCluster }: Decision): Update {
+function discovered({ cache: { zones }, raw, anotherCluster }: Decision): Update {
+  if (raw.isIdle)
+    return {
+      type: 'Discovered',
+      status: 'Unknown',
+      reason: 'ScaledToZero',
+      message: 'zones are discovered once the cluster has nodes',
+    };
   if (zones.length > 0)
     return {
       type: 'Discovered',
@@ -191,6 +198,6 @@ const HEALTH: Readonly<Record<Verdict, Pick<Update, 'status' | 'reason'>>> = {
 
 function health(verdict: Verdict, { isolated, raw, message }: Decision): Update {
   if (verdict !== 'Unknown') return { type: 'Healthy', ...HEALTH[verdict], message };
-  const unproven = raw.unproven ? 'NoProbePassedYet' : 'NothingKnown';
+  const unproven = raw.isIdle ? 'ScaledToZero' : raw.unproven ? 'NoProbePassedYet' : 'NothingKnown';
   return { type: 'Healthy', status: 'Unknown', reason: isolated ? 'ObserverIsolated' : unproven, message };
 }

@@ -22,18 +22,27 @@ export interface TxtNaming {
 /** Placeholder for the record type in a prefix or suffix. */
 const TYPE = '%{record_type}';
 
-/** Returns the possible TXT record names for `hostname`: prefixed with the record type (since v0.12), or bare. */
-export function ownershipRecordNames(hostname: string, naming: TxtNaming = {}): readonly string[] {
+/**
+ * Returns the name of the TXT record that owns `hostname`.
+ * @param recordType empty for the format before external-dns v0.12
+ */
+export function ownershipRecordName(hostname: string, recordType: string, naming: TxtNaming): string {
   const { txtPrefix = '', txtSuffix = '', txtWildcardReplacement = '*' } = naming;
+  const type = recordType.toLowerCase();
   const [first = '', ...rest] = hostname.split('.');
   const label = first === '*' ? txtWildcardReplacement : first;
-  const named = (type: string, before: string): string => {
-    const [prefix, suffix] = [txtPrefix, txtSuffix].map((text) => text.toLowerCase().replaceAll(TYPE, type));
-    return [`${prefix}${before}${label}${suffix}`, ...rest].join('.');
-  };
-  const types = ['a', 'aaaa', 'cname'];
-  if (`${txtPrefix}${txtSuffix}`.toLowerCase().includes(TYPE)) return types.map((type) => named(type, ''));
-  return [...types.map((type) => named(type, `${type}-`)), named('', '')];
+  const [prefix, suffix] = [txtPrefix, txtSuffix].map((text) => text.toLowerCase().replaceAll(TYPE, type));
+  const typePrefix = type === '' || hasTypePlaceholder(naming) ? '' : `${type}-`;
+  return [`${prefix}${typePrefix}${label}${suffix}`, ...rest].join('.');
+}
+
+const hasTypePlaceholder = ({ txtPrefix = '', txtSuffix = '' }: TxtNaming): boolean =>
+  `${txtPrefix}${txtSuffix}`.toLowerCase().includes(TYPE);
+
+/** Returns every TXT record name that may own `hostname`. */
+export function ownershipRecordNames(hostname: string, naming: TxtNaming = {}): readonly string[] {
+  const types = ['a', 'aaaa', 'cname', ...(hasTypePlaceholder(naming) ? [] : [''])];
+  return types.map((type) => ownershipRecordName(hostname, type, naming));
 }
 
 /** @returns undefined if the text is not an external-dns ownership record */

@@ -32,6 +32,7 @@ const classify = (changes: Partial<DnsRecordFacts>) =>
     views: on('ns1', answers({ A: ['192.0.2.1'] })),
     claims: [ours],
     resource,
+    ownership: {},
     next: undefined,
     ...changes,
   });
@@ -45,8 +46,15 @@ describe('a DNS record', () => {
     });
   });
 
-  test('is ready if no TXT ownership record is found', () => {
-    expect(classify({ claims: [] }).state).toBe('ready');
+  test('is not owned without a TXT ownership record, and the message gives the one to add', () => {
+    const { state, message } = classify({ claims: [], ownership: { txtPrefix: 'dr-' } });
+    expect(state).toBe('not-owned');
+    expect(message).toContain(`TXT dr-a-${hostname} with "heritage=external-dns,`);
+    expect(message).toContain(resource);
+  });
+
+  test('is ready without a TXT ownership record if external-dns uses another registry', () => {
+    expect(classify({ claims: [], ownership: { registry: 'Other' } }).state).toBe('ready');
   });
 
   test('is ready, with a warning, if the provider serves a longer TTL', () => {

@@ -2,15 +2,17 @@
  * Checks in advance whether a DNS record could be switched in a failover: the authoritative servers return the
  * published targets, external-dns owns the record, and the next target has the same record type.
  */
+
 import { aliasOf, type Hosts } from './alias.ts';
 import { answerOf, classifyAnswers, isDefiniteReply, type ServerView } from './classify-answers.ts';
 import type { Desired } from './desired.ts';
-import { explainUnswitchedRecord, type TxtOwnership } from './record-owner.ts';
+import type { TxtNaming } from './record-owner.ts';
+import { explainUnswitchedRecord, ownershipRecordName, type TxtOwnership } from './record-owner.ts';
 
 export interface DnsRecordCheck {
   readonly hostname: string;
   /** `unclear`: the record resolves as published or no server answers, and it is unknown if it can be switched. */
-  readonly state: 'ready' | 'not-served' | 'stuck' | 'unclear';
+  readonly state: 'ready' | 'not-served' | 'stuck' | 'not-owned' | 'unclear';
   readonly message: string;
 }
 
@@ -22,6 +24,8 @@ export interface DnsRecordFacts {
   /** See `needsHosts`. */
   readonly hosts?: Hosts | undefined;
   readonly claims: readonly TxtOwnership[];
+  /** How external-dns records ownership. */
+  readonly ownership: TxtNaming & { readonly registry?: 'TXT' | 'Other' | undefined };
   /** The Service that publishes the record, as external-dns names it: `service/<namespace>/<name>`. */
   readonly resource: string;
   /** The target after a failover, if it is known and is a host name. */
@@ -45,7 +49,19 @@ export function classifyDnsRecord(facts: DnsRecordFacts): DnsRecordCheck {
     const why = explainUnswitchedRecord(claims, resource, answerOf(views));
     return { hostname, state: 'unclear', message: `${hostname} resolves as published, but ${why}` };
   }
+  if (claim === undefined && facts.ownership.registry !== 'Other')
+    return { hostname, state: 'not-owned', message: describeUnowned(facts) };
   return { hostname, state: 'ready', message: message + ownerNote(claim) };
+}
+
+function describeUnowned({ desired: { hostname, targets }, ownership, resource }: DnsRecordFacts): string {
+  const types = [...new Set(targets.map(({ type }) => type))];
+  const names = types.map((type) => ownershipRecordName(hostname, type, ownership)).join(' and ');
+  return (
+    `${hostname} resolves as published, but has no external-dns ownership record, so a failover would not switch it. ` +
+    `To adopt it, add TXT ${names} with "heritage=external-dns,external-dns/owner=OWNER_ID,external-dns/resource=${resource}". ` +
+    'If external-dns already owns it, set dns.txtPrefix, dns.txtSuffix or dns.registry'
+  );
 }
 
 /** On Route 53, external-dns creates an ALIAS for these hosts (`canonicalHostedZone`) and a CNAME for any other. */

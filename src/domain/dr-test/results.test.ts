@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, instant, minutes, parseDuration, toRfc3339 } from '../time.ts';
-import { drTestCondition, dueTest, newestDrTestResult, outdatedTests, type TestView } from './results.ts';
+import {
+  drTestCondition,
+  dueTest,
+  newestDrTestResult,
+  outdatedTests,
+  type TestView,
+  unlessSuperseded,
+} from './results.ts';
 
 const hour = minutes(60);
 const begin = Date.parse('2026-03-01T00:00:00Z');
@@ -113,5 +120,39 @@ describe('a scheduled DR test', () => {
     }));
     const executions = [...scheduled, aTest('by-hand', 0, 'Succeeded')];
     expect(outdatedTests(executions)).toEqual(['t-2', 't-1', 't-0']);
+  });
+});
+
+describe('a passed DR test', () => {
+  const executions = [aTest('passed', 1, 'Succeeded')];
+  const proven = newestDrTestResult(executions, 'uid-1', undefined);
+  const passed = drTestCondition(executions, 'uid-1', proven, undefined, at(5));
+  const failedAt = (hours: number) => ({
+    type: 'Proven',
+    status: 'False' as const,
+    reason: 'ProofFailed',
+    message: '',
+    lastTransitionTime: toRfc3339(at(hours)),
+  });
+
+  it('replaces an earlier failure, but not a later one whose execution was deleted', () => {
+    expect(unlessSuperseded(passed, proven, failedAt(0), 'eu-north')?.status).toBe('True');
+    expect(unlessSuperseded(passed, proven, failedAt(2), 'eu-north')?.reason).toBe('ProofFailed');
+  });
+
+  it('does not count for another recovery region', () => {
+    expect(unlessSuperseded(passed, proven, undefined, 'eu-south')).toMatchObject({
+      status: 'Unknown',
+      reason: 'NeverProven',
+    });
+  });
+
+  it('does not count if no Pod ran', () => {
+    const empty = [aTest('empty', 1, 'Succeeded', 'NothingRan')];
+    expect(newestDrTestResult(empty, 'uid-1', undefined)).toBeUndefined();
+    expect(drTestCondition(empty, 'uid-1', proven, undefined, at(2))).toMatchObject({
+      status: 'Unknown',
+      reason: 'NothingRan',
+    });
   });
 });

@@ -2,6 +2,7 @@
  * Summarises a scenario's DR test results: when a test last passed, whether the latest one failed, and when the next
  * one is due. Pure.
  */
+import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
@@ -36,6 +37,9 @@ function testsOf(executions: readonly TestView[], scenarioUid: string | undefine
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
 }
 
+const hasPassed = ({ phase, conditions }: DRExecutionStatus): boolean =>
+  phase === 'Succeeded' && findCondition(conditions, 'Complete')?.reason !== 'NothingRan';
+
 /** @param before the previously recorded result, which is kept because executions can be deleted */
 export function newestDrTestResult(
   executions: readonly TestView[],
@@ -43,8 +47,15 @@ export function newestDrTestResult(
   before: DrTestResult | undefined,
 ): DrTestResult | undefined {
   const results = testsOf(executions, scenarioUid).flatMap(({ name, status }): readonly DrTestResult[] =>
-    status.phase === 'Succeeded' && status.finishedAt !== undefined && status.plan !== undefined
-      ? [{ at: status.finishedAt, execution: name, recoveryPoint: status.plan.recoveryPoint }]
+    hasPassed(status) && status.finishedAt !== undefined && status.plan !== undefined
+      ? [
+          {
+            at: status.finishedAt,
+            execution: name,
+            recoveryPoint: status.plan.recoveryPoint,
+            region: status.plan.recoveryRegion,
+          },
+        ]
       : [],
   );
   return [...results, ...(before === undefined ? [] : [before])]
@@ -57,8 +68,9 @@ export const testedPoints = (executions: readonly TestView[]): ReadonlyMap<strin
   new Map(
     executions
       .toSorted((a, b) => (a.status.finishedAt ?? '').localeCompare(b.status.finishedAt ?? ''))
-      .flatMap(({ spec, status: { phase, plan, finishedAt } }): (readonly [string, string])[] =>
-        spec.kind === 'Test' && phase === 'Succeeded' && plan !== undefined && finishedAt !== undefined
+      .filter(({ status }) => hasPassed(status))
+      .flatMap(({ spec, status: { plan, finishedAt } }): (readonly [string, string])[] =>
+        spec.kind === 'Test' && plan !== undefined && finishedAt !== undefined
           ? [[plan.pointDigest, finishedAt]]
           : [],
       ),
@@ -93,6 +105,12 @@ export function drTestCondition(
       'ProofFailed',
       `DRExecution ${last.name}: ${last.status.message ?? 'it failed'}`,
     );
+  if (last !== undefined && !hasPassed(last.status))
+    return condition(
+      'Unknown',
+      'NothingRan',
+      `DRExecution ${last.name}: ${last.status.message ?? 'no Pod ran'}`,
+    );
   if (proven === undefined)
     return every === undefined ? undefined : condition('Unknown', 'NeverProven', 'no DR test has passed yet');
   const age = elapsed(fromRfc3339(proven.at) ?? now, now);
@@ -100,6 +118,27 @@ export function drTestCondition(
   return every !== undefined && age > 2 * every
     ? condition('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
     : condition('True', 'ProofSucceeded', what);
+}
+
+/**
+ * Withdraws a passed result that no longer applies: a later test did not pass and its execution was deleted, or the
+ * recovery region has changed.
+ * @param before the scenario's current `Proven` condition
+ */
+export function unlessSuperseded(
+  condition: ConditionUpdate | undefined,
+  proven: DrTestResult | undefined,
+  before: Condition | undefined,
+  recoveryRegion: string | undefined,
+): ConditionUpdate | undefined {
+  if (condition?.status !== 'True' || proven === undefined) return condition;
+  const reason = (['ProofFailed', 'NothingRan'] as const).find((unproven) => unproven === before?.reason);
+  if (before !== undefined && reason !== undefined && before.lastTransitionTime > proven.at)
+    return { type: 'Proven', status: before.status, reason, message: before.message };
+  if (proven.region === undefined || recoveryRegion === undefined || proven.region === recoveryRegion)
+    return condition;
+  const message = `no DR test has passed in ${recoveryRegion}; the last one ran in ${proven.region}`;
+  return { type: 'Proven', status: 'Unknown', reason: 'NeverProven', message };
 }
 
 export interface ScheduleFacts {

@@ -24,6 +24,7 @@ const inRecovery: ScenarioFacts = {
   isReversed: true,
   points,
 };
+const READ_ONLY = { rule: 'NotClosable', message: 'read only' } as const;
 const region = (verdict: Verdict) => ({ verdict, since: now, message: 'as told' });
 
 test.for<[string, string, object, ScenarioFacts, Verdict?]>([
@@ -46,7 +47,7 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
     'a Failover that does not need fencing',
     'admitted',
     { kind: 'Failover' },
-    { ...inPrimary, notClosable: 'read only' },
+    { ...inPrimary, moveObstacle: READ_ONLY },
   ],
   [
     'a Switchover whose final capture would time out',
@@ -80,13 +81,19 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
     'a Switchover to a region that still serves',
     'LastMoveUnsettled',
     { kind: 'Switchover' },
-    { ...inPrimary, notFenced: 'silent' },
+    { ...inPrimary, moveObstacle: { rule: 'LastMoveUnsettled', message: 'silent' } },
   ],
   [
     'a Switchover from a read-only region',
     'NotClosable',
     { kind: 'Switchover' },
-    { ...inPrimary, notClosable: 'read only' },
+    { ...inPrimary, moveObstacle: READ_ONLY },
+  ],
+  [
+    'a Switchover after an unconfirmed deletion',
+    'MuchVanished',
+    { kind: 'Switchover' },
+    { ...inPrimary, vanished: 'all' },
   ],
   ['a Switchover from a failed region', 'NotClosable', { kind: 'Switchover' }, inPrimary, 'Failed'],
   [

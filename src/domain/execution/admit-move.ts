@@ -2,8 +2,10 @@
  * Admission rules for moves in either direction, in addition to those in admit.ts. A duplicate request must not move
  * the application back, and a planned move starts only if it cannot lose data. Pure.
  */
+
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
+import { describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
 import { formatDuration, millis, parseDuration } from '../time.ts';
 import {
   type Admission,
@@ -21,13 +23,11 @@ export function admitMove(facts: AdmissionFacts): Admission {
   const accepted = checkAccepted(facts);
   if (accepted.kind === 'refused' || facts.automatic) return admit(facts);
   const { scenario, spec } = accepted;
-  const isPlanned = isPlannedMove(facts.spec.kind);
-  return (
-    checkNotBusy(facts) ??
-    checkDirection(facts, scenario, spec) ??
-    (isPlanned ? checkPlanned(facts, scenario, spec) : undefined) ??
-    admit(facts)
-  );
+  const refusal = checkNotBusy(facts) ?? checkDirection(facts, scenario, spec);
+  if (refusal !== undefined || !isPlannedMove(facts.spec.kind)) return refusal ?? admit(facts);
+  const admission = checkPlanned(facts, scenario, spec) ?? admit(facts);
+  const needsFirstPoint = admission.kind === 'refused' && admission.rule === 'NoVerifiedRecoveryPoint';
+  return needsFirstPoint ? { ...admission, isTemporary: true } : admission;
 }
 
 function checkDirection(
@@ -57,23 +57,26 @@ function checkDirection(
 }
 
 function checkPlanned(
-  { spec: { kind, scenario: name }, source }: AdmissionFacts,
-  { activeRegion, notClosable, notFenced, atRisk, lastCaptureMillis = 0 }: ScenarioFacts,
+  { spec: { scenario: name }, source }: AdmissionFacts,
+  { activeRegion, moveObstacle, vanished, atRisk, lastCaptureMillis = 0 }: ScenarioFacts,
   spec: DRScenarioSpec,
 ): Refusal | undefined {
-  if (notClosable !== undefined)
-    return refuse('NotClosable', `a ${kind} must be able to fence both regions: ${notClosable}`);
-  if (notFenced !== undefined) return refuse('LastMoveUnsettled', notFenced);
-  if (activeRegion !== spec.source.region)
-    return refuse(
-      'LastMoveUnsettled',
-      `${name} is not yet protected in its active region: check its Fenced and Protected conditions`,
-    );
-  if (source.verdict === 'Failed')
+  const isReplicated = activeRegion === spec.source.region;
+  if (isReplicated && source.verdict === 'Failed')
     return refuse(
       'NotClosable',
       `${spec.source.region} is Failed, so a final capture is not possible: start a Failover instead`,
     );
+  if (moveObstacle !== undefined) return { kind: 'refused', ...moveObstacle };
+  if (!isReplicated)
+    return {
+      ...refuse(
+        'LastMoveUnsettled',
+        `${name} is not yet protected in its active region: check its Fenced and Protected conditions`,
+      ),
+      ...(spec.failover.reprotect !== 'Manual' && { isTemporary: true }),
+    };
+  if (vanished !== undefined) return refuse('MuchVanished', describeUnconfirmedDeletion(vanished));
   const { stepTimeout } = spec.failover;
   if (lastCaptureMillis > (parseDuration(stepTimeout) ?? Number.POSITIVE_INFINITY))
     return refuse(

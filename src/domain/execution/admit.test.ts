@@ -302,3 +302,32 @@ describe('admit', () => {
     expect(admit(facts({ source: unknown, recovery: unknown }))).toMatchObject({ kind: 'admitted' });
   });
 });
+
+describe('a manual failover to latest', () => {
+  const scenario = { acceptedSpec: spec, activeRegion: 'eu-west', points: [older, newer] };
+  const failedAt = (time: string) => ({ ...facts().source, since: fromRfc3339(`2026-01-01T${time}:00Z`) });
+
+  test('skips a damaged point only within maxDataLoss, and otherwise names the point to pass', () => {
+    const damaged = { ...scenario, damaged: ['p2'] };
+
+    expect(admit(facts({ scenario: damaged, source: failedAt('00:06') }))).toMatchObject({
+      point: { name: 'p1' },
+    });
+    expect(admit(facts({ scenario: damaged }))).toMatchObject({
+      rule: 'RecoveryPointDamaged',
+      message: expect.stringContaining('--point p1'),
+    });
+    expect(admit(facts({ scenario: damaged, spec: withPoint('p1') }))).toMatchObject({ kind: 'admitted' });
+  });
+
+  test('is refused after an unconfirmed mass deletion, but either point can be named', () => {
+    const emptied = { ...scenario, vanished: 'all is gone', vanishedFrom: 'p1' };
+
+    expect(admit(facts({ scenario: emptied }))).toMatchObject({
+      rule: 'MuchVanished',
+      message: expect.stringMatching(/--point p1.*--point p2/),
+    });
+    for (const name of ['p1', 'p2'])
+      expect(admit(facts({ scenario: emptied, spec: withPoint(name) }))).toMatchObject({ point: { name } });
+  });
+});

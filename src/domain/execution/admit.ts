@@ -3,22 +3,31 @@
  * its remedy. A manual execution is refused for good, because the situation may have changed by the time the user
  * reads the refusal. An automatic execution waits for as long as the failure that triggered it lasts.
  */
+
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type AccessFacts, accessProblem, type RegionAccess } from '../access.ts';
 import { typeChange } from '../dns/desired.ts';
+import { firstFew } from '../first-few.ts';
+import { canTakeOver } from '../health/takeover.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
+import { describePointChoice, describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
+import type { Millis } from '../time.ts';
 import { elapsed, formatDuration, type Instant } from '../time.ts';
 import { type ChosenPoint, choosePoint, type FoundPoint, type PointFacts } from './choose-point.ts';
 import { type EndedMove, tooSoonAfter } from './failover-cooldown.ts';
+import type { MoveObstacle } from './move-obstacle.ts';
 import { pointToResumeWith, type Unfinished } from './resume.ts';
 
 /** Marks executions that Antipode started automatically. Stricter rules apply to them. */
 export const AUTOMATIC_LABEL = 'antipode.dev/automatic';
+
+/** On an automatic failover: the name of the failed one that it continues. */
+export const RESUMES_ANNOTATION = 'antipode.dev/resumes';
 
 export interface RegionFacts {
   readonly verdict: Verdict;
@@ -30,7 +39,7 @@ export interface RegionFacts {
   readonly lastServed?: Instant | undefined;
   /** Why a failure of this region would not trigger an automatic failover. Undefined if it would. */
   readonly withheld?: string | undefined;
-  /** The verdict is `Unknown` only because no probe has ever passed, as when the application has never run there. */
+  /** The verdict is `Unknown` only because nothing runs there: no probe has ever passed, or it is scaled to zero. */
   readonly isUnproven?: boolean;
   readonly message: string;
   /** What the region's owner allows scenarios to do. */
@@ -46,10 +55,10 @@ export interface ScenarioFacts {
   readonly isReversed?: boolean;
   /** Whether an execution with this name has already moved the application. */
   readonly hasRun?: boolean;
-  /** Why at least one of the regions cannot be fenced. */
-  readonly notClosable?: string | undefined;
-  /** Why the region that the last move left is not ready for another move. */
-  readonly notFenced?: string | undefined;
+  /** What the scenario's conditions hold against a planned move. */
+  readonly moveObstacle?: MoveObstacle | undefined;
+  /** The names of the recovery points that this execution has found to be damaged, newest first. */
+  readonly damaged?: readonly string[];
   /** The recovery points that the scenario lists. */
   readonly points: readonly PointFacts[];
   /** The recovery points in the spec's store. Undefined until the store has been listed. */
@@ -73,6 +82,8 @@ export interface ScenarioFacts {
 export interface AdmissionFacts {
   readonly spec: DRExecutionSpec;
   readonly automatic: boolean;
+  /** See {@link RESUMES_ANNOTATION}. */
+  readonly resumes?: string | undefined;
   /** Undefined when there is no scenario of that name. */
   readonly scenario: ScenarioFacts | undefined;
   /** Names of the scenario's other executions that are running. */
@@ -84,7 +95,13 @@ export interface AdmissionFacts {
 
 export type Admission =
   | { readonly kind: 'admitted'; readonly spec: DRScenarioSpec; readonly point: ChosenPoint }
-  | { readonly kind: 'refused'; readonly rule: DRExecutionReason; readonly message: string };
+  | {
+      readonly kind: 'refused';
+      readonly rule: DRExecutionReason;
+      readonly message: string;
+      /** The operator is about to remove the cause, so a planned move waits for it. */
+      readonly isTemporary?: true;
+    };
 
 interface Accepted {
   readonly kind: 'accepted';
@@ -129,7 +146,7 @@ export function admit(facts: AdmissionFacts): Admission {
   if (obsolete !== undefined) return obsolete;
   const busy = checkNotBusy(facts);
   if (busy !== undefined) return busy;
-  const unfinished = facts.automatic ? undefined : scenario.unfinished;
+  const unfinished = facts.automatic && !isResuming(facts) ? undefined : scenario.unfinished;
   if (scenario.activeRegion === spec.recovery.region && unfinished === undefined) {
     return refuse(
       'AlreadyFailedOver',
@@ -143,20 +160,47 @@ export function admit(facts: AdmissionFacts): Admission {
     recoveryRegion: spec.recovery.region,
   };
   // An automatic failover uses only verified points, because nobody reviews what it restores.
-  const found = facts.automatic ? undefined : scenario.found;
-  const choose = (recoveryPoint: string) => choosePoint({ ...wanted, recoveryPoint }, scenario.points, found);
+  const { damaged = [] } = scenario;
+  const isIntact = ({ name: point }: { readonly name: string }): boolean => !damaged.includes(point);
+  const found = facts.automatic ? undefined : scenario.found?.filter(isIntact);
+  const choose = (recoveryPoint: string) =>
+    choosePoint({ ...wanted, recoveryPoint }, scenario.points.filter(isIntact), found);
   const before = unfinished && pointToResumeWith(unfinished, scenario.points);
   const resumed = wanted.recoveryPoint === 'latest' && before !== undefined ? choose(before) : undefined;
   const choice = resumed?.kind === 'chosen' ? resumed : choose(wanted.recoveryPoint);
   if (choice.kind === 'none') return refuse('NoVerifiedRecoveryPoint', choice.message);
   const { point } = choice;
-  const problem = checkDnsTypes(spec) ?? (facts.automatic ? checkAutomatic(facts, spec, point) : undefined);
+  const isChosenByUs = wanted.recoveryPoint === 'latest' && choice !== resumed;
+  const problem =
+    checkDnsTypes(spec) ??
+    (facts.automatic ? checkAutomatic(facts, spec, point) : undefined) ??
+    (isChosenByUs && facts.spec.kind === 'Failover' ? checkLatest(facts, spec, point) : undefined);
   return problem ?? { kind: 'admitted', spec, point };
 }
 
-/** Builds the message for an unconfirmed mass deletion. */
-export const describeUnconfirmedDeletion = (vanished: string): string =>
-  `${vanished}, and the deletion has not been confirmed: check the DRScenario's SourceIntact condition`;
+/** An execution that started in between has taken over from the failed one. */
+const isResuming = ({ resumes, scenario }: AdmissionFacts): boolean =>
+  resumes !== undefined && resumes === scenario?.moved?.name;
+
+/** Makes the user name the point if `latest` would lose more than they expect. */
+function checkLatest(facts: AdmissionFacts, spec: DRScenarioSpec, point: PointFacts): Refusal | undefined {
+  const { vanished, vanishedFrom, damaged = [] } = facts.scenario ?? {};
+  if (vanished !== undefined && vanishedFrom !== undefined && vanishedFrom !== point.name)
+    return refuse('MuchVanished', describePointChoice(vanished, vanishedFrom, point.name));
+  const isWithinBudget = (lossOf(point, facts) ?? Number.POSITIVE_INFINITY) <= allowedDataLoss(spec);
+  if (damaged.length === 0 || isWithinBudget) return undefined;
+  return refuse(
+    'RecoveryPointDamaged',
+    `recovery point ${firstFew(damaged, 3)} is damaged, and the next one would lose more than failover.maxDataLoss. To accept the loss, fail over with --point ${point.name} (spec.recoveryPoint)`,
+  );
+}
+
+/** @returns undefined if the point's timestamp is invalid or in the future */
+function lossOf(point: PointFacts, { source, now }: AdmissionFacts): Millis | undefined {
+  const current = currentAsOf(point);
+  if (current === undefined || isAhead(elapsed(current, now))) return undefined;
+  return elapsed(current, source.verdict === 'Failed' ? (source.failingSince ?? source.since ?? now) : now);
+}
 
 export type Refusal = Extract<Admission, { kind: 'refused' }>;
 
@@ -216,8 +260,8 @@ export const isTransientRefusal = (
 ): boolean => automatic && !FINAL_REFUSALS.has(rule);
 
 function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: PointFacts): Refusal | undefined {
-  const { source, recovery, now } = facts;
-  if (recovery.verdict !== 'Healthy' && recovery.verdict !== 'Degraded' && recovery.isUnproven !== true) {
+  const { recovery, now } = facts;
+  if (!canTakeOver(recovery)) {
     const message = `the recovery region ${spec.recovery.region} is ${recovery.verdict}: ${recovery.message}`;
     return refuse('RecoveryRegionUnhealthy', message);
   }
@@ -225,12 +269,10 @@ function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: Poin
   if (vanished !== undefined) return refuse('MuchVanished', describeUnconfirmedDeletion(vanished));
   const empty = emptyVolumes(facts.scenario?.atRisk, spec);
   if (empty !== undefined) return refuse('VolumeDataMissing', empty);
-  const tooSoon = tooSoonAfter(facts.scenario?.moved, spec, now);
+  const tooSoon = isResuming(facts) ? undefined : tooSoonAfter(facts.scenario?.moved, spec, now);
   if (tooSoon !== undefined) return refuse('WaitPeriod', tooSoon);
-  const current = currentAsOf(point);
   const budget = allowedDataLoss(spec);
-  const isKnown = current !== undefined && !isAhead(elapsed(current, now));
-  const loss = isKnown ? elapsed(current, source.failingSince ?? source.since ?? now) : undefined;
+  const loss = lossOf(point, facts);
   if (loss !== undefined && loss <= budget) return undefined;
   const allowed = `${formatDuration(budget)} that failover.maxDataLoss allows. To accept the loss, create a DRExecution manually`;
   const message =

@@ -94,8 +94,14 @@ export function planSteps(
   return problem === undefined ? { kind: 'planned', steps } : unplannable(problem);
 }
 
+export const checkStep = (name: string): StepStatus => ({
+  id: checkStepId(name),
+  kind: 'Check',
+  phase: 'Pending',
+});
+
 const testSteps = (checks: readonly string[]): readonly StepStatus[] => [
-  ...checks.map((name): StepStatus => ({ id: checkStepId(name), kind: 'Check', phase: 'Pending' })),
+  ...checks.map(checkStep),
   { id: CLEANUP, kind: 'Cleanup', phase: 'Pending' },
 ];
 

@@ -2,6 +2,7 @@
  * Builds the report of an execution: the data loss (RPO), the recovery time (RTO), and warnings about everything
  * that could not be replicated, restored or fenced.
  */
+
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { PvcState, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -20,6 +21,7 @@ import { criticalPath, describePath } from './critical-path.ts';
 import { type ExecutionPlan, isInPlaceRestore, isMove } from './plan-kind.ts';
 import { describeServing, servingOf } from './serving.ts';
 import { subjectOf } from './step-kinds.ts';
+import { isKnownToRunPods } from './workload-evidence.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
 
@@ -52,7 +54,7 @@ export interface ReportFacts {
 export function reportOf(facts: ReportFacts): ExecutionReport {
   const { plan, steps, startedAt, now, dataNotes = [], claims: verifications = new Map() } = facts;
   const manifest = isInPlaceRestore(plan) ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
-  const serving = isMove(plan) ? servingOf(steps) : undefined;
+  const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
   const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
   const begunAt = verdictAt ?? startedAt;
   const { until, isGrowing } = lossOf(facts, begunAt);
@@ -214,8 +216,15 @@ const UNEXPECTED = new Set(['Completed', 'BeingDeleted', 'ExcludedByUser']);
 const MAX_LISTED = 20;
 
 function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
-  const { pointUnproven } = plan;
-  const unverified = pointUnproven === undefined ? [] : [pointUnproven];
+  const { pointUnproven, damagedPoints, recoveryPoint } = plan;
+  const unverified = [
+    ...(pointUnproven === undefined ? [] : [pointUnproven]),
+    ...(damagedPoints === undefined
+      ? []
+      : [
+          `${recoveryPoint} was restored because newer recovery points are damaged: ${firstFew(damagedPoints, 5)}. Check the store.`,
+        ]),
+  ];
   if (!isMove(plan)) return unverified;
   const warnings = [...fenceWarnings(plan, steps, source?.verdict ?? plan.sourceVerdict), ...unverified];
   if (manifest === undefined) {

@@ -21,11 +21,11 @@ const mayHaveSwitched = (dnsStep: StepStatus): boolean =>
   dnsStep.appliedAt !== undefined ||
   (isWaived(dnsStep) && dnsStep.startedAt !== undefined);
 
-/** Whether the target receives traffic: a DNS record is switched or, without records, all units are ready. */
+/** Whether the target receives traffic: a DNS record is switched or, without records, all units and checks are done. */
 export function isCommitted(steps: Steps): boolean {
   if (steps.some((step) => step.kind === 'DNS' && mayHaveSwitched(step))) return true;
   const needed = steps.filter(
-    ({ kind, aside }) => kind === 'Open' || kind === 'DNS' || (kind === 'Restore' && !aside),
+    ({ kind, aside }) => ['Open', 'Check', 'DNS'].includes(kind) || (kind === 'Restore' && !aside),
   );
   return needed.every((step) => step.phase === 'Succeeded' || isWaived(step));
 }
@@ -33,6 +33,9 @@ export function isCommitted(steps: Steps): boolean {
 /** A running DNS step may have switched its record without the journal showing it yet. */
 const mayRollBack = (steps: Steps): boolean =>
   !isCommitted(steps) && !steps.some(({ kind, phase }) => kind === 'DNS' && phase === 'Running');
+
+/** Whether a planned move still depends on its target region and can be rolled back. */
+export const canStillRollBack = (steps: Steps): boolean => !has(steps, 'Reopen') && mayRollBack(steps);
 
 /** Drops the parts of a request that could leave both regions fenced. */
 export function effectiveRequest(steps: Steps, request: Request): Request {

@@ -38,6 +38,8 @@ export function describeServing({ since, hostnames }: Serving, region: string): 
   return `${what} from ${region} since ${since}`;
 }
 
-/** Whether an ended execution left the application serving traffic. */
-export const isServing = ({ phase, conditions = [] }: DRExecutionStatus): boolean =>
-  phase === 'Succeeded' || findCondition(conditions, 'Serving')?.status === 'True';
+/** Whether an ended execution restored everything that could serve traffic. */
+export function isServing({ phase, conditions = [] }: DRExecutionStatus): boolean {
+  const serving = findCondition(conditions, 'Serving');
+  return phase === 'Succeeded' || serving?.status === 'True' || serving?.reason === 'NoWorkloads';
+}

@@ -68,11 +68,12 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     doing: 'switching',
     limit: 'dns',
     limitField: 'dns.timeout',
-    // A record with an unknown backend waits for all long-running units.
+    // A record with an unknown backend, as in every planned move, waits for all long-running units and checks.
     needs: (step, candidates) =>
       step.needs === undefined
         ? candidates.filter(
-            ({ kind, aside }) => kind === 'Prepare' || kind === 'Open' || (kind === 'Restore' && !aside),
+            ({ kind, aside }) =>
+              ['Prepare', 'Open', 'Check'].includes(kind) || (kind === 'Restore' && !aside),
           )
         : listedNeeds(step, candidates),
   },
@@ -81,7 +82,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     doing: 'checking whether',
     limit: 'check',
     limitField: 'verification.checks',
-    needs: after('Prepare', 'Restore'),
+    needs: after('Prepare', 'Open', 'Restore'),
   },
   Cleanup: {
     ...STEP_TIMEOUT,

@@ -9,4 +9,6 @@ export interface Finding {
   readonly remedy: string;
   /** Set if the recovery region has a conflicting object that Antipode does not own. */
   readonly isForeign?: true;
+  /** Set if the existing object differs in a field that cannot be changed. */
+  readonly isImmutable?: true;
 }

@@ -9,7 +9,7 @@ import type { Forecast } from './forecast.ts';
 
 const leg = (step: string, wait: Millis) => ({ step, apply: millis(0), wait, basis: 'measured' as const });
 const predicted = (p50: Millis, p95: Millis, basis: Forecast['basis'] = 'measured'): Forecast => ({
-  p50: { total: p50, path: [leg('StatefulSet.apps/shop/db', p50)], queueing: millis(0) },
+  p50: { total: p50, path: [{ ...leg('StatefulSet.apps/shop/db', p50), basis }], queueing: millis(0) },
   p95: { total: p95, path: [leg('StatefulSet.apps/shop/db', p95)], queueing: millis(0) },
   basis,
 });
@@ -133,13 +133,15 @@ describe('an RTO', () => {
     expect(finding?.remedy).toContain('allow 2m12s or more');
   });
 
-  it('between the median and the p95 is too short only if there are measurements', () => {
+  it('between the median and the p95 is too short only if there are enough measurements', () => {
     expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'measured'))).toHaveLength(1);
-    expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'mixed'))).toHaveLength(1);
+    expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'mixed'))).toEqual([]);
     expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'prior'))).toEqual([]);
-    expect(rtoFindings(seconds(30), predicted(minutes(1), minutes(2), 'prior'))[0]?.message).toContain(
-      'estimated by kind',
-    );
+  });
+
+  it('below the median is too short only if the measured steps alone exceed it', () => {
+    expect(rtoFindings(seconds(30), predicted(minutes(1), minutes(2), 'mixed'))).toHaveLength(1);
+    expect(rtoFindings(seconds(30), predicted(minutes(1), minutes(2), 'prior'))).toEqual([]);
   });
 });
 

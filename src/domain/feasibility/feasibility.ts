@@ -29,6 +29,8 @@ export type RecoveryDryRun =
       /** Other checks that could not be run, each with its reason. */
       readonly unchecked: readonly string[];
       readonly findings: readonly Finding[];
+      /** The cluster has no nodes, so its capacity depends on an autoscaler. */
+      readonly hasNoNodes?: boolean;
     }
   | { readonly kind: 'not-rehearsed'; readonly message: string };
 
@@ -51,11 +53,14 @@ export interface FeasibilityFacts {
 
 export interface Feasibility {
   readonly status: 'True' | 'False' | 'Unknown';
-  readonly reason: 'Feasible' | 'NotRehearsed' | FindingReason;
+  readonly reason: 'Feasible' | 'NotRehearsed' | 'CapacityUnknown' | FindingReason;
   readonly message: string;
   /** The most serious finding comes first. */
   readonly findings: readonly Finding[];
 }
+
+const NO_NODES =
+  'the recovery cluster has no nodes, so a recovery depends on its autoscaler: run a DR test to check that nodes are added';
 
 const severity = findingReason.options;
 /** The message includes this many findings. The rest are listed in the status. */
@@ -82,6 +87,10 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     ...rtoParts(facts.forecast),
     ...missingDependencyParts(facts.lacks),
   ];
+  if (recovery.hasNoNodes === true) {
+    const message = [NO_NODES, ...parts].join('; ');
+    return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
+  }
   return { status: 'True', reason: 'Feasible', message: parts.join('; '), findings };
 }
 
@@ -130,18 +139,18 @@ function predicted({ p50, p95, basis }: Forecast): string {
 
 const BASIS: Readonly<Record<Basis, string>> = {
   measured: 'measured in earlier executions',
-  mixed: 'partly measured, partly estimated by kind',
+  mixed: 'from few measurements, or partly estimated by kind',
   prior: 'estimated by kind, not measured yet',
 };
 
 /**
- * An RTO below the median is missed more often than not. An RTO below the p95 is reported only if there are
- * measurements, because an estimated p95 is too unreliable to declare a scenario infeasible.
+ * Only measurements can show that an RTO is too short: the measured steps alone exceed it, or the p95 does and has
+ * enough samples.
  */
 export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readonly Finding[] {
   if (forecast === undefined) return [];
   const { p50, p95, basis } = forecast;
-  const isTooShort = p50.total > rto || (basis !== 'prior' && p95.total > rto);
+  const isTooShort = measuredPart(p50) > rto || (basis === 'measured' && p95.total > rto);
   if (!isTooShort) return [];
   return [
     {
@@ -151,6 +160,11 @@ export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readon
       remedy: `allow ${formatDuration(roundedUp(p95.total))} or more, or speed up the slowest steps`,
     },
   ];
+}
+
+function measuredPart({ path, queueing }: Estimate): number {
+  const measured = path.filter(({ basis }) => basis !== 'prior');
+  return measured.reduce((sum, { apply, wait }) => sum + apply + wait, measured.length > 0 ? queueing : 0);
 }
 
 /** Names the three slowest legs of an estimate. */

@@ -13,10 +13,10 @@ const prior = (p50: number, p95: number): Prior => ({ p50: seconds(p50), p95: se
 export const PREPARE_PRIOR: Prior = prior(2, 10);
 
 /**
- * external-dns syncs once a minute by default (`--interval=1m`), so a change waits 30 s on average and 60 s at worst.
- * The provider's servers need a few more seconds, and some need up to 30 s.
+ * With `--events`, as documented, external-dns publishes a change within five seconds. Without it, it syncs once a
+ * minute. The provider's servers need a few more seconds, and some need up to 30 s.
  */
-export const DNS_PRIOR: Prior = prior(35, 90);
+export const DNS_PRIOR: Prior = prior(6, 90);
 
 /** Two requests per object (read and write) to an API server in another region, which may be busy. */
 const APPLY_PER_OBJECT: Prior = { p50: millis(50), p95: millis(250) };

@@ -1,6 +1,6 @@
 /**
- * Estimates the duration of one operation: from measurements if there are enough, from a prior (a default estimate) if
- * there are none, and from a blend of both in between. `Basis` records which one was used.
+ * Estimates the duration of one operation: from measurements if there are any, and otherwise from a prior (a default
+ * estimate). `Basis` records how well the estimate is founded.
  */
 import { type Millis, millis } from '../time.ts';
 import type { Samples } from './durations.ts';
@@ -17,20 +17,19 @@ export interface Prior {
 
 export type Basis = 'measured' | 'prior' | 'mixed';
 
-/** With this many samples, the prior is ignored. */
+/** Fewer samples do not show how much a duration varies. */
 export const MIN_MEASURED_SAMPLES = 5;
 
 /**
  * Returns the nearest-rank quantile (the smallest sample that at least this share of the samples does not exceed). With
- * fewer than {@link MIN_MEASURED_SAMPLES} samples, the prior stands in for the missing ones. The result never decreases when a sample
- * or `quantile` increases.
+ * fewer than {@link MIN_MEASURED_SAMPLES} samples, the p95 has a margin, which doubles a single sample. The result
+ * never decreases when a sample or `quantile` increases.
  */
 export function expected(samples: Samples, prior: Prior, quantile: Quantile): Millis {
-  const guess = quantile === 0.5 ? prior.p50 : prior.p95;
   const measured = nearestRank(samples, quantile);
-  if (measured === undefined) return guess;
-  const weight = Math.min(samples.length, MIN_MEASURED_SAMPLES) / MIN_MEASURED_SAMPLES;
-  return millis(weight * measured + (1 - weight) * guess);
+  if (measured === undefined) return quantile === 0.5 ? prior.p50 : prior.p95;
+  const margin = Math.max(0, MIN_MEASURED_SAMPLES - samples.length) / (MIN_MEASURED_SAMPLES - 1);
+  return quantile === 0.5 ? measured : millis(measured * (1 + margin));
 }
 
 /** @returns undefined without samples */

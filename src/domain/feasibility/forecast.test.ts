@@ -109,9 +109,11 @@ describe('the forecast of a recovery', () => {
 describe('a quantile', () => {
   const prior = { p50: seconds(10), p95: seconds(60) };
 
-  it('is the prior without samples, a blend with few, and the measurement with enough', () => {
+  it('is the prior without samples, and otherwise the measurement, with a margin on the p95 of few', () => {
     expect(expected([], prior, 0.5)).toBe(seconds(10));
-    expect(expected([seconds(20)], prior, 0.5)).toBe(seconds(12));
+    expect(expected([seconds(20)], prior, 0.5)).toBe(seconds(20));
+    expect(expected([seconds(2)], prior, 0.95)).toBe(seconds(4));
+    expect(expected(always(seconds(2)), prior, 0.95)).toBe(seconds(2));
     expect(expected(always(seconds(20)), prior, 0.5)).toBe(seconds(20));
     expect([[], [millis(1)], always(millis(1))].map(basisOf)).toEqual(['prior', 'mixed', 'measured']);
   });

@@ -23,10 +23,17 @@ export interface Moving {
 
 export function placementAt(
   stage: Stage,
-  { move: { epoch, from, to }, execution, startedAt }: Moving,
+  { move: { epoch, from, to, earlier }, execution, startedAt }: Moving,
 ): Placement {
   const sides = stage === 'over' ? { active: to, left: from } : { active: from, left: to };
-  return { epoch: epoch + STAGES[stage], state: 'Moving', execution, startedAt, ...sides };
+  return {
+    epoch: epoch + STAGES[stage],
+    state: 'Moving',
+    execution,
+    startedAt,
+    ...sides,
+    ...(earlier && { earlier }),
+  };
 }
 
 /** Returns an epoch whose stages all come after those of the known moves, placements and fences. */

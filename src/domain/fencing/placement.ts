@@ -101,6 +101,7 @@ export function requestedPlacement(
     startedAt: last.startedAt,
     active: last.left,
     left: last.active,
+    ...(last.earlier && { earlier: last.earlier }),
     ...direction,
   };
 }

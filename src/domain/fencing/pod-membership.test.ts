@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_MEMBERS } from '../../api/v1alpha1/placement.ts';
-import { belongsTo, MOVER_LABEL, membersOf, sideOf } from './pod-membership.ts';
+import { belongsTo, MOVER_LABEL, membersOf, selectsAll, sideOf, withNewMembers } from './pod-membership.ts';
 
 const keys = [
   'Deployment.apps/shop/web',
@@ -48,4 +49,25 @@ test('when a whole namespace is selected, every Pod except the movers belongs to
 test('too many members for a fence are flagged instead of truncated', () => {
   const many = Array.from({ length: MAX_MEMBERS + 1 }, (_, index) => `Pod/shop/${index}`);
   expect(sideOf('eu-west', ['shop'], many)).toMatchObject({ tooMany: true });
+});
+
+test.each([
+  [{ exclude: ['ServiceAccount/shop/web'] }, true],
+  [{ excludeKinds: ['Secret', 'Ingress'] }, true],
+  [{ exclude: ['Deployment/shop/web'] }, false],
+  [{ excludeKinds: ['Cluster.db.example'] }, false],
+])('a fence for the selection %j covers whole namespaces: %s', (selection, expected) => {
+  expect(selectsAll(drScenarioSpec.shape.resources.parse({ namespaces: ['shop'], ...selection }))).toBe(
+    expected,
+  );
+});
+
+test("a workload that is added in the active region joins the fence under the fenced region's namespace", () => {
+  const left = sideOf('eu-west', ['shop'], members);
+  const active = sideOf('eu-north', ['shop-dr'], []);
+  const mailer = podOf('Job', 'mailer');
+
+  const extended = withNewMembers(left, active, [{ key: 'Job.batch/shop-dr/mailer' }]);
+
+  expect([left, extended].map((side) => belongsTo(side)(mailer))).toEqual([false, true]);
 });

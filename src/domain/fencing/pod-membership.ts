@@ -1,21 +1,36 @@
 /** Decides which Pods in a region belong to a scenario. src/fencing/policy.ts has the same logic in CEL. Pure. */
+
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
+import type { Kind } from '../graph/kind-names.ts';
+import { kindMatcher } from '../graph/kind-names.ts';
 import { isCustom, kindName } from '../graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
 
 /** VolSync's movers are exempt from the fence, because the final capture and reverse replication need them. */
 export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsync' } as const;
 
-/** Whether the scenario selects every current and future object in its namespaces. */
-export const selectsAll = ({
+/** Common kinds that own no Pods, so excluding them does not change what a fence must cover. */
+const PODLESS_KINDS: readonly Kind[] = [
+  ...['ConfigMap', 'Secret', 'Service', 'ServiceAccount', 'Endpoints', 'ResourceQuota', 'LimitRange'].map(
+    (kind) => ({ group: '', kind }),
+  ),
+  ...['Ingress', 'NetworkPolicy'].map((kind) => ({ group: 'networking.k8s.io', kind })),
+  ...['Role', 'RoleBinding'].map((kind) => ({ group: 'rbac.authorization.k8s.io', kind })),
+];
+
+/** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
+export function selectsAll({
   labelSelector,
   includeKinds = [],
   excludeKinds = [],
   exclude = [],
-}: DRScenarioSpec['resources']): boolean =>
-  labelSelector === undefined && includeKinds.length + excludeKinds.length + exclude.length === 0;
+}: DRScenarioSpec['resources']): boolean {
+  const excludedKinds = [...excludeKinds, ...exclude.map((name) => name.split('/')[0] ?? '')];
+  const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
+  return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);
+}
 
 /** Lists the PVCs and potential Pod owners. Dependencies in other namespaces are shared, so they are excluded. */
 export function membersOf(
@@ -44,6 +59,24 @@ export function sideOf(
   return distinct.length > MAX_MEMBERS
     ? { ...side, members: [], tooMany: true }
     : { ...side, members: distinct };
+}
+
+/**
+ * Adds the members that the application has gained in its active region, because a deployer may create them in the
+ * fenced region too.
+ * @param objects the objects of a recovery point of the active region
+ */
+export function withNewMembers(left: Side, active: Side, objects: readonly { readonly key: string }[]): Side {
+  if (left.members === undefined || left.tooMany === true) return left;
+  const gained = membersOf(objects, active.namespaces).flatMap((member) => {
+    const [kind, namespace = '', name] = member.split('/');
+    const there = left.namespaces[active.namespaces.indexOf(namespace)];
+    return there === undefined ? [] : [`${kind}/${there}/${name}`];
+  });
+  const known = new Set(left.members);
+  return gained.every((member) => known.has(member))
+    ? left
+    : sideOf(left.region, left.namespaces, [...known, ...gained]);
 }
 
 /** Returns a predicate for whether a Pod, PVC or workload is a member of the side, or is owned by one. */

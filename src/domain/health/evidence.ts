@@ -14,6 +14,8 @@ export interface RegionEvidence {
         readonly found: boolean;
         /** True if the region's nodes were previously seen in a different cluster. */
         readonly another: boolean;
+        /** True if the cluster is scaled to zero nodes. */
+        readonly isIdle?: boolean;
       }
     | {
         readonly kind: 'silent';
@@ -30,6 +32,8 @@ export interface RegionEvidence {
   readonly zones: readonly ZoneEvidence[];
   /** Region-level probes, which have no zone. */
   readonly probes: readonly ProbeHistory[];
+  /** The names of failing probes that do not count, because their application is not meant to run here. */
+  readonly ignoredProbes?: readonly string[];
 }
 
 export type ZoneThreshold =

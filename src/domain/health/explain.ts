@@ -7,6 +7,8 @@ import { exceededLimits, type ZoneVerdict } from './zone.ts';
 
 /** Returns a sentence without a full stop. It contains no values that change with every observation. */
 export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view: RegionView): string {
+  if (evidence.controlPlane.kind === 'answers' && evidence.controlPlane.isIdle === true)
+    return 'the cluster is scaled to zero nodes; it can take over if its autoscaler adds nodes for pending Pods';
   const parts =
     view.verdict === 'Failed'
       ? [describeOutage(evidence, view), describeThreshold(view), describeNeverPassed(view)]
@@ -18,8 +20,15 @@ export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view
           describeZones(view),
         ];
   const probes = regionProbes(evidence, rules, view);
-  return [...parts, probes, suggestCause(evidence, view)].filter((part) => part !== '').join('; ');
+  return [...parts, probes, describeIgnored(evidence), suggestCause(evidence, view)]
+    .filter((part) => part !== '')
+    .join('; ');
 }
+
+const describeIgnored = ({ ignoredProbes = [] }: RegionEvidence): string =>
+  ignoredProbes.length === 0
+    ? ''
+    : `ignoring ${counted(ignoredProbes.length, 'probe')} of a fenced application`;
 
 /** Describes the probes that have never passed, with their current errors. */
 export const describeNeverPassed = ({ zones, probes }: Pick<RegionView, 'zones' | 'probes'>): string =>

@@ -29,17 +29,20 @@ export interface RawVerdict extends RegionView {
    * reported only once it is confirmed.
    */
   readonly suspicion: Suspicion;
-  /** True if the verdict is `Unknown` only because no probe has ever passed, while the region itself is healthy. */
+  /** True if the verdict is `Unknown` only because no probe has ever passed or the cluster is idle. */
   readonly unproven: boolean;
+  /** True if the cluster is scaled to zero nodes. */
+  readonly isIdle: boolean;
 }
 
 export function regionVerdict(evidence: RegionEvidence, rules: RegionRules): RawVerdict {
   const view = evaluate(evidence, rules, CONFIRM_FAILURES);
   const suspicion = suspicionOf(evidence, rules, evaluate(evidence, rules, 1));
   const provisional = view.verdict === 'Failed' ? provisionalVerdict(evidence) : view.verdict;
-  const unproven =
-    view.verdict === 'Unknown' && view.zones.some((zone) => zone.state === 'Healthy') && isUnproven(view);
-  return { ...view, provisional, suspicion, unproven, message: explainRegion(evidence, rules, view) };
+  const isIdle = evidence.controlPlane.kind === 'answers' && evidence.controlPlane.isIdle === true;
+  const isUnprobed = view.zones.some((zone) => zone.state === 'Healthy') && isUnproven(view);
+  const unproven = view.verdict === 'Unknown' && (isIdle || isUnprobed);
+  return { ...view, provisional, suspicion, unproven, isIdle, message: explainRegion(evidence, rules, view) };
 }
 
 /** Returns how many zones must be failed; at least one, at most all that are known. */

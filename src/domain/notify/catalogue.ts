@@ -28,7 +28,7 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   FailoverWaiting: {
     type: 'dev.antipode.failover.waiting.v1',
     severity: 'critical',
-    when: 'The source region has failed and you must decide: the mode is `Manual`, the failover needs approval, or a safety rule blocks it.',
+    when: 'The source region has failed and you must decide: the mode is `Manual`, the failover needs approval, or anything else blocks it.',
   },
   FailoverStarted: {
     type: 'dev.antipode.failover.started.v1',
@@ -54,5 +54,15 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
     type: 'dev.antipode.proof.failed.v1',
     severity: 'warning',
     when: 'A DR test has failed.',
+  },
+  ActionRequired: {
+    type: 'dev.antipode.scenario.action-required.v1',
+    severity: 'critical',
+    when: 'A scenario cannot proceed without you: the active region is unclear, a deletion is unconfirmed, a former region is not fenced, it is unprotected after a move, or its DNS switch needs approval.',
+  },
+  QuorumLost: {
+    type: 'dev.antipode.region.quorum-lost.v1',
+    severity: 'critical',
+    when: 'Too few observers can vote, so a failure of the region would not be detected.',
   },
 };

@@ -41,7 +41,7 @@ export function isStale(moment: string | undefined, now: Instant): boolean {
 }
 
 function isNew({ id, event }: StatusNotification, ids: readonly string[]): boolean {
-  const last = ids.at(-1) ?? '';
+  const last = ids.findLast((known) => !isIdOf(known, 'QuorumLost')) ?? '';
   if (ids.includes(id)) return false;
   // An outage that spreads from zone to zone is notified only once.
   if (event === 'RegionFailing') return !isIdOf(last, event);

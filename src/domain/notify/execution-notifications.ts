@@ -7,6 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
+import { isFailoverBlocked } from '../execution/blocked.ts';
 import { MOVES } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
@@ -14,7 +15,14 @@ import { createNotification, type StatusNotification } from './notification.ts';
 export function executionNotifications(execution: KubeObject): readonly StatusNotification[] {
   const kind = storedExecution(execution).spec?.kind;
   if (MOVES.some((move) => move === kind))
-    return [...waiting(execution), ...started(execution), ...dnsSwitched(execution), ...ended(execution)];
+    return [
+      ...waiting(execution),
+      ...blocked(execution),
+      ...dnsApproval(execution),
+      ...started(execution),
+      ...dnsSwitched(execution),
+      ...ended(execution),
+    ];
   return kind === 'Test' ? drTestFailed(execution) : [];
 }
 
@@ -36,6 +44,51 @@ function waiting(execution: KubeObject): readonly StatusNotification[] {
         ? `The failover of ${scenario} has been waiting since ${since}: the hourly limit of automatic failovers is reached.`
         : `The ${move} of ${scenario} has been ready since ${since} and starts when you approve it.`,
       action: `Decide whether to proceed. DRExecution ${name}: ${message}.`,
+    }),
+  ];
+}
+
+/** Reports a failover that anything else keeps from starting, such as a damaged point or an unreachable store. */
+function blocked(execution: KubeObject): readonly StatusNotification[] {
+  const { spec, status } = storedExecution(execution);
+  const admitted = findCondition(status?.conditions, 'Admitted');
+  if (spec?.kind !== 'Failover' || !isFailoverBlocked(admitted) || waiting(execution).length > 0) return [];
+  const { scenario, name, message } = summarize(execution);
+  const since = admitted?.lastTransitionTime ?? '';
+  const target = `${spec.scenario} -n ${execution.metadata.namespace}`;
+  return [
+    createNotification(execution, {
+      event: 'FailoverWaiting',
+      since,
+      scenario,
+      occasion: admitted?.reason,
+      summary: `The failover of ${scenario} (DRExecution ${name}) has been blocked since ${since}: ${message}.`,
+      action: `It starts when the cause is fixed. To use another recovery point, list them with: kubectl dr points ${target}. Then run: kubectl dr failover ${target} --point POINT`,
+    }),
+  ];
+}
+
+function dnsApproval(execution: KubeObject): readonly StatusNotification[] {
+  const { spec, status: { phase, plan, steps = [], startedAt: since = '' } = {} } =
+    storedExecution(execution);
+  const isRestored = steps.every(
+    (step) => step.kind === 'DNS' || step.kind === 'Report' || step.finishedAt !== undefined,
+  );
+  if (
+    phase !== 'Running' ||
+    plan?.namesOnRequest !== true ||
+    spec?.control?.moveNames === true ||
+    !isRestored
+  )
+    return [];
+  const { move, scenario, name, recovery } = summarize(execution);
+  return [
+    createNotification(execution, {
+      event: 'ActionRequired',
+      since,
+      scenario,
+      summary: `The ${move} of ${scenario} has restored the application in ${recovery}, and waits for you to switch DNS.`,
+      action: `Check the application, then run: kubectl dr switch-dns ${name} -n ${execution.metadata.namespace}`,
     }),
   ];
 }
@@ -94,7 +147,7 @@ const ENDS: Readonly<Record<string, End>> = {
   Failed: {
     verb: 'failed',
     action:
-      'Fix the reported problem, then create another DRExecution. Resources that are already ready are kept.',
+      'Fix the reported problem, then run kubectl dr failover again. Resources that are already ready are kept.',
   },
   Refused: {
     verb: 'was refused',

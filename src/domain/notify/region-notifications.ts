@@ -3,12 +3,38 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
 type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
 
+export const regionNotifications = (region: KubeObject): readonly StatusNotification[] => [
+  ...verdictNotifications(region),
+  ...quorumLost(region),
+];
+
+function quorumLost(region: KubeObject): readonly StatusNotification[] {
+  const {
+    status,
+    message,
+    lastTransitionTime: since = '',
+  } = findCondition(storedRegion(region).status?.conditions, 'Quorate') ?? {};
+  if (status !== 'False') return [];
+  const { name } = region.metadata;
+  return [
+    createNotification(region, {
+      event: 'QuorumLost',
+      since,
+      region: name,
+      summary: `Region ${name} has had no quorum of observers since ${since}: ${message}.`,
+      action:
+        'No failover starts automatically. Find the observers that cannot vote with: kubectl dr doctor. If the region is down, run: kubectl dr failover SCENARIO -n NAMESPACE',
+    }),
+  ];
+}
+
 /** Returns nothing while the region's state is unknown: losing visibility is neither a failure nor a recovery. */
-export function regionNotifications(region: KubeObject): readonly StatusNotification[] {
+function verdictNotifications(region: KubeObject): readonly StatusNotification[] {
   const { verdict, verdictSince, zonesFailed = 0, message = '' } = storedRegion(region).status ?? {};
   const event = eventOf(verdict, zonesFailed);
   if (event === undefined || verdictSince === undefined) return [];

@@ -11,6 +11,7 @@ import { createNotification, type StatusNotification } from './notification.ts';
 const WAITING_REASONS: readonly (string | undefined)[] = [
   'ManualMode',
   'FailoverDenied',
+  'Withheld',
 ] satisfies readonly DRScenarioReason[];
 /** These reasons prevent captures, but are either notified separately or intended. */
 const EXPECTED_REASONS: readonly (string | undefined)[] = [
@@ -20,8 +21,50 @@ const EXPECTED_REASONS: readonly (string | undefined)[] = [
 ] satisfies readonly DRScenarioReason[];
 
 export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
-  return [...waiting(scenario), ...rpoMissed(scenario)];
+  return [...waiting(scenario), ...rpoMissed(scenario), ...actionRequired(scenario)];
 }
+
+/** The conditions that only an administrator can clear, most urgent first. Each message ends with the remedy. */
+const NEEDS_ACTION: readonly (readonly [type: string, reason: DRScenarioReason])[] = [
+  ['Fenced', 'PersonDecides'],
+  ['SourceIntact', 'MuchVanished'],
+  ['DNSReady', 'NamesElsewhere'],
+  ['Fenced', 'EarlierRegionNotFenced'],
+  ['Fenced', 'NodesUnconfirmed'],
+];
+
+/** Reports only the most urgent cause, because one notification of each event is remembered for an object. */
+function actionRequired(scenario: KubeObject): readonly StatusNotification[] {
+  const conditions = NEEDS_ACTION.map(([type]) => conditionOf(scenario, type));
+  const cause =
+    conditions.find(({ reason }, index) => reason === NEEDS_ACTION[index]?.[1]) ??
+    unprotectedAfterMove(scenario);
+  if (cause === undefined || storedScenario(scenario).status?.phase === 'FailingOver') return [];
+  const { name, about } = subjectOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'ActionRequired',
+      since: cause.since,
+      occasion: cause.reason,
+      summary: `Scenario ${name} needs your attention: ${cause.message}.`,
+      action: `See the next step with: kubectl dr status ${commandTarget(scenario)}`,
+    }),
+  ];
+}
+
+/** With fencing, replication is reversed within seconds, unless the failover was partial or the user has disabled that. */
+function unprotectedAfterMove(scenario: KubeObject): ReturnType<typeof conditionOf> | undefined {
+  const { spec, status } = storedScenario(scenario);
+  const protection = conditionOf(scenario, 'Protected');
+  const needsUser =
+    conditionOf(scenario, 'Closable').reason === 'MayNotClose' ||
+    spec?.failover?.reprotect === 'Manual' ||
+    status?.placement?.state === 'Partial';
+  return protection.reason === 'FailedOver' && needsUser ? protection : undefined;
+}
+
+const commandTarget = ({ metadata }: KubeObject): string => `${metadata.name} -n ${metadata.namespace}`;
 
 function waiting(scenario: KubeObject): readonly StatusNotification[] {
   const replicated = conditionOf(scenario, 'Replicated');
@@ -37,7 +80,7 @@ function waiting(scenario: KubeObject): readonly StatusNotification[] {
       // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
       occasion: storedScenario(scenario).status?.lastExecution?.name,
       summary: `Region ${about.region}, the source of scenario ${name}, failed at ${replicated.since}, and the failover is waiting for your decision: ${automatic.message}.`,
-      action: `Decide whether to fail over. To start the application in ${recovery}, create a DRExecution of kind Failover for the scenario.`,
+      action: `Decide whether to fail over. To start the application in ${recovery}, run: kubectl dr failover ${commandTarget(scenario)}`,
     }),
   ];
 }

@@ -1,9 +1,11 @@
 /** Predicts the effect of making a region the active one (`kubectl dr open`), for its confirmation. Pure. */
+
 import { findCondition } from '../conditions.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { moves } from '../execution/move-kinds.ts';
 import { nextEpoch } from '../fencing/epochs.ts';
 import { intendedPlacement, newestOf } from '../fencing/placement.ts';
+import { asPlacement } from '../fencing/unfenced-regions.ts';
 import type { ExecutionObject, ScenarioObject } from './facts.ts';
 
 export interface ActivationPreview {
@@ -20,11 +22,16 @@ type Scenario = Pick<ScenarioObject, 'uid' | 'status'>;
 
 /** @param executions all executions of the scenario */
 export function previewActivation(scenario: Scenario, executions: readonly Execution[]): ActivationPreview {
-  const { placement, gates = [] } = scenario.status;
+  const { placement, attemptedPlacement, gates = [] } = scenario.status;
   const running = executions.find((execution) => moves(execution.spec.kind) && !hasEnded(execution));
   return {
     regions: regionsOfLastMove(scenario, executions),
-    epoch: nextEpoch([placement, ...gates, ...executions.map(({ status }) => status.plan?.move)]),
+    epoch: nextEpoch([
+      placement,
+      attemptedPlacement,
+      ...gates,
+      ...executions.map(({ status }) => status.plan?.move),
+    ]),
     blocker: running && `${running.spec.kind} ${running.name} is still running: wait for it, or cancel it`,
   };
 }
@@ -49,11 +56,15 @@ export function activationConsequences(
 
 /** After the objective cluster was replaced, only the fences record the last move. */
 function regionsOfLastMove({ uid, status }: Scenario, executions: readonly Execution[]): readonly string[] {
-  const { placement, gates = [] } = status;
+  const { placement, attemptedPlacement, gates = [] } = status;
   const targets = executions
     .filter((execution) => execution.status.plan?.scenarioUid === uid)
     .map(intendedPlacement);
-  const last = newestOf([placement, ...targets].filter((candidate) => candidate?.left !== undefined));
+  const last = newestOf(
+    [placement, attemptedPlacement && asPlacement(attemptedPlacement), ...targets].filter(
+      (candidate) => candidate?.left !== undefined,
+    ),
+  );
   if (last?.left !== undefined) return [last.active.region, last.left.region];
   return gates.some(({ state }) => state !== undefined) ? gates.map(({ region }) => region) : [];
 }

@@ -2,10 +2,18 @@
  * Assesses a scenario for the CLI and the console: one state, its cause and the next action. The first rule that
  * matches wins, so `RULES` is ordered by what the user needs to know first. Pure.
  */
+
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
-import { directionOf, isLost, type ScenarioFacts } from './facts.ts';
-import { activeRegionUnclear, moved, moveRolledBack, moving, plannedMoveFailed } from './moves.ts';
+import { directionOf, isLost, isReversed, type ScenarioFacts } from './facts.ts';
+import {
+  activeRegionUnclear,
+  fencingAdvice,
+  moved,
+  moveRolledBack,
+  moving,
+  plannedMoveFailed,
+} from './moves.ts';
 import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
 
 const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
@@ -49,16 +57,36 @@ const suspended: Rule = ({ active, scenario: { spec, status } }) =>
       }
     : undefined;
 
-const recoveryLost: Rule = ({ recovery, scenario }) =>
-  isLost(recovery)
-    ? {
-        urgency: 'Look',
-        state: 'Running, not protected',
-        jsonState: 'Runs, not protected',
-        why: `recovery region ${directionOf(scenario).to} is down; replication resumes when it returns`,
-        next: 'if the outage lasts, choose another recovery region',
-      }
+const recoveryLost: Rule = (facts) => {
+  const { recovery, scenario } = facts;
+  if (!isLost(recovery)) return undefined;
+  const { from, to } = directionOf(scenario);
+  const replication =
+    conditionOf(facts, 'Protected')?.status === 'True'
+      ? 'recovery points are still written to the store, but there is no region to fail over to'
+      : 'replication resumes when it returns';
+  const fencing = hasReason(conditionOf(facts, 'Fenced'), 'RegionSilent')
+    ? `${fencingAdvice(scenario)}; `
+    : '';
+  const edit = isReversed(scenario)
+    ? `: set source.region to ${from} and recovery.region to the new one`
+    : '';
+  return {
+    urgency: 'Look',
+    state: 'Running, not protected',
+    jsonState: 'Runs, not protected',
+    why: `recovery region ${to} is down; ${replication}`,
+    next: `${fencing}if the outage lasts, choose another recovery region${edit}`,
+  };
+};
+
+/** The messages already end with the remedy, so `next` is not set. */
+const splitBrainRisk: Rule = (facts) => {
+  const fenced = conditionOf(facts, 'Fenced');
+  return hasReason(fenced, 'RegionSilent', 'EarlierRegionNotFenced', 'NodesUnconfirmed')
+    ? { urgency: 'Look', state: 'Split-brain risk', why: fenced?.message ?? '' }
     : undefined;
+};
 
 const noPointYet: Rule = (facts) => {
   const { recoveryPoint, replication } = facts.scenario.status;
@@ -160,11 +188,16 @@ const volumeDataUnprotected: Rule = (facts) => {
 const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
   const next = { next: 'run a DR test', remedy: 'Test' } as const;
+  const condition = conditionOf(facts, 'Proven');
+  if (hasReason(condition, 'NothingRan'))
+    return { urgency: 'Look', state: 'Last test ran no Pods', why: condition?.message ?? '' };
+  if (proven !== undefined && hasReason(condition, 'NeverProven'))
+    return { urgency: 'Look', state: 'Never tested', why: condition?.message ?? '', ...next };
   const at = fromRfc3339(proven?.at ?? '');
   if (at === undefined)
     return { urgency: 'Look', state: 'Never tested', why: 'no DR test has succeeded yet', ...next };
   const age = elapsed(at, facts.now);
-  if (age <= MAX_DR_TEST_AGE && !hasReason(conditionOf(facts, 'Proven'), 'ProofTooOld')) return undefined;
+  if (age <= MAX_DR_TEST_AGE && !hasReason(condition, 'ProofTooOld')) return undefined;
   return {
     urgency: 'Look',
     state: 'Test overdue',
@@ -194,6 +227,7 @@ const RULES: readonly Rule[] = [
   // A running DR test takes precedence over a failed one, whose remedy is to test again.
   testOrRestoreRunning,
   drTestFailed,
+  splitBrainRisk,
   volumeDataUnprotected,
   notTested,
   moveRolledBack,

@@ -1,7 +1,9 @@
 /** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
+
 import { choosePoint } from '../execution/choose-point.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
+import { describePointChoice } from '../protection/unconfirmed-deletion.ts';
 import type { Millis } from '../time.ts';
 import { conditionOf } from './assessment.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from './facts.ts';
@@ -14,6 +16,8 @@ export interface FailoverPreview {
   readonly point?: string;
   /** Why no recovery point is eligible, and what to do. */
   readonly noPoint?: string;
+  /** Set if the operator would refuse `latest`, because a mass deletion is unconfirmed. */
+  readonly mustNamePoint?: true;
   /** Absent without a recovery point, or if its timestamp is in the future because of clock skew. */
   readonly lossMillis?: Millis;
   /** The number of PVCs that would be restored empty. `emptyClaimNames` lists those whose names are known. */
@@ -40,6 +44,15 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   if (choice.kind === 'none')
     return { ...common, noPoint: choice.message, emptyClaims: 0, emptyClaimNames: [] };
   const { point } = choice;
+  const { point: intact, message = '' } = scenario.status.vanished ?? {};
+  if (recoveryPoint === 'latest' && intact !== undefined && intact !== point.name)
+    return {
+      ...common,
+      noPoint: describePointChoice(message, intact, point.name),
+      mustNamePoint: true,
+      emptyClaims: 0,
+      emptyClaimNames: [],
+    };
   const loss = lossWith(point, facts);
   return {
     ...common,

@@ -2,7 +2,8 @@
  * Lists the scenarios whose region has failed and that need a manual failover, for the bulk failover dialog. Each
  * entry has the expected data loss and any reason to review the scenario first. Pure.
  */
-import { findCondition } from '../conditions.ts';
+
+import { canTakeOver, isUnused } from '../health/takeover.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { formatDuration } from '../time.ts';
 import { conditionOf, hasReason } from './assessment.ts';
@@ -60,10 +61,9 @@ const conflictingExecution = ({ running }: ScenarioFacts): string | undefined =>
   running === undefined || running.spec.kind === 'Test' ? undefined : `${running.name} is still running`;
 
 function unhealthyRecoveryRegion({ recovery, scenario }: ScenarioFacts): string | undefined {
-  const { verdict = 'Unknown', message = 'no health data', conditions = [] } = recovery?.status ?? {};
-  // No probe can pass in a region where nothing runs yet, so that alone is no concern.
-  const hasNoProbeYet = findCondition(conditions, 'Healthy')?.reason === 'NoProbePassedYet';
-  if (verdict === 'Healthy' || verdict === 'Degraded' || hasNoProbeYet) return undefined;
+  const { status = {} } = recovery ?? {};
+  const { verdict = 'Unknown', message = 'no health data' } = status;
+  if (canTakeOver({ verdict, isUnproven: isUnused(status) })) return undefined;
   return `recovery region ${directionOf(scenario).to} is ${verdict}: ${message}`;
 }
 

@@ -1,7 +1,9 @@
 /** Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision. Pure. */
+
+import { moveObstacleOf } from '../execution/move-obstacle.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { describeAtRisk, emptyVolumes, summarizePvcData } from '../protection/data-at-risk.ts';
-import { conditionOf } from './assessment.ts';
+import { describeUnconfirmedDeletion, unconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
 
 export type PlannedKind = 'Switchover' | 'Failback';
@@ -17,7 +19,7 @@ export interface MovePreview {
   readonly consequences: readonly string[];
 }
 
-export function previewMove(facts: ScenarioFacts): MovePreview {
+export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePreview {
   const { spec, status } = facts.scenario;
   const from = activeRegionOf(facts.scenario);
   const isInPrimary = from === spec.source.region;
@@ -31,20 +33,23 @@ export function previewMove(facts: ScenarioFacts): MovePreview {
       : []),
     `if a step fails before DNS is switched, the application is rolled back to ${from}`,
   ];
-  const blocker = findBlocker(facts) ?? emptyVolumes(atRisk, spec);
+  const blocker = findBlocker(facts, skipPreflight) ?? emptyVolumes(atRisk, spec);
   return { kind: isInPrimary ? 'Switchover' : 'Failback', from, to, blocker, consequences };
 }
 
-function findBlocker(facts: ScenarioFacts): string | undefined {
-  const { scenario, running, active } = facts;
-  const [closable, fenced] = [conditionOf(facts, 'Closable'), conditionOf(facts, 'Fenced')];
+/** Ignores temporary obstacles, because the operator waits for them to clear. */
+function findBlocker(
+  { scenario, running, active }: ScenarioFacts,
+  skipPreflight: boolean,
+): string | undefined {
   // A running DR test does not count, because a move preempts it.
   if (running?.status.phase === 'Running' && running.spec.kind !== 'Test')
     return `DRExecution ${running.name} is still running`;
   if (isLost(active)) return `a final capture is not possible because ${activeRegionOf(scenario)} is down`;
-  if (closable === undefined) return 'the operator has not yet checked whether both regions can be fenced';
-  if (closable.status !== 'True') return 'a region cannot be fenced: see the Closable condition';
-  if (fenced?.status === 'False') return `fencing after the last move is not complete: ${fenced.message}`;
-  if (isMoved(scenario)) return 'the application is not protected in its active region';
-  return scenario.status.recoveryPoint === undefined ? 'there is no verified recovery point yet' : undefined;
+  const obstacle = moveObstacleOf(scenario.status, skipPreflight);
+  if (obstacle !== undefined && obstacle.isTemporary !== true) return obstacle.message;
+  if (isMoved(scenario) && scenario.spec.failover.reprotect === 'Manual')
+    return 'the application is not protected in its active region: set failover.reprotect to Automatic';
+  const deletion = unconfirmedDeletion(scenario.status);
+  return deletion && describeUnconfirmedDeletion(deletion);
 }

@@ -17,6 +17,11 @@ const moved = { ...turned, placement: { ...turned.placement, reversed: undefined
 const factsOf = (scenario: ScenarioObject, lost?: string, ...executions: readonly ExecutionObject[]) =>
   gatherScenarioFacts(scenario, { now: NOW, regions: regions(lost), scenarios: [scenario], executions });
 
+const withoutReprotection = (scenario: ScenarioObject): ScenarioObject => ({
+  ...scenario,
+  spec: { ...scenario.spec, failover: { ...scenario.spec.failover, reprotect: 'Manual' } },
+});
+
 it('a scenario with reversed replication is protected, and would fail over to its primary region', () => {
   expect(lineOf(factsOf(aScenario(turned)))).toMatchObject({
     urgency: 'Fine',
@@ -56,14 +61,32 @@ it('a planned move that has not started does not hide that the region is down', 
 });
 
 it.each([
-  ['cannot be fenced', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
+  ['must allow fencing', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
   ['west is down', factsOf(aScenario({}, [closable]), 'west')],
   ['is not complete', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionSilent']]))],
-  ['not protected in its active region', factsOf(aScenario(moved, [closable]))],
+  ['not protected in its active region', factsOf(withoutReprotection(aScenario(moved, [closable])))],
   [
     'run is still running',
     factsOf(aScenario({}, [closable]), undefined, anExecution('Restore', { phase: 'Running' })),
   ],
 ])('the preview reports why a planned move would be refused: %s', (words, facts) => {
   expect(previewMove(facts).blocker).toContain(words);
+});
+
+it.each([
+  ['the first check of the fences', factsOf(aScenario())],
+  ['fencing after the last move', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionClosing']]))],
+  ['the reversal of replication', factsOf(aScenario(moved, [closable]))],
+])('the preview does not refuse a planned move that only has to wait for %s', (_, facts) => {
+  expect(previewMove(facts).blocker).toBeUndefined();
+});
+
+it.each([
+  ['Replicated', 'CaptureFailed'],
+  ['DNSReady', 'RecordsNotOwned'],
+])('the preview refuses a planned move with %s %s, unless the preflight is skipped', (type, reason) => {
+  const facts = factsOf(aScenario({}, [closable, [type, reason]]));
+
+  expect(previewMove(facts).blocker).toContain('--skip-preflight');
+  expect(previewMove(facts, true).blocker).toBeUndefined();
 });

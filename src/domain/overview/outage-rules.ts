@@ -1,5 +1,7 @@
 /** Assessment rules for a scenario whose region has failed or whose failover is in progress. Pure. */
+
 import { findCondition } from '../conditions.ts';
+import { isFailoverBlocked } from '../execution/blocked.ts';
 import { firstFew } from '../first-few.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
@@ -34,6 +36,15 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
       jsonState: 'Down, held by the limit of the hour',
       why: status.message ?? name,
       next: `cancel ${name} and fail over manually, or wait until the limit allows it to start`,
+      execution: name,
+    };
+  if (running.spec.kind === 'Failover' && isFailoverBlocked(findCondition(status.conditions, 'Admitted')))
+    return {
+      urgency: 'Act',
+      state: 'Down, failover blocked',
+      jsonState: 'Down, held by a rule',
+      why: status.message ?? name,
+      next: 'fix the cause, or fail over manually to a recovery point of your choice',
       execution: name,
     };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
@@ -142,8 +153,11 @@ export function automaticFailoverBlocker(facts: ScenarioFacts): string | undefin
 }
 
 function failoverAdvice(facts: ScenarioFacts): string {
+  const intact = facts.scenario.status.vanished?.point;
+  const point =
+    intact === undefined ? '' : `; name a recovery point, because only ${intact} has the deleted objects`;
   const left = timeToDecide(facts);
   const inTime =
     left > 0 ? `within ${formatDuration(left)} to meet the RTO` : 'now: the RTO can no longer be met';
-  return `fail over to ${directionOf(facts.scenario).to} ${inTime}`;
+  return `fail over to ${directionOf(facts.scenario).to} ${inTime}${point}`;
 }

@@ -87,8 +87,66 @@ describe('automatic failover', () => {
     });
   });
 
-  it('stays armed when the workload already runs in the recovery region', () => {
-    expect(decideFailover({ ...lost, activeRegion: 'eu-north' })).toEqual({ kind: 'armed' });
+  it('is not armed while nothing is replicated from the active region', () => {
+    expect(decideFailover({ ...lost, activeRegion: 'eu-north' })).toEqual({
+      kind: 'withheld',
+      message: expect.stringContaining('eu-north'),
+    });
+  });
+
+  it.each<[string, Partial<FailoverFacts>]>([
+    ['eu-north is Failed', { recovery: { ...lost.recovery, verdict: 'Failed' } }],
+    ['no verified recovery point', { points: [] }],
+    ['maxDataLoss', { now: instant(failedAt + 3_600_000) }],
+  ])('is not armed if an outage could not be recovered from: %s', (cause, change) => {
+    const decision = decideFailover({ ...lost, source: { ...lost.source, verdict: 'Healthy' }, ...change });
+    expect(decision).toEqual({ kind: 'withheld', message: expect.stringContaining(cause) });
+  });
+
+  describe('that has failed', () => {
+    const name = executionName('shop', failedAt);
+    const endedWith = (reason: string) => ({
+      phase: 'Failed' as const,
+      startedAt: '2026-03-01T12:00:01Z',
+      conditions: [
+        {
+          type: 'Complete',
+          status: 'False' as const,
+          reason,
+          message: '',
+          lastTransitionTime: '2026-03-01T12:05:01Z',
+        },
+      ],
+    });
+    const returned: FailoverFacts = {
+      ...lost,
+      recovery: { verdict: 'Healthy', since: instant(failedAt + 600_000), message: '' },
+      existing: new Map([[name, endedWith('StepsFailed')]]),
+      moved: { name, endedAt: instant(failedAt + 301_000) },
+      now: instant(failedAt + 601_000),
+    };
+
+    it('is resumed when its target has returned, despite failover.waitPeriod', () => {
+      const waiting = { ...spec, failover: { ...spec.failover, waitPeriod: '1h' } };
+      expect(decideFailover({ ...returned, spec: waiting })).toMatchObject({
+        kind: 'start',
+        name: `${name}-2`,
+        resumes: name,
+      });
+    });
+
+    it.each<[string, Partial<FailoverFacts>]>([
+      [
+        'its target was available throughout',
+        { recovery: { ...returned.recovery, since: instant(failedAt - 1) } },
+      ],
+      ['its target is still down', { recovery: { ...returned.recovery, verdict: 'Failed' } }],
+      ['it was cancelled', { existing: new Map([[name, endedWith('Cancelled')]]) }],
+      ['a manual execution followed', { moved: { name: 'manual', endedAt: failedAt } }],
+      ['an administrator chose the active region', { isChosenManually: true }],
+    ])('is not resumed if %s', (_, change) => {
+      expect(decideFailover({ ...returned, ...change })).toMatchObject({ kind: 'started', name });
+    });
   });
 
   it.each(['Failed', 'Unreachable', 'Unknown'] as const)(

@@ -6,7 +6,7 @@
 
 import { type ObjectRef, parseRefKey } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
-import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { exclusionMatcher } from '../graph/exclusion.ts';
@@ -95,10 +95,6 @@ export const hasDeletionMarker = (keep: string | undefined, marker: string): boo
 export const withoutDeletionMarker = (keep: string | undefined, marker: string): string | undefined =>
   keep?.slice(0, hasDeletionMarker(keep, marker) ? -`; ${marker}`.length : undefined) || undefined;
 
-/** Returns the description of the unconfirmed mass deletion, if there is one. */
-export const unconfirmedDeletion = ({ vanished }: Pick<DRScenarioStatus, 'vanished'>): string | undefined =>
-  vanished?.point === undefined ? undefined : (vanished.message ?? vanished.point);
-
 /** Smaller deletions are normal in any application. */
 const MIN_DELETED_OBJECTS = 3;
 /** The schema's limit for `status.vanished.message`. */
@@ -146,3 +142,26 @@ export function detectMassDeletion(
 
 const isDifferentVolume = (before: string | undefined, now: string | undefined): boolean =>
   before !== undefined && now !== undefined && before !== now;
+
+/**
+ * Detects that the source is another cluster than the one that an earlier point came from. A cluster that is rebuilt
+ * from Git has objects of the same names, but none of their earlier state.
+ * @param accepted see {@link comparedWith}
+ */
+export function detectRebuiltSource(
+  points: readonly (Comparable & { readonly sourceCluster?: string | undefined })[],
+  accepted: number,
+  cluster: string | undefined,
+): MassDeletion | undefined {
+  const last = newestFirst(
+    points.filter((point) => isVerified(point) && (point.sequence ?? 0) > accepted),
+  ).find(
+    ({ sourceCluster }) => sourceCluster !== undefined && cluster !== undefined && sourceCluster !== cluster,
+  );
+  return (
+    last && {
+      point: last.name,
+      message: `since recovery point ${last.name}, the source cluster was replaced by a new one`,
+    }
+  );
+}

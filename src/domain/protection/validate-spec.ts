@@ -2,7 +2,9 @@
  * Validates a scenario's spec, including the checks that admission cannot make because they need other objects. A
  * rejected spec has no effect: the last accepted spec remains in use.
  */
+
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { Placement } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { firstLines } from '../first-few.ts';
 import { ruleProblems } from '../graph/user-rules/compiled.ts';
@@ -17,6 +19,8 @@ export interface AcceptanceFacts {
   readonly regions: ReadonlyMap<string, { readonly providerRegion: string }>;
   /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
+  /** Where the last move placed the application, if it has ever moved. */
+  readonly placement?: Pick<Placement, 'active' | 'left'> | undefined;
 }
 
 export interface Rejection {
@@ -42,7 +46,8 @@ export function accept(spec: DRScenarioSpec, facts: AcceptanceFacts): Acceptance
     specRejection ??
     checkRegion('source', spec.source.region, facts) ??
     checkRegion('recovery', spec.recovery.region, facts) ??
-    checkDistinct(spec, facts) ?? { kind: 'accepted' }
+    checkDistinct(spec, facts) ??
+    checkActiveRegion(spec, facts) ?? { kind: 'accepted' }
   );
 }
 
@@ -51,6 +56,7 @@ export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
   return [
     checkDurations(spec),
     checkNames(spec),
+    checkRetired(spec),
     checkSchedule(spec),
     checkEdges(spec),
     checkRules(spec),
@@ -140,6 +146,34 @@ function checkDistinct(spec: DRScenarioSpec, facts: AcceptanceFacts): Rejection 
     'InvalidSpec',
     `spec.recovery.region "${spec.recovery.region}" is the same region as spec.source.region "${spec.source.region}" (${source ?? 'unknown'}): choose another`,
   );
+}
+
+/** A spec that does not replicate from the active region would silently end protection. */
+function checkActiveRegion(
+  { source, recovery }: DRScenarioSpec,
+  { placement }: AcceptanceFacts,
+): Rejection | undefined {
+  if (placement === undefined) return undefined;
+  const {
+    active: { region: active },
+    left,
+  } = placement;
+  const isReversible = recovery.region === active && (left === undefined || left.region === source.region);
+  if (source.region === active || isReversible) return undefined;
+  return rejected(
+    'InvalidSpec',
+    `spec.source.region is "${source.region}", but the application runs in ${active}: to use another recovery region, set spec.source.region to "${active}" in the same edit, and update the DNS records and transforms to match`,
+  );
+}
+
+function checkRetired({ source, recovery, failover }: DRScenarioSpec): Rejection | undefined {
+  const inUse = [source.region, recovery.region].find((region) => failover.retiredRegions?.includes(region));
+  return inUse === undefined
+    ? undefined
+    : rejected(
+        'InvalidSpec',
+        `spec.failover.retiredRegions lists "${inUse}", which the scenario still uses: remove it there, or choose another region`,
+      );
 }
 
 function checkSchedule({ replication }: DRScenarioSpec): Rejection | undefined {

@@ -1,5 +1,7 @@
 /** Tests `spec.access` of regions with two teams, each with RBAC permissions in only its own namespace. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
@@ -81,7 +83,7 @@ const applyAs = (team: string, object: Fields): Promise<string> =>
 
 const accepted = async (namespace: string, name: string): Promise<SeenCondition> =>
   waitFor({ what: `the Accepted condition of ${namespace}/${name}`, seconds: 60 }, async () => {
-    const text = await lab.objective.kubectl(['-n', namespace, 'get', 'drs', name, '-o', 'json']);
+    const text = await readOwn(lab.objective, 'drscenarios', namespace, name);
     const { status }: { status?: Fields } = JSON.parse(text);
     return status === undefined ? undefined : conditionIn(status, 'Accepted');
   });
@@ -188,7 +190,7 @@ async function refusalOf(
     spec: { scenario: 'own', kind: 'Failover', reason: 'curiosity', ...spec },
   });
   return waitFor({ what: `DRExecution ${name} to be refused`, seconds: 60 }, async () => {
-    const text = await lab.objective.kubectl(['-n', SHOP, 'get', 'drx', name, '-o', 'json']);
+    const text = await readOwn(lab.objective, 'drexecutions', SHOP, name);
     const { status }: { status?: Fields } = JSON.parse(text);
     if (status?.['phase'] !== 'Refused') return undefined;
     const { reason: rule = '', message = '' } = conditionIn(status, 'Admitted') ?? {};

@@ -1,9 +1,15 @@
 /** Status fragments that several kinds share, with every field set. */
+
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
-
-import type { Departure, MovePlan, Placement, Side } from '../../../src/api/v1alpha1/placement.ts';
+import type {
+  AttemptedPlacement,
+  Departure,
+  MovePlan,
+  Placement,
+  Side,
+} from '../../../src/api/v1alpha1/placement.ts';
 
 /** Makes every field required, recursively. */
 export type Whole<T> = T extends readonly (infer Item)[]
@@ -47,6 +53,8 @@ export const point: Whole<PointStatus> = {
   confirmedAt: time,
   provenAt: time,
   objects: 57,
+  damage: 'its archive is missing',
+  sourceCluster: 'c1',
   bytes: 5_000_000_000,
   digest: `sha256:${'0'.repeat(64)}`,
   claimsWithData: 2,
@@ -75,7 +83,8 @@ const side = (region: string): Whole<Side> => ({
   members: ['Deployment/shop/web'],
   tooMany: true,
 });
-const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed'>> = {
+const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed' | 'earlier'>> = {
+  earlier: [side('eu-south')],
   epoch: 3,
   departure: {
     recoveryPoint: point.name,
@@ -99,6 +108,14 @@ export const placement: Whole<Placement> = {
   closedAt: time,
   settled: true,
 };
+export const attemptedPlacement: Whole<AttemptedPlacement> = {
+  epoch: 6,
+  execution: 'again',
+  startedAt: time,
+  active: side('eu-west'),
+  left: side('eu-north'),
+  earlier: [side('eu-south')],
+};
 export const move: Whole<MovePlan> = {
   ...moveFields,
   from: side('eu-west'),
@@ -106,4 +123,5 @@ export const move: Whole<MovePlan> = {
   planned: true,
   closable: true,
   returns: true,
+  unsettledSince: time,
 };

@@ -2,9 +2,20 @@
 
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import type { CheckSpec } from '../../../src/api/v1alpha1/dr-scenario-verification.ts';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import { dnsOf, scenario } from './manifests.ts';
-import { condition, move, placement, point, store, time, transforms, type Whole } from './status-parts.ts';
+import {
+  attemptedPlacement,
+  condition,
+  move,
+  placement,
+  point,
+  store,
+  time,
+  transforms,
+  type Whole,
+} from './status-parts.ts';
 
 /** The optional fields of `acceptedSpec` are not required here, because other tests cover them. */
 export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
@@ -13,6 +24,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   phase: 'Protected',
   activeRegion: 'eu-west',
   placement,
+  attemptedPlacement,
   gates: [{ region: 'eu-west', state: 'Closed', epoch: 3, closable: true }],
   divergence: {
     region: 'eu-west',
@@ -32,7 +44,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   missingPoints: [point],
   failoverDeniedBy: 'MaxDataLoss',
   vanished: { point: point.name, message: 'much', marker: 'deleted by mistake?', isTold: true, accepted: 3 },
-  proven: { at: time, execution: 'audit', recoveryPoint: point.name },
+  proven: { at: time, execution: 'audit', recoveryPoint: point.name, region: 'eu-north' },
   replication: {
     lastStartedAt: time,
     lastFinishedAt: time,
@@ -174,6 +186,25 @@ export const regionStatus: Whole<RegionHealthStatus> = {
   conditions: [condition('Reachable')],
 };
 
+const checks: Whole<CheckSpec>[] = [
+  {
+    name: 'an order can be placed',
+    http: {
+      service: 'shop/web',
+      scheme: 'http',
+      method: 'POST',
+      path: '/orders',
+      headers: [{ name: 'X-Test', value: 'yes' }],
+      body: '{}',
+      expect: { status: 201, bodyMatches: '"id":' },
+    },
+    exec: { namespace: 'shop', podSelector: { app: 'db' }, container: 'db', command: ['true'] },
+    job: { fromCronJob: 'shop/order-check' },
+    beforeDNS: true,
+    timeout: '30s',
+  },
+];
+
 export const executionStatus: Whole<DRExecutionStatus> = {
   observedGeneration: 1,
   phase: 'Succeeded',
@@ -190,6 +221,9 @@ export const executionStatus: Whole<DRExecutionStatus> = {
     pointCapturedAt: time,
     pointConfirmedAt: time,
     pointUnproven: 'It was not compared with the source.',
+    damagedPoints: [point.name],
+    noWorkloads: true,
+    checks,
     store,
     verdictAt: time,
     lostAt: time,
@@ -220,23 +254,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       id: '0a1b2c3d',
       namespaces: ['shop'],
       lastProven: point.name,
-      checks: [
-        {
-          name: 'an order can be placed',
-          http: {
-            service: 'shop/web',
-            scheme: 'http',
-            method: 'POST',
-            path: '/orders',
-            headers: [{ name: 'X-Test', value: 'yes' }],
-            body: '{}',
-            expect: { status: 201, bodyMatches: '"id":' },
-          },
-          exec: { namespace: 'shop', podSelector: { app: 'db' }, container: 'db', command: ['true'] },
-          job: { fromCronJob: 'shop/order-check' },
-          timeout: '30s',
-        },
-      ],
+      checks,
       customResources: ['Cluster.postgresql.cnpg.io'],
       withoutIsolation: true,
     },

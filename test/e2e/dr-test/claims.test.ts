@@ -1,7 +1,9 @@
 /** Tests that the report of a DR test describes the restored volume data, although cleanup has deleted the PVC. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { aClaim, applyTo, untilBound } from '../../../hack/harness/csi-claims.ts';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
@@ -33,7 +35,7 @@ afterAll(async () => {
 
 const untilEnded = (name: string): Promise<DRExecutionStatus> =>
   waitFor({ what: `DRExecution ${name}`, seconds: 180, every: 200 }, async () => {
-    const text = await lab.objective.kubectl(['-n', key.namespace, 'get', 'drx', name, '-o', 'json']);
+    const text = await readOwn(lab.objective, 'drexecutions', key.namespace, name);
     const { status = {} }: { status?: DRExecutionStatus } = JSON.parse(text);
     return status.finishedAt === undefined ? undefined : status;
   });

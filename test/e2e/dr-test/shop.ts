@@ -1,6 +1,8 @@
 /** A protected shop with DR test checks, and a local server that answers them. `setUp` assigns the exported variables. */
+
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
@@ -33,7 +35,7 @@ const checksIn = (namespace: string) => [
 ];
 
 async function status(name: string): Promise<DRExecutionStatus> {
-  const text = await lab.objective.kubectl(['-n', key.namespace, 'get', 'drx', name, '-o', 'json']);
+  const text = await readOwn(lab.objective, 'drexecutions', key.namespace, name);
   const { status: found = {} }: { status?: DRExecutionStatus } = JSON.parse(text);
   return found;
 }

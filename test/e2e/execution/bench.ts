@@ -137,6 +137,7 @@ export async function setUp(
     accessPolicy: OPEN_TO_ALL,
     clusters: { objective, region: () => ({ kind: 'available', cluster: recovery }) },
     engine: () => engine,
+    store: () => directoryStore(store),
     storePlace: () => ({ filesystem: { path: store } }),
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),

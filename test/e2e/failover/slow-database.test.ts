@@ -1,6 +1,8 @@
 /** Tests a database that is slow to become ready: its dependents wait, and everything else is restored. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilExecuted } from '../../../hack/harness/executions.ts';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
@@ -74,7 +76,7 @@ const control = (changes: object) => {
 };
 
 async function execution(): Promise<DRExecutionStatus> {
-  const text = await lab.objective.kubectl(['-n', KEY.namespace, 'get', 'drx', 'slow', '-o', 'json']);
+  const text = await readOwn(lab.objective, 'drexecutions', KEY.namespace, 'slow');
   const { status: found = {} }: { status?: DRExecutionStatus } = JSON.parse(text);
   return found;
 }

@@ -157,3 +157,27 @@ test('a Restore recreates a deleted PVC from the repository', async () => {
   expect(phase).toBe('Succeeded');
   expect(listTree(await pathOf(lab.source, APP, 'files'))).toBe(tree);
 });
+
+test('a Restore fails, and names the PVC, if a deployer has already recreated it with an empty volume', async () => {
+  const { recoveryPoint } = await world.untilProtectedIn(lab.source);
+  const inSource = (args: string[], input?: string) =>
+    lab.source.kubectl(['-n', APP, ...args], input === undefined ? {} : { input });
+  const { spec } = JSON.parse(await inSource(['get', 'pvc/files', '-o', 'json']));
+  const { accessModes, resources, storageClassName } = spec;
+  const empty = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'files' },
+    spec: { accessModes, resources, storageClassName },
+  };
+  await inSource(['delete', 'pvc/files']);
+  await inSource(['create', '-f', '-'], JSON.stringify(empty));
+
+  const { phase, message } = await world.execute('too-late', {
+    kind: 'Restore',
+    objects: [`Namespace/${APP}`],
+    recoveryPoint: recoveryPoint?.name,
+  });
+
+  expect([phase, message]).toEqual(['Failed', expect.stringContaining(`PersistentVolumeClaim/${APP}/files`)]);
+});

@@ -143,6 +143,7 @@ function depsOf(
     accessPolicy: OPEN_TO_ALL,
     clusters: { objective, region },
     engine: () => engine,
+    store: () => store,
     storePlace: () => ({ filesystem: { path: world.storeDir } }),
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),

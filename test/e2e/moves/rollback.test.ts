@@ -21,6 +21,8 @@ const KEY = { namespace: 'shared-place-dr', name: 'mine' };
 const MINE = { team: 'mine' };
 const IS_RESTORED = "'antipode.dev/scenario' in object.metadata.labels";
 const POLLING = { timeout: 90_000, interval: 400 };
+/** The preflight checks would stop the move because of the Job that cannot be scheduled. */
+const SWITCHOVER = { kind: 'Switchover', skipPreflight: true };
 /** The application's admission webhook for LimitRanges in its namespace. */
 const WEBHOOK = {
   apiVersion: 'admissionregistration.k8s.io/v1',
@@ -123,7 +125,7 @@ test('a failed Switchover rolls back automatically, without affecting the Pods o
     )?.metadata.uid;
   const before = await otherPod();
 
-  const { phase, message } = await scenario.execute('fails', { kind: 'Switchover' });
+  const { phase, message } = await scenario.execute('fails', SWITCHOVER);
 
   expect([phase, message]).toEqual([
     'Failed',
@@ -138,7 +140,7 @@ test('a failed Switchover rolls back automatically, without affecting the Pods o
 });
 
 test('a fenced region admits the Pods of other workloads, but none of the scenario', async () => {
-  await scenario.start('held', { kind: 'Switchover' });
+  await scenario.start('held', SWITCHOVER);
   await scenario.untilExecution('held', awaitsDnsCutover);
 
   await home('scale', 'deployment/web-other', '--replicas=2');
@@ -163,9 +165,9 @@ test('a scenario that is deleted during a move rolls back first, and reports the
 test('a scenario that is recreated from Git finds its active region from the fences', async () => {
   await declare();
   await scenario.untilProtectedIn(lab.source);
-  expect(
-    (await scenario.execute('goes', { kind: 'Switchover', control: { moveNames: true } })).message,
-  ).toMatch(/^moved/);
+  expect((await scenario.execute('goes', { ...SWITCHOVER, control: { moveNames: true } })).message).toMatch(
+    /^moved/,
+  );
   await scenario.kubectl('delete', 'drs,drx', '--all', '--timeout=180s');
 
   await declare();

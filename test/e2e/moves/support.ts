@@ -1,4 +1,5 @@
 /** Helpers to drive and observe one scenario as a user would, in a lab where Antipode may fence both regions. */
+import { readOwn, readPath } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, textAt } from '../../../src/api/fields.ts';
@@ -35,7 +36,7 @@ export function scenarioOn(
     try {
       return await waitFor({ what: `DRExecution ${name}`, seconds: 180, every: 400 }, async () => {
         const { status = {} }: { status?: DRExecutionStatus } = JSON.parse(
-          await kubectl('get', 'drx', name, '-o', 'json'),
+          await readOwn(lab.objective, 'drexecutions', key.namespace, name),
         );
         return accept(status) ? status : undefined;
       });
@@ -78,7 +79,10 @@ export async function objectsIn(
 
 /** Returns the `app` label of each Pod that has not terminated. */
 export async function appsIn(cluster: LabCluster, ...namespaces: string[]): Promise<readonly string[]> {
-  const pods = await objectsIn(cluster, 'pods', namespaces);
+  const lists = await Promise.all(
+    namespaces.map((name) => readPath(cluster, `/api/v1/namespaces/${name}/pods`)),
+  );
+  const pods = lists.flatMap((text) => (JSON.parse(text) as { items: KubeObject[] }).items);
   const live = pods.filter((pod) => !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? ''));
   return live.map(({ metadata }) => metadata.labels?.['app'] ?? metadata.name).toSorted();
 }

@@ -1,8 +1,10 @@
 /** A Restore execution restores objects in the active region after they were changed or deleted by mistake. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { installRegion, OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
@@ -53,7 +55,7 @@ async function restore(name: string, objects: readonly string[], more: Fields = 
   ]);
   let last = '';
   return waitFor({ what: `DRExecution ${name} to end`, seconds: 90 }, async () => {
-    last = await lab.objective.kubectl(['-n', NAMESPACE, 'get', 'drx', name, '-o', 'json']);
+    last = await readOwn(lab.objective, 'drexecutions', NAMESPACE, name);
     const { status = {} }: { status?: Fields } = JSON.parse(last);
     return status['finishedAt'] === undefined ? undefined : status;
   }).catch(async (error: unknown) => {
@@ -110,7 +112,7 @@ it('reverts or recreates the listed objects, and leaves all others unchanged', a
 
 it('writes a report to the store, signed with the operator key', async () => {
   const { json } = await waitFor({ what: 'the report to be written', seconds: 30 }, async () => {
-    const status = await lab.objective.kubectl(['-n', NAMESPACE, 'get', 'drx', 'undo', '-o', 'json']);
+    const status = await readOwn(lab.objective, 'drexecutions', NAMESPACE, 'undo');
     const { evidence }: { evidence: Fields } = JSON.parse(status).status;
     return evidence['state'] === 'Written' ? evidence : undefined;
   });

@@ -1,6 +1,8 @@
 /** Tests user-defined readiness rules on live objects and in a complete failover. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilExecuted } from '../../../hack/harness/executions.ts';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { arrayAt, type Fields, textAt } from '../../../src/api/fields.ts';
@@ -173,7 +175,7 @@ describe('a scenario', () => {
     const waiting = await waitFor(
       { what: 'the database step to wait for the rule', seconds: 120 },
       async () => {
-        const text = await lab.objective.kubectl(['-n', SCENARIOS, 'get', 'drx', 'shop', '-o', 'json']);
+        const text = await readOwn(lab.objective, 'drexecutions', SCENARIOS, 'shop');
         const steps = arrayAt(JSON.parse(text), 'status', 'steps');
         const step = steps.find((one) => textAt(one, 'id') === `restore/Database.${GROUP}/${NAMESPACE}/db`);
         const message = textAt(step, 'message') ?? '';

@@ -1,4 +1,5 @@
 /** Installs Antipode in the lab and registers its regions. Most failover tests start from here. */
+
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { probesOf } from '../../../hack/demo/protection.ts';
 import { type InstallOptions, installAntipode, OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { type Operator, startOperator } from '../../../hack/harness/operator.ts';
 import { freePort } from '../../../hack/harness/ports.ts';
+import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
@@ -174,7 +176,7 @@ export async function untilScenario(
   let last = '';
   try {
     return await waitFor({ what: `scenario ${key.name}: ${what}`, seconds }, async () => {
-      last = await lab.objective.kubectl(['-n', key.namespace, 'get', 'drs', key.name, '-o', 'json']);
+      last = await readOwn(lab.objective, 'drscenarios', key.namespace, key.name);
       const { status }: { status?: Fields } = JSON.parse(last);
       return status !== undefined && accept(status) ? status : undefined;
     });

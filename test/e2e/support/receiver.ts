@@ -8,6 +8,7 @@ export interface ReceivedEvent {
   readonly type: string;
   readonly isSigned: boolean;
   readonly summary: string;
+  readonly action: string | undefined;
 }
 
 export interface WebhookReceiver {
@@ -33,6 +34,7 @@ export async function receiveOn(port: number, key: Buffer): Promise<WebhookRecei
           type,
           isSigned: webhookId === id && signature === `v1,${expected}`,
           summary: data.summary,
+          action: data.action,
         });
         response.writeHead(204).end();
       })

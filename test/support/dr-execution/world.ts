@@ -123,6 +123,7 @@ export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => (
   engine: () => engineOf({}),
   storePlace: ({ replication: { store } }) =>
     store.s3 === undefined ? { filesystem: store.filesystem ?? { path: '/points' } } : { s3: store.s3 },
+  store: unexpected,
   announcer: { announce: unexpected },
   authority: { ask: unexpected, claims: unexpected },
   resolveHost: unexpected,

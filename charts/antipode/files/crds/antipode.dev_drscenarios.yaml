@@ -1206,11 +1206,23 @@ spec:
                       default: false
                       type: boolean
                     reprotect:
-                      description: 'Automatic (default): replication is reversed once the previous region is fenced. Manual: it is not reversed until you set this to Automatic.'
+                      description: 'Automatic (default): replication is reversed once the previous region is fenced, or at once if it is unreachable. Manual: it is not reversed until you set this to Automatic.'
                       type: string
                       enum:
                         - Automatic
                         - Manual
+                    retiredRegions:
+                      description: Former regions of this scenario in which you guarantee that the application cannot run again. Antipode stops trying to fence them.
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      maxItems: 16
+                      x-kubernetes-list-type: set
                     keepDivergence:
                       description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
                       x-kubernetes-validations:
@@ -1379,6 +1391,12 @@ spec:
                         maxLength: 261
                       maxItems: 8
                       x-kubernetes-list-type: atomic
+                    registry:
+                      description: 'Where external-dns records ownership. TXT (default): Antipode checks that each record has an ownership record. Other: you confirm that external-dns owns the records, because it uses another registry or encrypts its TXT records.'
+                      type: string
+                      enum:
+                        - TXT
+                        - Other
                     txtPrefix:
                       description: The value of the external-dns flag `--txt-prefix`, used to find its TXT records.
                       type: string
@@ -1513,7 +1531,7 @@ spec:
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
                               body:
-                                description: Request body. It is never sent to production.
+                                description: Request body. It is sent to production only with `beforeDNS`.
                                 type: string
                                 maxLength: 65536
                               expect:
@@ -1588,6 +1606,9 @@ spec:
                                 maxLength: 330
                             required:
                               - fromCronJob
+                          beforeDNS:
+                            description: Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.
+                            type: boolean
                           timeout:
                             description: How long to wait for the check to pass.
                             default: 30s
@@ -1689,6 +1710,8 @@ spec:
                             - FailoverEnded
                             - RPOMissed
                             - ProofFailed
+                            - ActionRequired
+                            - QuorumLost
                         minItems: 1
                         maxItems: 16
                         x-kubernetes-list-type: set
@@ -1831,6 +1854,44 @@ spec:
                       required:
                         - region
                         - namespaces
+                    earlier:
+                      description: Regions that earlier moves left and that have been neither fenced nor retired.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          region:
+                            description: Name of a RegionHealth.
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          namespaces:
+                            description: The application's namespaces in this region.
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                          members:
+                            description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 4096
+                            x-kubernetes-list-type: atomic
+                          tooMany:
+                            description: The scenario has more than 1000 members, so the region cannot be fenced.
+                            type: boolean
+                        required:
+                          - region
+                          - namespaces
+                      maxItems: 12
+                      x-kubernetes-list-type: atomic
                     departure:
                       description: The recovery point with which the application left a region. It identifies the objects that remain there.
                       type: object
@@ -2178,6 +2239,135 @@ spec:
                     - state
                     - startedAt
                     - active
+                attemptedPlacement:
+                  description: The target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.
+                  type: object
+                  properties:
+                    epoch:
+                      description: Increases with each failover, switchover or failback. A fence never accepts a lower epoch.
+                      type: integer
+                      format: int64
+                    execution:
+                      description: 'The DRExecution that made this placement. Absent: set with `kubectl dr open`.'
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    startedAt:
+                      description: The earliest time the application may have run in the active region.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    active:
+                      description: The active region.
+                      type: object
+                      properties:
+                        region:
+                          description: Name of a RegionHealth.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        namespaces:
+                          description: The application's namespaces in this region.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                        members:
+                          description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        tooMany:
+                          description: The scenario has more than 1000 members, so the region cannot be fenced.
+                          type: boolean
+                      required:
+                        - region
+                        - namespaces
+                    left:
+                      description: The region that is kept fenced, if any.
+                      type: object
+                      properties:
+                        region:
+                          description: Name of a RegionHealth.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        namespaces:
+                          description: The application's namespaces in this region.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                        members:
+                          description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        tooMany:
+                          description: The scenario has more than 1000 members, so the region cannot be fenced.
+                          type: boolean
+                      required:
+                        - region
+                        - namespaces
+                    earlier:
+                      description: Regions that earlier moves left and that have been neither fenced nor retired.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          region:
+                            description: Name of a RegionHealth.
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          namespaces:
+                            description: The application's namespaces in this region.
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                          members:
+                            description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 4096
+                            x-kubernetes-list-type: atomic
+                          tooMany:
+                            description: The scenario has more than 1000 members, so the region cannot be fenced.
+                            type: boolean
+                        required:
+                          - region
+                          - namespaces
+                      maxItems: 12
+                      x-kubernetes-list-type: atomic
+                  required:
+                    - epoch
+                    - startedAt
+                    - active
                 gates:
                   description: State of the fence in each region.
                   type: array
@@ -2206,7 +2396,7 @@ spec:
                         type: boolean
                     required:
                       - region
-                  maxItems: 4
+                  maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - region
@@ -3164,11 +3354,21 @@ spec:
                           description: Allows an automatic failover although some PVCs have no data in the recovery point and would be restored empty. PVCs excluded in replication.volumes are ignored.
                           type: boolean
                         reprotect:
-                          description: 'Automatic (default): replication is reversed once the previous region is fenced. Manual: it is not reversed until you set this to Automatic.'
+                          description: 'Automatic (default): replication is reversed once the previous region is fenced, or at once if it is unreachable. Manual: it is not reversed until you set this to Automatic.'
                           type: string
                           enum:
                             - Automatic
                             - Manual
+                        retiredRegions:
+                          description: Former regions of this scenario in which you guarantee that the application cannot run again. Antipode stops trying to fence them.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          maxItems: 16
+                          x-kubernetes-list-type: set
                         keepDivergence:
                           description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
                           type: string
@@ -3293,6 +3493,12 @@ spec:
                             pattern: ^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$
                           maxItems: 8
                           x-kubernetes-list-type: atomic
+                        registry:
+                          description: 'Where external-dns records ownership. TXT (default): Antipode checks that each record has an ownership record. Other: you confirm that external-dns owns the records, because it uses another registry or encrypts its TXT records.'
+                          type: string
+                          enum:
+                            - TXT
+                            - Other
                         txtPrefix:
                           description: The value of the external-dns flag `--txt-prefix`, used to find its TXT records.
                           type: string
@@ -3394,7 +3600,7 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                   body:
-                                    description: Request body. It is never sent to production.
+                                    description: Request body. It is sent to production only with `beforeDNS`.
                                     type: string
                                     maxLength: 65536
                                   expect:
@@ -3462,6 +3668,9 @@ spec:
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
                                 required:
                                   - fromCronJob
+                              beforeDNS:
+                                description: Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.
+                                type: boolean
                               timeout:
                                 description: How long to wait for the check to pass.
                                 type: string
@@ -3543,6 +3752,8 @@ spec:
                                 - FailoverEnded
                                 - RPOMissed
                                 - ProofFailed
+                                - ActionRequired
+                                - QuorumLost
                             minItems: 1
                             maxItems: 16
                             x-kubernetes-list-type: set
@@ -3600,6 +3811,14 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 40
+                    damage:
+                      description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                      type: string
+                      maxLength: 4096
+                    sourceCluster:
+                      description: UID of the cluster that the point was captured from.
+                      type: string
+                      maxLength: 64
                     objects:
                       description: Number of objects.
                       type: integer
@@ -3746,6 +3965,14 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 40
+                      damage:
+                        description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                        type: string
+                        maxLength: 4096
+                      sourceCluster:
+                        description: UID of the cluster that the point was captured from.
+                        type: string
+                        maxLength: 64
                       objects:
                         description: Number of objects.
                         type: integer
@@ -3896,6 +4123,14 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 40
+                      damage:
+                        description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                        type: string
+                        maxLength: 4096
+                      sourceCluster:
+                        description: UID of the cluster that the point was captured from.
+                        type: string
+                        maxLength: 64
                       objects:
                         description: Number of objects.
                         type: integer
@@ -4492,6 +4727,12 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     recoveryPoint:
                       description: The recovery point that was tested.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    region:
+                      description: The region that it was restored in.
                       type: string
                       minLength: 1
                       maxLength: 253

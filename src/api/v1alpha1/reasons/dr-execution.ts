@@ -19,6 +19,8 @@ export const drExecutionReasons = {
     'The last capture took longer than `failover.stepTimeout`, which also limits the final copy of a Switchover or Failback. Nothing was changed.',
   LastMoveUnsettled:
     'The previous region is not fenced yet, or replication has not been reversed. Nothing was changed.',
+  PreflightFailed:
+    'The Switchover or Failback is unlikely to succeed, because captures are failing. Nothing was changed.',
   NamesStuck: 'A DNS record could not be switched by this Switchover or Failback. Nothing was changed.',
   NoVerifiedRecoveryPoint:
     'No usable recovery point: it does not exist, its volume data is in another region, or it is unverified and the failover is automatic. Nothing was changed.',
@@ -60,10 +62,12 @@ export const drExecutionReasons = {
   FailoverBegan:
     'A failover started, which ended this execution. Objects from a Restore stay; a Test is cleaned up.',
   Proven: 'The DR test passed and was cleaned up.',
+  NothingRan: 'The DR test restored its objects, but nothing shows that a Pod of the application ran.',
   StepsFailed: 'At least one step failed. The message names the steps and what to do.',
   ScenarioDeleted: 'The scenario was deleted during the execution. Restored objects stay.',
   // Serving
   ApplicationServes: 'The application serves users from the recovery region, even if other steps failed.',
+  NoWorkloads: 'No restored workload has replicas, so it is unknown whether anything serves users.',
   NothingServes: 'No DNS record was switched, or not all long-running workloads became ready.',
   // Events
   ExecutionStarted: 'The plan was recorded and the first step is being started.',

@@ -24,7 +24,9 @@ export const drScenarioReasons = {
   ProofSucceeded: 'The last DR test passed.',
   ProofFailed: 'The last DR test failed. The message gives the cause.',
   ProofTooOld: 'No test has succeeded for more than twice verification.every.',
-  NeverProven: 'verification.every is set, but no DR test has passed yet.',
+  NothingRan: 'The last DR test restored its objects, but nothing shows that a Pod of the application ran.',
+  NeverProven:
+    'No DR test has passed in the current recovery region, although one is scheduled or passed in another.',
   // SourceIntact
   NothingVanished: 'No unconfirmed mass deletion was detected in the source region.',
   MuchVanished:
@@ -38,6 +40,7 @@ export const drScenarioReasons = {
   RecoveryUnavailable:
     'The recovery cluster is unreachable, so the recovery point cannot be verified for it.',
   SourceFailed: 'The source region is Failed. Captures have stopped and recovery points are kept.',
+  RecoveryPointDamaged: 'A stored recovery point no longer matches its digests and is not used any more.',
   RecoveryPointsMissing:
     'Previously listed points are missing from the store. Their snapshots and other data are kept until you confirm the loss.',
   NamesElsewhere:
@@ -54,10 +57,12 @@ export const drScenarioReasons = {
   Unplannable:
     'The newest recovery point is too large for one execution or cannot be ordered. The message gives the fix.',
   RPOTooShort: 'Captures take too long for the RPO. The message gives an achievable value.',
-  RTOTooShort: 'The predicted recovery time exceeds the RTO. The message names the slowest steps.',
+  RTOTooShort: 'The measured recovery time exceeds the RTO. The message names the slowest steps.',
   RecoveryRefuses:
     'The recovery cluster would reject an object or is missing a dependency. The message names it and the fix.',
   RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
+  CapacityUnknown:
+    'The dry run passed, but the recovery cluster has no nodes. Only a DR test shows whether its autoscaler adds enough.',
   NotRehearsed:
     'The dry run in the recovery cluster has not run yet or cannot run. The message gives the cause.',
   // StandbyReady
@@ -86,7 +91,9 @@ export const drScenarioReasons = {
     'A PVC is copied while in use, without a snapshot or hooks, and is not listed in mover.allowLiveCopy.',
   // DNSReady
   RecordsServed:
-    'The authoritative servers resolve every record to the active region, and nothing was found that would prevent a cutover.',
+    'The authoritative servers resolve every record to the active region, and external-dns owns the records.',
+  RecordsNotOwned:
+    'A record resolves correctly, but has no external-dns ownership record, so a failover may not switch it. The message gives the TXT record to add.',
   RecordsNotServed:
     'The authoritative servers do not serve a record as published. The message gives their answer and the likely cause.',
   RecordsUnclear:
@@ -112,15 +119,21 @@ export const drScenarioReasons = {
     "The operator's allowlist does not include this receiver from spec.notify, so nothing is sent to it.",
   // Closable
   MayClose: 'Antipode is permitted to fence both regions, so switchover and failback are available.',
+  PermissionsUnchecked:
+    'A newly chosen region has not been reachable yet, so it is unknown whether it can be fenced.',
   MayNotClose: 'RBAC or spec.access does not permit fencing a region. Failover still works.',
   // Fenced
   OtherRegionClosed: 'The other region is fenced, so the application can run only in the active region.',
   RegionClosing: 'The previous region is being fenced, or its unreplicated changes are being recorded.',
   RegionSilent:
     'The previous region is unreachable and may still accept writes (split-brain risk). It will be fenced when it is reachable.',
+  EarlierRegionNotFenced:
+    'A region that the scenario no longer uses has not been fenced (split-brain risk). The message names it, and how to retire it.',
   NotFenced: 'Antipode is not permitted to fence the previous region. Stop the application there manually.',
   PersonDecides:
     'It is unclear which region should be active. The message gives the `kubectl dr open` command to decide.',
+  NodesUnconfirmed:
+    'The previous region is fenced, but has a lost node on which the application may still be running.',
   GateClosed: 'The active region is fenced, so the application is not running and nothing is captured.',
   GatesLeft: 'The scenario was deleted. The Event names the region that stays fenced and how to unfence it.',
 } as const satisfies Record<string, string>;

@@ -39,6 +39,8 @@ export const regionHealthReasons = {
   NothingKnown: 'Neither nodes nor probes provide any information about the region.',
   NoProbePassedYet:
     'The nodes are healthy, but no probe has passed since it was added or changed, so it is unknown whether users are served.',
+  ScaledToZero:
+    'The API server is reachable, and the cluster has neither nodes nor application Pods. It can still be the target of a failover.',
   ObserverIsolated:
     'No monitored region is reachable, so the objective cluster itself is probably isolated. No verdict is given.',
   // Quorate

@@ -1,12 +1,13 @@
 /** Summarises the placement and fence state that earlier moves have left for a new one. Pure. */
+
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import type { Placement, Reversed } from '../../../api/v1alpha1/placement.ts';
-import { findCondition } from '../../../domain/conditions.ts';
+import type { Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
 import type { ScenarioFacts } from '../../../domain/execution/admit.ts';
 import { nextEpoch } from '../../../domain/fencing/epochs.ts';
 import { type Executed, placementAfter } from '../../../domain/fencing/placement.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
+import { attemptedAfter, unfencedSides } from '../../../domain/fencing/unfenced-regions.ts';
 
 export interface MoveHistory {
   /** The epoch of the new move. */
@@ -14,9 +15,11 @@ export interface MoveHistory {
   readonly placement?: Placement | undefined;
   readonly gates?: readonly FenceStatus[];
   readonly reversed?: Reversed | undefined;
+  /** Every region in which an earlier move may have left the application running. */
+  readonly unfenced?: readonly Side[];
 }
 
-type Rules = Pick<ScenarioFacts, 'isReversed' | 'hasRun' | 'notClosable' | 'notFenced'>;
+type Rules = Pick<ScenarioFacts, 'isReversed' | 'hasRun'>;
 
 /** @param name the name of the new execution */
 export function moveHistoryOf(
@@ -25,27 +28,19 @@ export function moveHistoryOf(
   others: readonly Executed[],
   scenarioUid: string | undefined,
 ): MoveHistory & { readonly rules: Rules } {
-  const { acceptedSpec, gates = [], movedBy = [], conditions = [] } = status;
+  const { acceptedSpec, gates = [], movedBy = [] } = status;
   const placement = placementAfter(status.placement, others, scenarioUid);
   const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
-  const [closable, fenced, dnsReady] = ['Closable', 'Fenced', 'DNSReady'].map((type) =>
-    findCondition(conditions, type),
-  );
-  // A rollback would fence the region that the DNS records point to.
-  const elsewhere = dnsReady?.reason === 'NamesElsewhere' ? dnsReady.message : undefined;
+  const attempted = attemptedAfter({ ...status, placement }, others, scenarioUid);
   return {
-    epoch: nextEpoch([placement, ...gates, ...others.map((other) => other.status.plan?.move)]),
+    unfenced: unfencedSides(placement, attempted),
+    epoch: nextEpoch([placement, attempted, ...gates, ...others.map((other) => other.status.plan?.move)]),
     placement,
     gates,
     reversed,
     rules: {
       isReversed: reversed !== undefined,
       hasRun: movedBy.includes(name),
-      notClosable:
-        closable?.status === 'True'
-          ? undefined
-          : (closable?.message ?? 'their RBAC permissions have not been checked yet'),
-      notFenced: fenced?.status === 'False' && fenced.reason !== 'NotFenced' ? fenced.message : elsewhere,
     },
   };
 }

@@ -1,7 +1,9 @@
 /** Plans what a move adds to a restore: its epoch, both sides, and the steps that fence and unfence them. Pure. */
+
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
+import { MAX_EARLIER_REGIONS } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
 import { membersOf, selectsAll, sideOf } from '../../../domain/fencing/pod-membership.ts';
@@ -20,7 +22,7 @@ export function planMove(
   spec: DRScenarioSpec,
   point: TransformedPoint,
 ): PlannedMove {
-  const { epoch, placement, gates = [], reversed } = whereabouts;
+  const { epoch, placement, gates = [], reversed, unfenced = [] } = whereabouts;
   const fenceOf = (region: string) => gates.find((gate) => gate.region === region);
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
@@ -40,8 +42,14 @@ export function planMove(
   const clears = !resumes && (left !== undefined || isFencedOut || (isPlanned && unfinished !== undefined));
   const { departure } = (resumes ? earlier : left) ?? {};
   const { namespaces } = spec.resources;
+  const { retiredRegions = [] } = spec.failover;
+  const others = unfenced.filter(
+    ({ region }) => ![spec.source.region, target, ...retiredRegions].includes(region),
+  );
   const move: MovePlan = {
     epoch,
+    ...(others.length > 0 && { earlier: others.slice(-MAX_EARLIER_REGIONS) }),
+    ...(clears && left !== undefined && left.settled !== true && { unsettledSince: left.startedAt }),
     from: sideOf(
       spec.source.region,
       namespaces,

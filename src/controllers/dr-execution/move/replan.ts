@@ -1,9 +1,11 @@
 /** Replans a planned move from its final capture, whose units may differ from those of the original point. Pure. */
+
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { dnsDependenciesOf } from '../../../domain/execution/dns-dependencies.ts';
 import { MAX_STEPS, planSteps } from '../../../domain/execution/plan.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
+import { hasRunningWorkload } from '../../../domain/execution/workload-evidence.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
 import { membersOf } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
@@ -44,7 +46,13 @@ export function replan(
       kind: 'failed',
       message: `a planned move is limited to ${MAX_STEPS} steps: split the scenario into several`,
     };
-  const { pointConfirmedAt: _confirmed, pointUnproven: _unproven, ...frozen } = plan;
+  const {
+    pointConfirmedAt: _confirmed,
+    pointUnproven: _unproven,
+    damagedPoints: _damaged,
+    noWorkloads: _none,
+    ...frozen
+  } = plan;
   return {
     kind: 'replanned',
     plan: {
@@ -53,6 +61,7 @@ export function replan(
       pointDigest: last.digest,
       pointCapturedAt: capturedAt,
       move: { ...move, to },
+      ...(!hasRunningWorkload(wanted) && { noWorkloads: true }),
     },
     steps: others.flatMap((step) => (step.kind === 'Open' ? [step, ...restores] : [step])),
   };

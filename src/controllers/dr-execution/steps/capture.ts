@@ -1,10 +1,13 @@
 /** The final capture of a planned move. The source region is fenced, so the capture contains every write. */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import type { Millis } from '../../../domain/time.ts';
 import { seconds } from '../../../domain/time.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
 import { type CaptureResult } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
 import type { FinalCapture } from '../deps.ts';
@@ -16,6 +19,12 @@ import type { StepContext } from './step.ts';
 /** Recovery point names have a resolution of one second. */
 const NAME_RESOLUTION = seconds(1);
 
+/** The application is down meanwhile, so a store gets only this long to recover. */
+const STORE_RETRY_TIME = seconds(30);
+
+const mayRecover = ({ code }: StoreError, age: Millis): boolean =>
+  (code === 'StoreBusy' || code === 'StoreUnavailable') && age < STORE_RETRY_TIME;
+
 export const capture = fenceStep({
   side: 'from',
   stage: 'over',
@@ -26,7 +35,12 @@ export const capture = fenceStep({
       what: `the final capture of ${fence.side.region}`,
       read: (readSignal: AbortSignal) => takeFinalCapture(fence, context, readSignal),
     };
-    const reading = await readInBackground(cache.finalCapture, request, deps, signal);
+    const reading = await readInBackground(cache.finalCapture, request, deps, signal).catch(
+      (error: unknown) => {
+        if (!(error instanceof StoreError) || mayRecover(error, context.age)) throw error;
+        return { kind: 'read', value: { kind: 'failed', message: error.message } } as const;
+      },
+    );
     if (reading.kind === 'reading')
       return { kind: 'waiting', message: reading.problem?.message ?? 'objects and data are being copied' };
     const copied = reading.value;

@@ -1,13 +1,15 @@
-/** The check step of a DR test. A check is retried until it passes or times out. */
+/** The check step of a DR test or a planned move. A check is retried until it passes or times out. */
 
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
+import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { millis } from '../../../domain/time.ts';
 import { isRetryableCheckError, runCheck } from '../../../dr-test/check.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
+import { moveChecksHint } from './move-preflight.ts';
 import { drTestRbacHint } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
 
@@ -18,13 +20,17 @@ export const check: StepActions = {
 
 async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { step, world, target, point, age } = context;
-  const { drill } = world.plan;
-  const wanted = drill?.checks.find(({ name }) => name === subjectOf(step));
-  if (drill === undefined || wanted === undefined)
-    return { kind: 'failed', message: 'the plan has no such check' };
+  const { drill, checks = drill?.checks } = world.plan;
+  const wanted = checks?.find(({ name }) => name === subjectOf(step));
+  if (wanted === undefined) return { kind: 'failed', message: 'the plan has no such check' };
   const place = {
     target,
-    namespaceOf: (namespace: string) => drTestNamespace(drill.id, namespace),
+    ...(drill === undefined
+      ? {
+          namespaceOf: namespaceMapper(world.acceptedSpec),
+          productionRun: world.execution.object.metadata.uid ?? '',
+        }
+      : { namespaceOf: (namespace: string) => drTestNamespace(drill.id, namespace) }),
     object: (key: string) => point.object(key),
   };
   const remaining = millis(checkTimeout(wanted) - age);
@@ -32,7 +38,10 @@ async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promi
     if (!(error instanceof KubeError)) throw error;
     return isRetryableCheckError(error)
       ? { kind: 'not-yet' as const, message: error.message }
-      : { kind: 'bad' as const, message: `${error.message}. ${drTestRbacHint(target.name)}` };
+      : {
+          kind: 'bad' as const,
+          message: `${error.message}. ${(drill === undefined ? moveChecksHint : drTestRbacHint)(target.name)}`,
+        };
   });
   if (result.kind === 'good') return { kind: 'done', message: result.message };
   const isOver = result.kind === 'bad' || remaining <= 0;

@@ -11,8 +11,10 @@ import {
 } from '../../../domain/execution/conflicts.ts';
 import { isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { minutes } from '../../../domain/time.ts';
+import { minutes, toRfc3339 } from '../../../domain/time.ts';
+import { settleLeftRegion } from '../../settle-left-region.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
+import { checkMovePreflight } from './move-preflight.ts';
 import { prepareDrTest } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
 import { stopEarlierCopies } from './stop-earlier-copies.ts';
@@ -25,11 +27,51 @@ export const prepare: StepActions = {
   act: (context, signal) =>
     inRegion(context, signal, (restoring) =>
       context.world.plan.drill === undefined
-        ? detectConflicts(restoring, signal)
+        ? prepareRegion(restoring, signal)
         : prepareDrTest(restoring, signal),
     ),
   where: ({ recoveryRegion }) => recoveryRegion,
 };
+
+/** @throws KubeError, StoreError, PointDamagedError */
+async function prepareRegion(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  const notes = await settleTarget(context, signal);
+  const result = await detectConflicts(context, signal);
+  if (result.kind !== 'done') return result;
+  const isChecked = context.world.plan.move?.planned === true && result.conflicts === undefined;
+  const obstacle = isChecked ? await checkMovePreflight(context, signal) : undefined;
+  return obstacle ?? { ...result, notes: [...notes, ...(result.notes ?? [])] };
+}
+
+/**
+ * Takes over the application's leftovers in a target region that has returned but was never fenced, which happens if
+ * the active region fails first.
+ * @returns notes for the step
+ */
+async function settleTarget(
+  { world, identity, target, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { move } = world.plan;
+  if (move?.unsettledSince === undefined || move.departure === undefined) return [];
+  const leaving = {
+    scenario: identity,
+    spec: world.acceptedSpec,
+    placement: {
+      epoch: move.epoch - 1,
+      startedAt: move.unsettledSince,
+      departure: move.departure,
+      closedAt: toRfc3339(deps.clock.now()),
+    },
+    left: move.to,
+    place: { cluster: target, scenario: identity, assertLeading: deps.assertLeading },
+    active: undefined,
+  };
+  const divergence = await settleLeftRegion(leaving, deps, signal);
+  return divergence === undefined
+    ? []
+    : [`unreplicated changes in ${target.name} are recorded in the store: ${divergence.file}`];
+}
 
 /** @throws KubeError */
 async function detectConflicts(context: RestoreContext, signal: AbortSignal): Promise<Observation> {

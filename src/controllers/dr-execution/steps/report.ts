@@ -1,7 +1,9 @@
 /** The last step of an execution. It runs the hooks that belong to no unit, and collects data for the report. */
-import { isMove } from '../../../domain/execution/plan-kind.ts';
+
+import { isInPlaceRestore, isMove } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeMissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { firstFew } from '../../../domain/first-few.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import { StoreError } from '../../../store/store.ts';
@@ -12,7 +14,7 @@ import type { ActWorld } from '../gather.ts';
 import { engineFor, type Opened, openPoint } from '../open-point.ts';
 import { afterAll } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
-import { restoredPvcs } from './restored-pvcs.ts';
+import { restoredPvcs, unchangedPvcs } from './restored-pvcs.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 export const report: StepActions = {
@@ -68,8 +70,28 @@ async function collectReportData(
     return { kind: 'done', message: `written without the list of omitted objects: ${opened.message}` };
   if (world.plan.drill === undefined) await recheckPvcs(opened.point, context, signal);
   if (isMove(world.plan)) cache.dataNotes = await missingDependencyNotes(opened.point, world, deps, signal);
-  return { kind: 'done', message: 'written' };
+  return isInPlaceRestore(world.plan)
+    ? reportUnchangedPvcs(opened.point, context, signal)
+    : { kind: 'done', message: 'written' };
 }
+
+/** A Restore never overwrites a PVC. It fails if that leaves the application without the captured data. */
+async function reportUnchangedPvcs(
+  point: TransformedPoint,
+  { world: { plan }, cache, deps }: StepContext,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const access = deps.clusters.region(plan.recoveryRegion);
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const { kept, recreated } = await unchangedPvcs({ plan, point, target: access.cluster }, signal);
+  if (kept.length > 0)
+    cache.dataNotes = [`Existing PVCs keep their current data: ${firstFew(kept, MAX_LISTED_PVCS)}.`];
+  if (recreated.length === 0) return { kind: 'done', message: 'written' };
+  const message = `the data of ${firstFew(recreated, MAX_LISTED_PVCS)} was not restored: the PVC was recreated with another volume since ${plan.recoveryPoint}, and a Restore never overwrites a PVC. Suspend whatever recreates it, delete the PVC and its workload, then restore them again`;
+  return { kind: 'failed', message };
+}
+
+const MAX_LISTED_PVCS = 5;
 
 /** Records the final data verification result of each PVC. */
 async function recheckPvcs(

@@ -1,9 +1,12 @@
 /** Selects the PVCs whose data must be verified. In a Restore, a PVC that already existed keeps its own data. */
 
+import { textAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { type ExecutionPlan, isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
+import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { PVCS } from '../../../kube/resource-types.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 
 interface Restored {
@@ -27,4 +30,30 @@ export async function restoredPvcs(
   };
   const restored = await Promise.all(keys.map(isRestored));
   return keys.filter((_, index) => restored[index]);
+}
+
+/** The PVCs of a Restore that already existed, and were therefore left unchanged. */
+export interface UnchangedPvcs {
+  /** Still bound to the volume that was captured, or restored by an earlier execution. */
+  readonly kept: readonly string[];
+  /** Recreated since the capture with another volume, which lacks the captured data. */
+  readonly recreated: readonly string[];
+}
+
+/** @throws KubeError */
+export async function unchangedPvcs(
+  { point, target }: Restored,
+  signal: AbortSignal,
+): Promise<UnchangedPvcs> {
+  const kept: string[] = [];
+  const recreated: string[] = [];
+  for (const { claim, volume } of (point.manifest.volumes ?? []).filter(isCopied)) {
+    const ref = parseRefKey(claim);
+    const pvc = ref && (await target.get(PVCS, ref, signal));
+    const restoredFrom = pvc?.metadata.annotations?.[RECOVERY_POINT_ANNOTATION];
+    if (pvc === undefined || restoredFrom === point.manifest.name) continue;
+    const isOtherVolume = volume !== undefined && textAt(pvc, 'spec', 'volumeName') !== volume.name;
+    (isOtherVolume && restoredFrom === undefined ? recreated : kept).push(claim);
+  }
+  return { kept, recreated };
 }

@@ -1,4 +1,5 @@
 /** Captures a recovery point with one spec, verifies it against the source and prunes. capture.ts chooses the spec. */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
@@ -7,6 +8,8 @@ import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { pointData } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import type { Instant } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { readClusterUid } from '../../../kube/cluster-uid.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { ScenarioTooLargeError } from '../../../memory/size-limits.ts';
 import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
@@ -46,6 +49,7 @@ export type CaptureAttempt =
       readonly warnings: readonly string[];
       readonly stored: StoreContents;
       readonly vanished: MassDeletion | undefined;
+      readonly sourceCluster: string | undefined;
     };
 
 const failure = (reason: DRScenarioReason, message: string): CaptureFailure => ({
@@ -78,10 +82,16 @@ async function captureAndVerify(
   };
   const scenario = identityOf(inputs);
   const engine = deps.engine(spec);
-  const result = await engine.capture(scenario, spec, regions, signal);
+
   const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
+  const result = await engine.capture(scenario, spec, regions, signal).catch((error: unknown) => {
+    if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
+    throw error;
+  });
+  // Only pruning can make room, for example after the user has lowered spec.replication.keep.
+  if (result.kind === 'full') return { ...toCaptureFailure(result.error, spec), stored: await prune() };
   if (result.kind === 'unchanged' && isNewestVerified(inputs, spec, result.point))
     return { ...result, stored: await prune(result.point) };
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
@@ -90,13 +100,31 @@ async function captureAndVerify(
   // Prune after a failed verification too, or unverified points and their snapshots would accumulate.
   if (verification.kind === 'failed') return { ...verification, stored: await prune() };
   const { at: verifiedAt, warnings, restored } = verification;
-  const comparison = { inputs, spec, engine, outlines: deps.outlines, now: verifiedAt };
+  const sourceCluster = await sourceClusterOf(access.cluster, signal);
+  const comparison = { inputs, spec, engine, sourceCluster, outlines: deps.outlines, now: verifiedAt };
   const vanished = await holdOnMassDeletion(point.manifest, comparison, signal);
   const stored = await prune(point, vanished);
   const copiedBefore = inputs.parsed.status.recoveryPoint?.claimsWithData ?? 0;
   const isInitialCopy = (summaryOf(point).claimsWithData ?? 0) > copiedBefore;
-  return { kind: 'succeeded', point, verifiedAt, restored, isInitialCopy, warnings, stored, vanished };
+  return {
+    kind: 'succeeded',
+    point,
+    verifiedAt,
+    restored,
+    isInitialCopy,
+    warnings,
+    stored,
+    vanished,
+    sourceCluster,
+  };
 }
+
+/** @returns undefined if RBAC denies the read. @throws KubeError */
+const sourceClusterOf = (source: Cluster, signal: AbortSignal): Promise<string | undefined> =>
+  readClusterUid(source, signal).catch((error: unknown) => {
+    if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
+    throw error;
+  });
 
 async function verifyPoint(
   { manifest }: PublishedPoint,

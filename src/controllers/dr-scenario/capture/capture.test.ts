@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
@@ -8,6 +8,7 @@ import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
 import type { Engine, PublishedPoint } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
 import { type CaptureSubject, capture } from './capture.ts';
 
 const { signal } = new AbortController();
@@ -50,7 +51,16 @@ function run(
     ...overrides,
   });
   const objective = partialCluster('objective', {});
-  const region = (name: string) => ({ kind: 'available' as const, cluster: partialCluster(name, {}) });
+  const region = (name: string) => ({
+    kind: 'available' as const,
+    cluster: partialCluster(name, {
+      get: async (_type, key) => ({
+        apiVersion: 'v1',
+        kind: 'Namespace',
+        metadata: { ...key, uid: `uid-of-${name}` },
+      }),
+    }),
+  });
   return capture(
     { inputs: aScenarioInputs(), spec: shopSpec, generation: 1, ...subject },
     {
@@ -148,4 +158,19 @@ it.each([
   const outcome = await broken(cluster, code);
 
   expect(outcome).toMatchObject({ kind: 'failed', reason, message: `${cluster}: no answer` });
+});
+
+it('records the cluster that a point was captured from', async () => {
+  expect(await run(ordered)).toMatchObject({ kind: 'succeeded', sourceCluster: 'uid-of-eu-west' });
+});
+
+it.each([
+  ['StoreFull', 1],
+  ['StoreUnavailable', 0],
+] as const)('after a capture fails with %s, the store is pruned %i times', async (code, times) => {
+  const prune = vi.fn<Engine['prune']>(async () => ({ kept: [], removed: [] }));
+  const outcome = await run(() => Promise.reject(new StoreError(code, 'the store failed')), {}, { prune });
+
+  expect(outcome).toMatchObject({ kind: 'failed', message: expect.stringContaining('the store failed') });
+  expect(prune).toHaveBeenCalledTimes(times);
 });

@@ -33,6 +33,8 @@ type CaptureResultByKind =
       readonly isInitialCopy?: boolean;
       /** A mass deletion since an earlier point, if one was detected. */
       readonly vanished?: MassDeletion | undefined;
+      /** The UID of the source cluster, if it can be read. */
+      readonly sourceCluster?: string | undefined;
       readonly stored: StoreContents;
       /** The monotonic time of the captured state: the start of the capture or slightly earlier. */
       readonly startedAt: Tick;
@@ -52,7 +54,7 @@ type CaptureResultByKind =
       readonly kind: 'failed';
       readonly reason: DRScenarioReason;
       readonly message: string;
-      /** Set if a point was stored but failed verification. */
+      /** Set if the store was pruned: a point failed verification, or the store is full. */
       readonly stored?: StoreContents;
       readonly startedAt: Tick;
       readonly took: Millis;

@@ -24,7 +24,7 @@ function answering(first: string) {
         const records = { A: [served.address], AAAA: [], CNAME: [] };
         return [{ server: 'ns1', reply: { kind: 'answers', records, ttl: 30 } }];
       },
-      claims: async () => [],
+      claims: async () => [{ record: `a-${hostname}`, owner: 'ours', resource: 'service/dr/antipode-shop' }],
     },
     resolveHost: async () => ({ kind: 'unresolved', message: 'this test resolves no hosts' }),
     clock,

@@ -84,10 +84,16 @@ async function checkRecords(
   const results = await Promise.all(
     request.spec.dns.records.map(async (record) => {
       const name = request.names.find(({ hostname }) => hostname === record.hostname);
-      return name === undefined ? [] : [await checkRecord(record, name, request, deps, signal)];
+      if (name !== undefined) return checkRecord(record, name, request, deps, signal);
+      const { hostname } = record;
+      return {
+        hostname,
+        state: 'unclear',
+        message: `${hostname} has not been published to external-dns yet`,
+      } as const;
     }),
   );
-  return { names: results.flat(), inputKey: inputKeyOf(request) };
+  return { names: results, inputKey: inputKeyOf(request) };
 }
 
 async function checkRecord(
@@ -122,6 +128,7 @@ async function checkRecord(
     views,
     hosts,
     claims,
+    ownership: spec.dns,
     resource: `service/${namespace}/${service}`,
     next,
   });

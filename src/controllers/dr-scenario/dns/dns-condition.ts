@@ -80,6 +80,7 @@ function problemOf(announcements: readonly Announcement[]): ConditionUpdate | un
 const CHECK_REASONS: ReadonlySet<string> = new Set<DRScenarioReason>([
   'RecordsServed',
   'RecordsNotServed',
+  'RecordsNotOwned',
   'RecordsUnclear',
 ]);
 
@@ -104,5 +105,6 @@ function servedCondition(
 const WORST_FIRST = [
   { state: 'not-served', status: 'False', reason: 'RecordsNotServed' },
   { state: 'stuck', status: 'False', reason: 'DNSTypesMixed' },
+  { state: 'not-owned', status: 'False', reason: 'RecordsNotOwned' },
   { state: 'unclear', status: 'Unknown', reason: 'RecordsUnclear' },
 ] as const;

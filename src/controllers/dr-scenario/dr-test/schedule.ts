@@ -1,4 +1,5 @@
 /** Starts the scheduled DR tests of a scenario and summarises the test results. */
+
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -10,6 +11,7 @@ import {
   intervalOf,
   newestDrTestResult,
   outdatedTests,
+  unlessSuperseded,
 } from '../../../domain/dr-test/results.ts';
 import { isVerifiedFor } from '../../../domain/protection/point-data.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
@@ -31,18 +33,21 @@ export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, 
   const { uid } = inputs.object.metadata;
   const proven = newestDrTestResult(inputs.executions, uid, inputs.parsed.status.proven);
   const interval = effectiveSpec && intervalOf(effectiveSpec);
-  return { proven, condition: drTestCondition(inputs.executions, uid, proven, interval, now) };
+  const condition = drTestCondition(inputs.executions, uid, proven, interval, now);
+  const before = findCondition(inputs.parsed.status.conditions, 'Proven');
+  return { proven, condition: unlessSuperseded(condition, proven, before, effectiveSpec?.recovery.region) };
 }
 
 export function drTestFacts(
   spec: DRScenarioSpec,
   { proven, conditions = [] }: DRScenarioStatus,
 ): DrTestFacts {
-  const hasFailed = findCondition(conditions, 'Proven')?.reason === 'ProofFailed';
+  const { reason, status } = findCondition(conditions, 'Proven') ?? {};
   return {
     interval: intervalOf(spec),
     provenAt: proven && fromRfc3339(proven.at),
-    succeeded: hasFailed ? false : proven === undefined ? undefined : true,
+    succeeded:
+      reason === 'ProofFailed' ? false : proven === undefined || status === 'Unknown' ? undefined : true,
   };
 }
 

@@ -1,10 +1,12 @@
 /** Collects the inputs of the automatic failover decision. Pure. */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { lastEndedMove } from '../../../domain/execution/failover-cooldown.ts';
+import { unfinishedOf } from '../../../domain/execution/resume.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { summarizePvcData } from '../../../domain/protection/data-at-risk.ts';
-import { unconfirmedDeletion } from '../../../domain/protection/mass-deletion.ts';
+import { unconfirmedDeletion } from '../../../domain/protection/unconfirmed-deletion.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { isFailingOver } from '../../executions.ts';
 import { accessContextOf, type ScenarioInputs } from '../inputs.ts';
@@ -15,7 +17,7 @@ export function failoverFacts(
   activeRegion: string | undefined,
   now: Instant,
 ): FailoverFacts {
-  const { placement, conditions = [] } = inputs.parsed.status;
+  const { placement, attemptedPlacement, conditions = [] } = inputs.parsed.status;
   const fenced = findCondition(conditions, 'Fenced');
   const mayRunInRecovery =
     placement?.left?.region === spec.recovery.region && fenced?.reason === 'PersonDecides';
@@ -32,6 +34,9 @@ export function failoverFacts(
     vanished: unconfirmedDeletion(inputs.parsed.status),
     moved: lastEndedMove(inputs.executions, inputs.object.metadata.uid),
     rights: accessContextOf(inputs),
+    unfinished: unfinishedOf(inputs.executions, inputs.object.metadata.uid, spec.recovery.region),
+    isChosenManually:
+      placement !== undefined && placement.execution === undefined && attemptedPlacement === undefined,
     running: inputs.executions.filter(isFailingOver).map(({ name }) => name),
     existing: new Map(inputs.executions.map(({ name, status }) => [name, status])),
     now,

@@ -1,7 +1,9 @@
 /** Starts an automatic failover. */
+
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
-import { type DRExecutionSpec, drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
-import { AUTOMATIC_LABEL } from '../../../domain/execution/admit.ts';
+import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
+import { AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../../domain/execution/admit.ts';
+import type { FailoverDecision } from '../../../domain/protection/automatic-failover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import type { ScenarioInputs } from '../inputs.ts';
@@ -9,7 +11,7 @@ import type { ScenarioInputs } from '../inputs.ts';
 /** Creates the DRExecution. Its name is derived from the region failure, so repeating the call is safe. */
 export async function startFailover(
   inputs: ScenarioInputs,
-  start: { readonly name: string; readonly spec: DRExecutionSpec },
+  start: Extract<FailoverDecision, { kind: 'start' }>,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -18,7 +20,12 @@ export async function startFailover(
   const execution = {
     apiVersion: API_VERSION,
     kind: drExecutionKind.kind,
-    metadata: { name: start.name, ...inNamespace, labels: { [AUTOMATIC_LABEL]: 'true' } },
+    metadata: {
+      name: start.name,
+      ...inNamespace,
+      labels: { [AUTOMATIC_LABEL]: 'true' },
+      ...(start.resumes !== undefined && { annotations: { [RESUMES_ANNOTATION]: start.resumes } }),
+    },
     spec: start.spec,
   };
   await createIfAbsent(execution, objective, signal);

@@ -165,6 +165,7 @@ async function runPass(
   const rehearsed = {
     kind: 'rehearsed' as const,
     accepted: rehearsal.accepted,
+    ...(capacity.hasNoNodes && { hasNoNodes: true }),
     notRehearsed: [...rehearsal.unchecked].map(([why, objects]) => ({ why, objects })),
     unchecked: [...capacity.unchecked, ...(rehearsal.notes ?? []).slice(0, MAX_LISTED_NOTES)],
     findings: [

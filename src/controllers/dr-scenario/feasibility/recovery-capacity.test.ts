@@ -15,11 +15,19 @@ const node = anObject('Node', 'n1', {
   status: { allocatable: { pods: '110' }, conditions: [{ type: 'Ready', status: 'True' }] },
 });
 
-/** Checks a point with one Deployment against a cluster with one node and the quota. */
-function room({ isNew, mayListPods = true }: { readonly isNew: boolean; readonly mayListPods?: boolean }) {
+/** Checks a point with one workload against a cluster with one node and the quota. */
+function room({
+  isNew,
+  mayListPods = true,
+  workload = web,
+}: {
+  readonly isNew: boolean;
+  readonly mayListPods?: boolean;
+  readonly workload?: KubeObject;
+}) {
   const { manifest, digest } = openPoint();
   const objects = [{ key: WEB, apiVersion: 'apps/v1', resourceVersion: '1', digest: 'd', bytes: 1 }];
-  const point = { manifest: { ...manifest, objects }, digest, object: () => web };
+  const point = { manifest: { ...manifest, objects }, digest, object: () => workload };
   const lists: Readonly<Record<string, readonly KubeObject[]>> = { Node: [node], ResourceQuota: [quota] };
   const cluster = partialCluster('eu-north', {
     typeFor: async ({ kind }) => ({
@@ -62,6 +70,14 @@ test('unreadable Pods are reported as unchecked, and existing workloads produce 
   const there = await room({ isNew: false, mayListPods: false });
   const added = await room({ isNew: true, mayListPods: false });
 
-  expect(there).toEqual({ findings: [], unchecked: ['you may not list pods'] });
+  expect(there).toEqual({ findings: [], hasNoNodes: false, unchecked: ['you may not list pods'] });
   expect(added.findings).toHaveLength(1);
+});
+
+test("a bare Pod does not need the source's node in the recovery region", async () => {
+  const workload = anObject('Pod', 'shop/bare', {
+    spec: { nodeName: 'in-the-source', containers: [{ name: 'main' }] },
+  });
+
+  expect((await room({ isNew: false, workload })).findings).toEqual([]);
 });

@@ -12,11 +12,14 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
+import { normalize } from '../../../replication/objects/normalize.ts';
 
 export interface RecoveryCapacity {
   readonly findings: readonly Finding[];
   /** The checks that were skipped, with the reason. */
   readonly unchecked: readonly string[];
+  /** The cluster is scaled to zero, so the workloads were not compared with nodes. */
+  readonly hasNoNodes: boolean;
 }
 
 /** @throws KubeError if the cluster cannot be queried */
@@ -27,7 +30,8 @@ export async function checkRecoveryCapacity(
   signal: AbortSignal,
 ): Promise<RecoveryCapacity> {
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
-  const demands = demandsOf(objects);
+  // A bare Pod is restored without the node that it was scheduled to.
+  const demands = demandsOf(objects.map((object) => (object.kind === 'Pod' ? normalize(object) : object)));
   const [nodes, pods, quotas] = await Promise.all([
     listIfAllowed('Node', demands.length > 0, cluster, signal),
     listIfAllowed('Pod', demands.length > 0, cluster, signal),
@@ -36,7 +40,8 @@ export async function checkRecoveryCapacity(
   const newKeys = new Set(added.map(({ key }) => key));
   // Without the Pod list, count only new workloads: the Pods of existing ones may already be running.
   const counted = pods.kind === 'read' ? demands : demands.filter(({ key }) => newKeys.has(key));
-  const canCheckNodes = nodes.kind === 'read' && pods.kind === 'read';
+  const hasNoNodes = demands.length > 0 && nodes.kind === 'read' && nodes.items.length === 0;
+  const canCheckNodes = nodes.kind === 'read' && pods.kind === 'read' && !hasNoNodes;
   const created = added.flatMap(({ key, resource }) => {
     const object = point.object(key);
     return object === undefined ? [] : [{ object, resource }];
@@ -48,6 +53,7 @@ export async function checkRecoveryCapacity(
         ? quotaFindings(quotas.items, created, counted, pods.kind === 'read' ? pods.items : [])
         : []),
     ],
+    hasNoNodes,
     unchecked: [nodes, pods, quotas].flatMap((result) => (result.kind === 'denied' ? [result.message] : [])),
   };
 }

@@ -1,4 +1,5 @@
 /** Builds the request for a feasibility check: can the newest point be recovered with the spec in effect? Pure. */
+
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
@@ -6,6 +7,7 @@ import { specToRead } from '../../../domain/protection/point-store.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
+import { isAwaitingFence } from '../fencing/view.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 
 /** The recovery point and spec to check. Rebuilt on every reconcile of the scenario. */
@@ -48,7 +50,11 @@ export function feasibilityRequestOf(
     point,
     fingerprint: manifest === undefined ? undefined : fingerprintOf(manifest),
     provider: inputs.regions.get(effectiveSpec.source.region)?.providerRegion,
-    outage: isDown ? `${region} is ${recovery.verdict}: ${recovery.message}` : undefined,
+    outage: isDown
+      ? `${region} is ${recovery.verdict}: ${recovery.message}`
+      : isAwaitingFence(status, region)
+        ? `the dry run starts once ${region} is fenced`
+        : undefined,
   };
 }
 

@@ -34,11 +34,18 @@ const IDLE_INTERVAL = seconds(20);
 const CLEANUP_INTERVAL = minutes(60);
 const TRANSITION_REASONS: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
 
-const unreachableRegion = (state: FencingResult | undefined): string | undefined =>
-  state?.condition?.reason === 'RegionSilent' ? state.placement?.left?.region : undefined;
+function unreachableRegion(state: FencingResult | undefined): string | undefined {
+  if (state?.condition?.reason === 'RegionSilent') return state.placement?.left?.region;
+  return state?.placement?.earlier?.find((side) => !state.gates.some(({ region }) => region === side.region))
+    ?.region;
+}
 
 function intervalAfter(state: FencingResult | undefined): Millis {
-  if (!TRANSITION_REASONS.includes(state?.condition?.reason)) return IDLE_INTERVAL;
+  const isFencingEarlier = state?.gates.some(
+    ({ region, state: fence }) => fence === 'Closing' && region !== state.placement?.left?.region,
+  );
+  if (!TRANSITION_REASONS.includes(state?.condition?.reason) && isFencingEarlier !== true)
+    return IDLE_INTERVAL;
   return state?.hasFailed === true && state.placement?.closedAt !== undefined
     ? RETRY_DELAY
     : TRANSITION_INTERVAL;

@@ -2,7 +2,10 @@
  * One run of the fence reconciler. Brings the fences in line with the placement, in this order:
  *
  *   fence the previous region ─► unfence the active one ─► record unreplicated changes ─► reverse replication
+ *
+ * While the previous region is unreachable, replication is reversed without it.
  */
+
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { listPublishedRecords } from '../../../dns/external-dns.ts';
@@ -12,13 +15,15 @@ import {
   isObservedFenced,
   mayUnfence,
 } from '../../../domain/fencing/decisions.ts';
+import { withoutRetired } from '../../../domain/fencing/unfenced-regions.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
 import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
-import { settlePlacement } from './after-fencing.ts';
+import { reverseIfDue, settlePlacement } from './after-fencing.ts';
 import { type FencingDeps, newestPlacement, type ObservedFence, readFences } from './read-fences.ts';
+import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
 
 type Facts = Omit<FencingFacts, 'observations'> & {
@@ -33,7 +38,8 @@ export async function reconcileFences(
   signal: AbortSignal,
 ): Promise<FencingResult> {
   const observations = await readFences(request, deps, signal);
-  const placement = newestPlacement(request, before?.placement, observations);
+  const newest = newestPlacement(request, before?.placement, observations);
+  let placement = newest && withoutRetired(newest, request.spec.failover.retiredRegions);
   const toResult = (state: Pick<FencingResult, 'placement' | 'condition' | 'divergence'>): FencingResult => ({
     ...state,
     divergence: state.divergence ?? before?.divergence,
@@ -59,6 +65,8 @@ export async function reconcileFences(
   if (placement === undefined) return toResult({ placement, condition: undefined });
   const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
   try {
+    placement = await withCurrentMembers(request, placement, deps, signal);
+    placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
     const facts = {
       placement,
@@ -74,6 +82,8 @@ export async function reconcileFences(
       fenceProblem && unfenceProblem
         ? { ...unfenceProblem, message: `${unfenceProblem.message}: ${fenceProblem.message}` }
         : (unfenceProblem ?? fenceProblem);
+    if (condition?.reason === 'RegionSilent')
+      placement = await reverseIfDue(request, placement, observations, deps, signal);
     if (condition !== undefined) return toResult({ placement, condition });
     if (isEmpty && placement.closedAt === undefined) {
       // The remaining stages take longer. Yield first, because other scenarios may be waiting to fence.
@@ -84,7 +94,13 @@ export async function reconcileFences(
       });
     }
     const settled = await settlePlacement(request, placement, observations, deps, signal);
-    return toResult({ ...settled, condition: settledCondition(request, settled.placement) });
+    placement = await reverseIfDue(request, settled.placement, observations, deps, signal);
+    const final = settledCondition(request, placement);
+    const risk =
+      final.reason === 'OtherRegionClosed'
+        ? await remainingRisk(request, placement, observations, signal)
+        : undefined;
+    return toResult({ ...settled, placement, condition: risk ?? final });
   } catch (error) {
     signal.throwIfAborted();
     const condition = inProgress(`${explainFailure(error)}; retrying`);
@@ -106,8 +122,8 @@ const wasUnfenced = ({ gates, condition }: FencingResult, active: string): boole
 
 const inProgress = (message: string): FencedCondition => ({ reason: 'RegionClosing', message });
 
-const decisionRequired = (
-  { scenario: { namespace, name } }: FencingRequest,
+export const decisionRequired = (
+  { scenario: { namespace, name } }: Pick<FencingRequest, 'scenario'>,
   why: string,
 ): FencedCondition => ({
   reason: 'PersonDecides',
@@ -220,6 +236,8 @@ function regionFenceStatus(
   placement: Placement | undefined,
 ): FenceStatus {
   const status = { region, closable: observation.denied === undefined };
+  const isEarlier = placement?.earlier?.some((side) => side.region === region) === true;
+  if (isEarlier && status.closable) return { ...status, state: 'Closing' };
   if (observation.gate === undefined) return status;
   const isEnding = placement?.left?.region === region && placement.closedAt === undefined;
   const closed = isEnding ? 'Closing' : 'Closed';

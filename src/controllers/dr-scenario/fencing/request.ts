@@ -1,4 +1,5 @@
 /** The request and result types of the fence reconciler. Pure. */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { type Placement, RUNS_IN_ANNOTATION } from '../../../api/v1alpha1/placement.ts';
@@ -6,6 +7,8 @@ import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario
 import { fenceAccessProblem } from '../../../domain/access.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
+import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
@@ -29,6 +32,8 @@ export interface FencingRequest {
   readonly targetPlacement: Placement | undefined;
   /** The active region that an administrator set by annotation. */
   readonly requestedRegion: string | undefined;
+  /** The newest recovery point of the active region. Set only if the fence lists its members, which may have changed. */
+  readonly point?: string | undefined;
 }
 
 export interface FencedCondition {
@@ -60,8 +65,13 @@ export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undef
   if (spec === undefined || isMoving(inputs)) return undefined;
   const placement = placementAfter(parsed.status.placement, executions, metadata.uid);
   const { namespaces } = spec.resources;
+  const { retiredRegions = [] } = spec.failover;
+  const { attemptedPlacement, recoveryPoint } = parsed.status;
+  const isReplicated = effectiveSpec(parsed.status)?.source.region === placement?.active.region;
   const sides = [
-    ...(placement?.left === undefined ? [] : [placement.left]),
+    ...[...(placement?.earlier ?? []), ...(placement?.left === undefined ? [] : [placement.left])].filter(
+      ({ region }) => !retiredRegions.includes(region),
+    ),
     { region: spec.source.region, namespaces },
     { region: spec.recovery.region, namespaces: namespaces.map(namespaceMapper(spec)) },
   ];
@@ -78,9 +88,11 @@ export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undef
     spec,
     regions,
     placement,
-    targetPlacement: newestOf(
-      executions.filter(({ status }) => status.plan?.scenarioUid === metadata.uid).map(intendedPlacement),
-    ),
+    targetPlacement: newestOf([
+      ...executions.filter(({ status }) => status.plan?.scenarioUid === metadata.uid).map(intendedPlacement),
+      attemptedPlacement && asPlacement(attemptedPlacement),
+    ]),
+    point: isReplicated && placement?.left?.members !== undefined ? recoveryPoint?.name : undefined,
     requestedRegion: metadata.annotations?.[RUNS_IN_ANNOTATION],
   };
 }

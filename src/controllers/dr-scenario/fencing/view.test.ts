@@ -49,7 +49,7 @@ test('when replication is reversed, points of the former source lose their verif
 test.for([
   ['may be fenced', 'RegionSilent', 'eu-west', true],
   ['is read-only', 'NotFenced', 'eu-west', false],
-  ['is no longer in the scenario', 'NotFenced', 'eu-south', true],
+  ['is no longer in the scenario', 'EarlierRegionNotFenced', 'eu-south', true],
 ] as const)('an unreachable region that %s has the reason %s', ([, reason, region, closable]) => {
   const { conditions } = viewOf(
     { gates: [{ region, closable }] },

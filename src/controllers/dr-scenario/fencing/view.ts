@@ -1,12 +1,18 @@
 /** Updates a scenario's state with what its executions and the fence reconciler found since the last status. Pure. */
+
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type FenceStatus, MAX_REMEMBERED_MOVES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
+import { findCondition } from '../../../domain/conditions.ts';
 import { newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { withoutVerification } from '../../recovery-point/known-points.ts';
 import type { ScenarioInputs } from '../inputs.ts';
+import { identityOf } from '../inputs.ts';
+import { decisionRequired } from './reconcile-fences.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
+import { isMoving } from './request.ts';
 
 export interface FencingView {
   readonly inputs: ScenarioInputs;
@@ -29,14 +35,26 @@ export function fencingView(
   const gates =
     request?.regions.map(({ region }) => lastSeen.find((gate) => gate.region === region) ?? { region }) ??
     before.gates;
-  const placed = { ...before, placement, gates, divergence: result?.divergence ?? before.divergence };
+  const attemptedPlacement = attemptedAfter(
+    { ...before, placement },
+    inputs.executions,
+    inputs.object.metadata.uid,
+  );
+  const placed = {
+    ...before,
+    placement,
+    attemptedPlacement,
+    gates,
+    divergence: result?.divergence ?? before.divergence,
+  };
   const status = { ...placed, movedBy: movedBy(inputs, placed) };
   const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
-  const fence = isCurrent ? result.condition : isNew ? CHECKING : undefined;
+  const checked = isCurrent ? result.condition : isNew ? CHECKING : undefined;
+  const fence = attemptCondition(inputs, status, checked) ?? (checked && unlessUnfenceable(checked, status));
   const conditions = [
-    ...closableCondition(gates ?? [], result),
-    ...(fence === undefined ? [] : [fencedCondition(unlessUnfenceable(fence, status))]),
+    ...closableCondition(gates ?? [], result, before),
+    ...(fence === undefined ? [] : [fencedCondition(fence)]),
   ];
   if (effectiveSpec(status)?.source.region === effectiveSpec(before)?.source.region)
     return { inputs: { ...inputs, parsed: { ...inputs.parsed, status } }, hasReversed: false, conditions };
@@ -66,6 +84,28 @@ const CHECKING: FencedCondition = {
   message: 'checking the fences after the execution',
 };
 
+/** Reports a failover that has started workloads in its target without making it the active region. */
+function attemptCondition(
+  inputs: ScenarioInputs,
+  { attemptedPlacement: attempted, placement, conditions }: DRScenarioStatus,
+  checked: FencedCondition | undefined,
+): FencedCondition | undefined {
+  if (attempted === undefined || attempted.epoch === placement?.epoch) return undefined;
+  const what = `DRExecution ${attempted.execution} has started workloads in ${attempted.active.region}`;
+  if (isMoving(inputs))
+    return (
+      findCondition(conditions, 'Fenced') && {
+        reason: 'RegionClosing',
+        message: `${what} and is still running`,
+      }
+    );
+  if (checked?.reason === 'PersonDecides' || checked?.reason === 'GateClosed') return undefined;
+  return decisionRequired(
+    { scenario: identityOf(inputs) },
+    `${what} but did not complete, so the application may run there and in ${attempted.left?.region} (split-brain risk). Another failover completes it`,
+  );
+}
+
 /** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
 function unlessUnfenceable(
   fence: FencedCondition,
@@ -77,6 +117,11 @@ function unlessUnfenceable(
   const region = placement.left?.region ?? own.find((candidate) => candidate !== placement.active.region);
   const isRemoved = fence.reason === 'RegionSilent' && acceptedSpec !== undefined && !own.includes(region);
   if (!isRemoved && !gates.some((gate) => gate.region === region && gate.closable === false)) return fence;
+  if (isRemoved)
+    return {
+      reason: 'EarlierRegionNotFenced',
+      message: `${region} is unreachable and not fenced (split-brain risk). Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions`,
+    };
   return {
     reason: 'NotFenced',
     message: `${region} is not fenced, and Antipode cannot fence it. Make sure manually that the application runs in only one region (split-brain risk)`,
@@ -85,7 +130,8 @@ function unlessUnfenceable(
 
 const fencedCondition = (fence: FencedCondition): ConditionUpdate => ({
   type: 'Fenced',
-  status: fence.reason === 'OtherRegionClosed' ? 'True' : 'False',
+  status:
+    fence.reason === 'OtherRegionClosed' ? 'True' : fence.reason === 'NodesUnconfirmed' ? 'Unknown' : 'False',
   ...fence,
 });
 
@@ -93,12 +139,19 @@ const fencedCondition = (fence: FencedCondition): ConditionUpdate => ({
 function closableCondition(
   gates: readonly FenceStatus[],
   result: FencingResult | undefined,
+  { conditions, acceptedSpec }: DRScenarioStatus,
 ): readonly ConditionUpdate[] {
+  const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
+  const unchecked = gates.find(({ region, closable }) => own.includes(region) && closable === undefined);
+  if (unchecked !== undefined && findCondition(conditions, 'Closable')?.status === 'True') {
+    const message = `the permissions in ${unchecked.region} have not been checked yet`;
+    return [{ type: 'Closable', status: 'Unknown', reason: 'PermissionsUnchecked', message }];
+  }
   if (result === undefined) return [];
   if (result.denials.length > 0)
     return [{ type: 'Closable', status: 'False', reason: 'MayNotClose', message: result.denials.join('; ') }];
   const message = 'Antipode can fence both regions, so switchover and failback are available';
-  return gates.length > 0 && gates.every((gate) => gate.closable === true)
+  return gates.length > 0 && gates.every(({ region, closable }) => closable ?? !own.includes(region))
     ? [{ type: 'Closable', status: 'True', reason: 'MayClose', message }]
     : [];
 }
@@ -118,3 +171,7 @@ function movedBy({ executions }: ScenarioInputs, status: DRScenarioStatus): DRSc
 export const isPreviousRegion = ({ placement, gates = [] }: DRScenarioStatus, region: string): boolean =>
   placement?.left?.region === region &&
   gates.some((gate) => gate.region === region && gate.closable === true);
+
+/** Whether the application has left this region, but may still be running there. */
+export const isAwaitingFence = ({ placement }: DRScenarioStatus, region: string): boolean =>
+  placement?.reversed?.home === region && placement.left?.region === region && placement.settled !== true;

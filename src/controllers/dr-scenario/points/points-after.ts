@@ -3,6 +3,7 @@
  * may be a mistake or unwritable, so the points of the previous store stay available, each with its location, until a
  * point in the new store is verified. Pure.
  */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
   MAX_MISSING_POINTS,
@@ -14,9 +15,10 @@ import { currentAsOf, isAhead } from '../../../domain/protection/point-age.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/protection/point-store.ts';
 import { elapsed, type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
-import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
+import { type KnownPoints, withoutDeleted, withoutVerification } from '../../recovery-point/known-points.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Discovered } from './discovery.ts';
+import type { IntegrityResult } from './integrity.ts';
 import type { PointInStore, StoreContents } from './store-contents.ts';
 
 export type PointsAfter = Pick<KnownPoints, 'offered' | 'missing'>;
@@ -25,6 +27,7 @@ interface StoreResults {
   readonly capture: CaptureOutcome | undefined;
   /** The points found in the store while none were known. */
   readonly discovered?: Discovered | undefined;
+  readonly integrity?: IntegrityResult | undefined;
 }
 
 /**
@@ -33,13 +36,16 @@ interface StoreResults {
  */
 export function pointsAfter(
   known: KnownPoints,
-  { capture, discovered }: StoreResults,
+  { capture, discovered, integrity }: StoreResults,
   accepted: DRScenarioSpec | undefined,
   current: DRScenarioSpec | undefined,
   now: Instant,
 ): PointsAfter {
   const placed = pointStoreUpdater(accepted, current);
-  const before = { offered: known.offered.map(placed), missing: known.missing.map(placed) };
+  const before = {
+    offered: known.offered.map(placed).map((point) => withDamage(point, integrity)),
+    missing: known.missing.map(placed),
+  };
   if (capture?.stored !== undefined) {
     const offered = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
     const missing = missingAfter(before, capture.stored);
@@ -116,7 +122,21 @@ function withVerification(listed: PointStatus, capture: CaptureOutcome, now: Ins
   if (!isSame(listed, { name: capture.point.manifest.name, digest: capture.point.digest })) return listed;
   if (capture.kind === 'unchanged') return confirmed(listed, capture.asOf, now);
   const confirmedAt = listed.confirmedAt ?? listed.capturedAt;
-  return { ...listed, verifiedAt: toRfc3339(capture.verifiedAt), confirmedAt };
+  const { damage: _damage, ...intact } = listed;
+  const { verifiedAt, sourceCluster } = capture;
+  return {
+    ...intact,
+    verifiedAt: toRfc3339(verifiedAt),
+    confirmedAt,
+    ...(sourceCluster !== undefined && { sourceCluster }),
+  };
+}
+
+function withDamage(point: PointStatus, integrity: IntegrityResult | undefined): PointStatus {
+  const damage = integrity?.damaged.get(point.digest);
+  if (damage === undefined) return point;
+  const { provenAt: _provenAt, ...unverified } = withoutVerification(point);
+  return { ...unverified, damage };
 }
 
 /** Compares the digest too, because a later point may reuse the name of a lost one. */

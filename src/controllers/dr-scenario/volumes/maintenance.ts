@@ -1,4 +1,5 @@
 /** The background job that pre-fills a scenario's volumes after each recovery point, and prunes their repositories. */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import {
@@ -21,6 +22,7 @@ import type { Maintained, RestoreResults } from '../../../replication/volumes/me
 import { StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Decision } from '../decide.ts';
+import { isAwaitingFence } from '../fencing/view.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'> {
@@ -63,6 +65,8 @@ export function maintenanceRequestOf(
 ): Request | undefined {
   const { recoveryPoint: point } = inputs.parsed.status;
   if (effectiveSpec === undefined || capture.kind === 'held' || point === undefined) return undefined;
+  // Pre-filling starts from the region's old volumes, which are in use until it is fenced.
+  if (isAwaitingFence(inputs.parsed.status, effectiveSpec.recovery.region)) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this engine.
   if (effectiveSpec.replication.store.s3 === undefined || point.store !== undefined) return undefined;
   const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));

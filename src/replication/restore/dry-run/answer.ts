@@ -24,7 +24,7 @@ type Verdict = ObjectDryRunResult['verdict'];
 /** The result of one request: the target's verdict, or a blocker. */
 export type DryRunAnswer =
   | (Exclude<Verdict, { kind: 'refused' }> & { readonly note?: string | undefined })
-  | { readonly kind: 'obstacle'; readonly obstacle: RestoreBlocker };
+  | { readonly kind: 'obstacle'; readonly obstacle: RestoreBlocker; readonly isImmutable?: true };
 
 export const NO_NAMESPACE = 'namespace does not exist yet';
 export const NO_CRD = 'its CRD is part of the recovery';
@@ -48,7 +48,11 @@ export function explain(point: OpenPoint, key: string, object: KubeObject, error
     return notChecked(NO_SERVICE_ACCOUNT);
   if (error.code === 'NotFound' && bindsRoleOf(point, object)) return notChecked(NO_ROLE);
   if (error.code === 'Conflict' || error.code === 'AlreadyExists') return notChecked(MODIFIED_CONCURRENTLY);
-  return { kind: 'obstacle', obstacle: blockerFromError(key, error) };
+  return {
+    kind: 'obstacle',
+    obstacle: blockerFromError(key, error),
+    ...(error.unchangeable.length > 0 && { isImmutable: true }),
+  };
 }
 
 /** Whether every object would get the same error. If so, the object is not at fault and continuing is pointless. */

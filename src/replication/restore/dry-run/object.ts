@@ -74,7 +74,10 @@ export class ObjectDryRunner {
       return {
         key,
         verdict: { kind: 'refused' },
-        findings: [...missingDependencies, findingOf(answer.obstacle)],
+        findings: [
+          ...missingDependencies,
+          { ...findingOf(answer.obstacle), ...(answer.isImmutable && { isImmutable: true }) },
+        ],
         notes: [],
       };
     const notes = answer.note === undefined ? [] : [`${key} ${answer.note}`];

@@ -1,0 +1,82 @@
+/** The last checks of a planned move before it stops the application. They change nothing in either region. */
+
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
+import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import { seconds } from '../../../domain/time.ts';
+import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
+import { isAllowed } from '../../../fencing/rbac.ts';
+import { checkStoreWritable } from '../../../replication/points/write-check.ts';
+import { StoreError } from '../../../store/store.ts';
+import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-capacity.ts';
+import type { RestoreContext } from './in-region.ts';
+
+/** How long one pass sends dry-run requests. */
+const DRY_RUN_BUDGET = seconds(10);
+
+export const moveChecksHint = (region: string): string =>
+  `Checks with beforeDNS need the chart value recovery.moveChecks=true in ${region}`;
+
+/** @returns undefined if the move can proceed. @throws KubeError */
+export async function checkMovePreflight(
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const { engine, identity, target, point, cache, deps, world } = context;
+  const denied = (await storeProblemOf(context, signal)) ?? (await checkPermissionProblem(context, signal));
+  if (denied !== undefined) return { kind: 'failed', message: denied };
+  if (world.execution.spec.skipPreflight === true) return undefined;
+  const budget = { clock: deps.clock, time: DRY_RUN_BUDGET };
+  const progress = await engine.dryRun(point, identity, target, cache.dryRun, budget, signal);
+  cache.dryRun = progress.done < progress.total ? progress : undefined;
+  if (cache.dryRun !== undefined)
+    return {
+      kind: 'waiting',
+      message: `dry run in ${target.name}: ${progress.done} of ${progress.total} objects`,
+    };
+  const capacity = await checkRecoveryCapacity(point, progress, target, signal);
+  const problems = [...progress.findings.filter(blocksMove(context)), ...capacity.findings].map(
+    ({ object, message, remedy }) => `${object}: ${message} (${remedy})`,
+  );
+  if (problems.length === 0) return undefined;
+  return {
+    kind: 'failed',
+    message: `${target.name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
+  };
+}
+
+/** The dry run compares with the objects as they are now, but the move deletes some of them first. */
+function blocksMove({ point, cache, world, options }: RestoreContext): (finding: Finding) => boolean {
+  const { move } = world.plan;
+  const clearing = move?.returns && clearingFor(point, cache.returning?.departed, move.to.namespaces);
+  const deleted = new Set(clearing ? [...clearing.replaced, ...clearing.removed] : []);
+  // Conflicts with other owners are reported for their units by the prepare step.
+  return ({ object, isForeign, isImmutable }) =>
+    isForeign !== true && !deleted.has(object) && !(isImmutable === true && options.conflicts === 'Recreate');
+}
+
+async function storeProblemOf(
+  { world, identity, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    await checkStoreWritable(deps.store(inStoreOf(world.acceptedSpec, world.plan.store)), identity, signal);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    return `the final capture could not be stored: ${error.message}`;
+  }
+}
+
+/** A Job needs no additional permission. @throws KubeError */
+async function checkPermissionProblem(
+  { world, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (world.plan.checks?.some(({ job }) => job === undefined) !== true) return undefined;
+  // Only recovery.moveChecks grants this verb, so it also shows that no policy restricts checks to DR tests.
+  const proxy = { group: '', resource: 'services', subresource: 'proxy' };
+  return (await isAllowed(target, 'patch', proxy, signal)) ? undefined : moveChecksHint(target.name);
+}

@@ -1,0 +1,75 @@
+/** Finds, and where possible removes, what could still run the application after its previous region is fenced. */
+
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/fencing/lost-nodes.ts';
+import { withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { fromRfc3339, type Instant } from '../../../domain/time.ts';
+import { fenceRegion } from '../../../fencing/fence.ts';
+import { NODES } from '../../../kube/resource-types.ts';
+import type { FencingDeps, ObservedFence } from './read-fences.ts';
+import type { FencedCondition, FencingRequest } from './request.ts';
+
+type Observations = ReadonlyMap<string, ObservedFence>;
+
+/** Extends the fence of the previous region to workloads that were added after the move. @throws StoreError */
+export async function withCurrentMembers(
+  { point, spec }: FencingRequest,
+  placement: Placement,
+  deps: Pick<FencingDeps, 'engine'>,
+  signal: AbortSignal,
+): Promise<Placement> {
+  const { left, active } = placement;
+  const manifest = point === undefined ? undefined : await deps.engine(spec).manifest(point, signal);
+  if (left === undefined || manifest?.sourceRegion !== active.region) return placement;
+  return { ...placement, left: withNewMembers(left, active, manifest.objects) };
+}
+
+/** Fences the reachable regions that earlier moves left. @returns the placement without the fenced ones. @throws KubeError */
+export async function fenceEarlierRegions(
+  placement: Placement,
+  observations: Observations,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<Placement> {
+  const fenced: string[] = [];
+  for (const side of placement.earlier ?? []) {
+    const observed = observations.get(side.region);
+    if (observed === undefined || observed.denied !== undefined || side.tooMany === true) continue;
+    const { kind } = await fenceRegion(observed.place, placement, side, signal);
+    if (kind === 'done' && (await lostNodesIn(observed, now, signal)).length === 0) fenced.push(side.region);
+  }
+  return withoutEarlier(placement, fenced);
+}
+
+/** @returns undefined if the application can run only in the active region. @throws KubeError */
+export async function remainingRisk(
+  request: FencingRequest,
+  { earlier = [], left, closedAt = '' }: Placement,
+  observations: Observations,
+  signal: AbortSignal,
+): Promise<FencedCondition | undefined> {
+  if (earlier.length > 0) {
+    const regions = earlier.map(({ region }) => region).join(', ');
+    const message = `the application ran in ${regions}, which has not been fenced since or has lost nodes (split-brain risk). Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions`;
+    return { reason: 'EarlierRegionNotFenced', message };
+  }
+  const observed = left && observations.get(left.region);
+  const fencedAt = fromRfc3339(closedAt);
+  // All nodes of a Healthy region are ready, which saves listing them.
+  const isHealthy = request.regions.some(
+    ({ region, verdict }) => region === left?.region && verdict === 'Healthy',
+  );
+  if (observed === undefined || fencedAt === undefined || isHealthy) return undefined;
+  const lost = await lostNodesIn(observed, fencedAt, signal);
+  if (lost.length === 0) return undefined;
+  const message = `${left?.region} is fenced, but Pods that were force-deleted may still run on lost nodes: ${firstFew(lost, 3)}. Bring the nodes back, or power them off and run there: kubectl taint node NODE ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;
+  return { reason: 'NodesUnconfirmed', message };
+}
+
+const lostNodesIn = async (
+  { place }: ObservedFence,
+  before: Instant,
+  signal: AbortSignal,
+): Promise<readonly string[]> => nodesLostBefore((await place.cluster.list(NODES, {}, signal)).items, before);

@@ -1,0 +1,60 @@
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+import { shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { minutes } from '../../../domain/time.ts';
+import { PointDamagedError } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
+import { createIntegrityChecks } from './integrity.ts';
+
+const { signal } = new AbortController();
+const key = { namespace: 'dr', name: 'shop' };
+
+function checking(errors: Map<string, Error>) {
+  const clock = manualClock();
+  const reads: string[] = [];
+  const check = async (name: string) => {
+    reads.push(name);
+    const error = errors.get(name);
+    if (error !== undefined) throw error;
+  };
+  const queues = { queue: { add: () => undefined }, callers: { add: () => undefined } };
+  const job = createIntegrityChecks({
+    ...queues,
+    engine: () => ({ check }),
+    clock,
+    log: pino({ level: 'silent' }),
+  });
+  const points = ['new', 'middle', 'old'].map((name) => ({ name, digest: `digest-${name}`, spec: shopSpec }));
+  const request = { scenario: { ...key, uid: 'u' }, points };
+  const damagedAfter = async (count: number) => {
+    for (let minute = 0; minute < count; minute += 1) {
+      job.start(key, request);
+      await job.reconcile(key, signal);
+      await clock.advance(minutes(1));
+    }
+    return [...(job.start(key, request)?.damaged.keys() ?? [])];
+  };
+  return { reads, damagedAfter };
+}
+
+test('reads one point a minute: each older point once a day, and the newest every ten minutes', async () => {
+  const { reads, damagedAfter } = checking(new Map());
+
+  expect(await damagedAfter(25)).toEqual([]);
+  expect(reads).toEqual(['old', 'middle', 'new', 'new']);
+});
+
+test('reports a damaged point and continues with the others', async () => {
+  const { reads, damagedAfter } = checking(new Map([['middle', new PointDamagedError('changed')]]));
+
+  expect(await damagedAfter(5)).toEqual(['digest-middle']);
+  expect(reads).toEqual(['old', 'middle']);
+});
+
+test('a store error is not damage, and does not keep the other points waiting', async () => {
+  const { reads, damagedAfter } = checking(new Map([['old', new StoreError('StoreUnavailable', 'down')]]));
+
+  expect(await damagedAfter(5)).toEqual([]);
+  expect(reads).toEqual(['old', 'middle']);
+});

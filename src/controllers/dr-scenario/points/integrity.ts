@@ -1,0 +1,130 @@
+/**
+ * Reads stored recovery points back in the background, so that damage is found before a failover needs them. It also
+ * runs while the source is down. Each run checks one point.
+ */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { isVerified } from '../../../domain/protection/point-data.ts';
+import { newestFirst } from '../../../domain/protection/point-order.ts';
+import { specToRead } from '../../../domain/protection/point-store.ts';
+import type { Clock, Millis, Tick } from '../../../domain/time.ts';
+import { between, minutes } from '../../../domain/time.ts';
+import type { Log } from '../../../kube/log.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import type { Engine } from '../../../replication/engine.ts';
+import { PointDamagedError } from '../../../replication/engine.ts';
+import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import { StoreError } from '../../../store/store.ts';
+import type { BackgroundJobs, JobQueues } from '../../background-jobs.ts';
+import { createBackgroundJobs } from '../../background-jobs.ts';
+import { ReadTimeoutError, readWithDeadline } from '../../background-read.ts';
+import type { Decision } from '../decide.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+import { identityOf } from '../inputs.ts';
+
+export interface IntegrityRequest {
+  readonly scenario: ScenarioIdentity;
+  /** The verified points, newest first, each with the spec that names its store. */
+  readonly points: readonly {
+    readonly name: string;
+    readonly digest: string;
+    readonly spec: DRScenarioSpec;
+  }[];
+}
+
+/** Points are identified by digest, because a later point may reuse a name. */
+export interface IntegrityResult {
+  /** Describes the damage of each damaged point. */
+  readonly damaged: ReadonlyMap<string, string>;
+  readonly checkedAt: ReadonlyMap<string, Tick>;
+}
+
+export interface IntegrityDeps extends JobQueues {
+  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'check'>;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Limits the downloads of one scenario, also after a restart, when every point is due. */
+const RUN_INTERVAL = minutes(1);
+/** The newest point is the one that a failover restores. */
+const NEWEST_INTERVAL = minutes(10);
+const OLDER_INTERVAL = minutes(24 * 60);
+
+/** @returns undefined while a move needs the store's bandwidth */
+export function integrityRequestOf(
+  inputs: ScenarioInputs,
+  { effectiveSpec, running }: Decision,
+): IntegrityRequest | undefined {
+  if (effectiveSpec === undefined || running !== undefined) return undefined;
+  const { acceptedSpec } = inputs.parsed.status;
+  const points = newestFirst(inputs.points.offered.filter(isVerified)).map((point) => ({
+    name: point.name,
+    digest: point.digest,
+    spec: specToRead(point, acceptedSpec, effectiveSpec),
+  }));
+  return { scenario: identityOf(inputs), points };
+}
+
+export function createIntegrityChecks(
+  deps: IntegrityDeps,
+): BackgroundJobs<IntegrityRequest, IntegrityResult> {
+  return createBackgroundJobs({
+    queue: deps.queue,
+    callers: deps.callers,
+    cache: { clock: deps.clock, inputKey: ({ scenario }) => scenario.uid, refreshAfter: () => RUN_INTERVAL },
+    // The first run only starts the interval: a process that has just started has more urgent work.
+    work: async (request, last, signal) =>
+      last === undefined
+        ? { damaged: new Map(), checkedAt: new Map() }
+        : checkNextPoint(request, last, deps, signal),
+  });
+}
+
+async function checkNextPoint(
+  { scenario, points }: IntegrityRequest,
+  last: IntegrityResult,
+  { engine, clock, log }: IntegrityDeps,
+  signal: AbortSignal,
+): Promise<IntegrityResult> {
+  const now = clock.tick();
+  const isDue = (digest: string, interval: Millis): boolean => {
+    const at = last.checkedAt.get(digest);
+    return at === undefined || between(at, now) >= interval;
+  };
+  const [newest, ...older] = points;
+  // With a short RPO, the newest point is always new. Its capture has just verified it.
+  const isNewestDue =
+    newest !== undefined && last.checkedAt.has(newest.digest) && isDue(newest.digest, NEWEST_INTERVAL);
+  const point = isNewestDue ? newest : older.findLast(({ digest }) => isDue(digest, OLDER_INTERVAL));
+  const isListed = ([digest]: readonly [string, unknown]): boolean =>
+    points.some((listed) => listed.digest === digest);
+  const damaged = new Map([...last.damaged].filter(isListed));
+  const checkedAt = new Map([...last.checkedAt].filter(isListed));
+  if (newest !== undefined && !checkedAt.has(newest.digest)) checkedAt.set(newest.digest, now);
+  if (point === undefined) return { damaged, checkedAt };
+  const { name, digest, spec } = point;
+  const fields = { scenario: keyText(scenario), point: name };
+  try {
+    await readWithDeadline(
+      `recovery point ${name}`,
+      (bounded) => engine(spec).check(name, digest, bounded),
+      clock,
+      signal,
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    if (
+      !(
+        error instanceof PointDamagedError ||
+        error instanceof StoreError ||
+        error instanceof ReadTimeoutError
+      )
+    )
+      throw error;
+    log.warn({ ...fields, problem: error.message }, 'a stored recovery point failed its integrity check');
+    // A point that cannot be read counts as checked too, or it would keep all others waiting.
+    if (error instanceof PointDamagedError) damaged.set(digest, error.message);
+  }
+  return { damaged, checkedAt: checkedAt.set(digest, now) };
+}

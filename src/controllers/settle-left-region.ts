@@ -1,0 +1,141 @@
+/**
+ * Prepares a region that the application has left for its return: records the unreplicated changes there, and labels
+ * the application's objects as the scenario's own.
+ */
+
+import { isOurs } from '../api/ownership.ts';
+import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { DivergenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
+import { MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
+import type { Placement, Side } from '../api/v1alpha1/placement.ts';
+import { reversedSpec } from '../domain/fencing/reverse-replication.ts';
+import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
+import type { PointManifest } from '../domain/protection/point.ts';
+import type { Clock } from '../domain/time.ts';
+import { fromRfc3339 } from '../domain/time.ts';
+import { changesSince, describeChange, divergenceFile } from '../fencing/divergence/divergence.ts';
+import { keptUntil } from '../fencing/divergence/kept-volumes.ts';
+import { adopt, isPvcKey, keysIn, liveObjects } from '../fencing/divergence/leftover-objects.ts';
+import type { FenceTarget } from '../fencing/fence.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import type { Engine, OpenPoint } from '../replication/engine.ts';
+import { renamedBy } from '../replication/points/wanted-point.ts';
+import type { ScenarioIdentity } from '../replication/scenario.ts';
+import type { Store } from '../store/store.ts';
+import { openDeparture } from './departure-point.ts';
+import { refusedCapture } from './dr-scenario/capture/capture-with-spec.ts';
+
+export interface LeftRegion {
+  readonly scenario: ScenarioIdentity;
+  /** The spec in either direction of replication. */
+  readonly spec: DRScenarioSpec;
+  readonly placement: Pick<Placement, 'epoch' | 'startedAt' | 'closedAt' | 'departure'>;
+  readonly left: Side;
+  readonly place: FenceTarget;
+  /** The cluster of the active region. Undefined if it is down. */
+  readonly active: Cluster | undefined;
+}
+
+export interface SettleDeps {
+  readonly engine: (spec: DRScenarioSpec) => Engine;
+  readonly store: (spec: DRScenarioSpec) => Store;
+  readonly clock: Pick<Clock, 'now'>;
+}
+
+/** Idempotent. @returns undefined if no changes can have been lost. @throws KubeError, StoreError, PointDamagedError */
+export async function settleLeftRegion(
+  region: LeftRegion,
+  deps: SettleDeps,
+  signal: AbortSignal,
+): Promise<DivergenceStatus | undefined> {
+  const {
+    spec,
+    placement: { departure },
+  } = region;
+  const point = departure && (await openDeparture(departure, spec, deps.engine, signal));
+  if (point === undefined) return undefined;
+  const divergence =
+    departure?.lossless === true ? undefined : await recordDivergence(region, point, deps, signal);
+  await adopt(region.place, await keysToAdopt(region, point, deps.engine(spec), signal), signal);
+  return divergence;
+}
+
+async function recordDivergence(
+  { scenario, spec, placement, left: { region, namespaces }, place: { cluster } }: LeftRegion,
+  point: OpenPoint,
+  deps: SettleDeps,
+  signal: AbortSignal,
+): Promise<DivergenceStatus> {
+  const claims = keysIn(point.manifest.objects, namespaces).filter(isPvcKey);
+  const { capturedAt: since } = point.manifest;
+  const hasOwnNames = spec.resources.namespaces.every((name) => namespaces.includes(name));
+  const current = await surveyRegion(
+    scenario,
+    hasOwnNames ? spec : reversedSpec(spec, []),
+    cluster,
+    deps,
+    signal,
+  );
+  const changes = await changesSince(point, current, { cluster, namespaces }, signal);
+  const [from = 0, to = 0] = [placement.startedAt, placement.closedAt ?? ''].map(fromRfc3339);
+  const until = keptUntil(spec, deps.clock.now());
+  const file = divergenceFile(scenario, placement.epoch, until);
+  const summary = { region, since, overlapMillis: Math.max(0, to - from), keptUntil: until };
+  await deps
+    .store(spec)
+    .put(file, Buffer.from(JSON.stringify({ ...summary, claims, changes }, undefined, 2)), signal);
+  return {
+    ...summary,
+    file,
+    objects: changes.length,
+    changes: changes.slice(0, MAX_LISTED_CHANGES).map(describeChange),
+    claims: claims.slice(0, MAX_LISTED_CHANGES),
+  };
+}
+
+/** Lists what a capture would contain. Ignores the user's dependency edges, which may refer to deleted objects. */
+export async function surveyRegion(
+  scenario: ScenarioIdentity,
+  spec: DRScenarioSpec,
+  cluster: Cluster,
+  deps: Pick<SettleDeps, 'engine'>,
+  signal: AbortSignal,
+): Promise<Pick<PointManifest, 'objects' | 'leftOut'>> {
+  const unordered = { ...spec, dependencies: { ...spec.dependencies, edges: [] } };
+  const survey = await deps
+    .engine(spec)
+    .preview(scenario, unordered, { source: cluster, recovery: undefined }, signal);
+  if (survey.kind === 'unorderable')
+    throw new InvalidRulesError(`in ${cluster.name}: ${refusedCapture(survey).message}`);
+  return survey.kind === 'seen' ? survey.draft : { objects: [], leftOut: [] };
+}
+
+/**
+ * Selects PVCs, objects that were restored from that region, and objects that would conflict with a failback.
+ * @param point the departure point
+ * @throws KubeError
+ */
+async function keysToAdopt(
+  { scenario, placement, left, place: { cluster }, active }: LeftRegion,
+  point: OpenPoint,
+  engine: Pick<Engine, 'preflight'>,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const keys = keysIn(point.manifest.objects, left.namespaces);
+  const conflicts = await engine.preflight(point, scenario, cluster, signal);
+  const unreadable = conflicts.find(
+    (conflict) => conflict.kind === 'blocked' && conflict.isUnreadable === true,
+  );
+  if (unreadable?.kind === 'blocked')
+    throw new KubeError('Unavailable', unreadable.message, { cluster: cluster.name });
+  const conflictingKeys = new Set(
+    conflicts.flatMap((conflict) => (conflict.kind === 'foreign' ? [conflict.key] : [])),
+  );
+  // The preflight check takes these for platform objects. That is a heuristic, which a later point may contradict.
+  const platformKeys = keys.filter((key) => !conflictingKeys.has(key));
+  const renamed = renamedBy(placement.departure?.transforms ?? []);
+  const copies = active === undefined ? [] : await liveObjects(active, platformKeys.map(renamed), signal);
+  const restored = new Set(copies.filter(({ object }) => isOurs(object, scenario)).map(({ key }) => key));
+  return keys.filter((key) => isPvcKey(key) || conflictingKeys.has(key) || restored.has(renamed(key)));
+}

@@ -1,0 +1,66 @@
+/** Finds what a scenario's status holds against a Switchover or Failback. The operator and the CLI share it. Pure. */
+
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { findCondition } from '../conditions.ts';
+
+export interface MoveObstacle {
+  readonly rule: DRExecutionReason;
+  readonly message: string;
+  /** The operator is about to remove the cause. */
+  readonly isTemporary?: true;
+}
+
+/** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
+export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): MoveObstacle | undefined =>
+  fencingObstacle(status) ?? (skipPreflight ? undefined : preflightObstacle(status));
+
+/** These reasons concern a risk that a move does not increase. */
+const TOLERATED_FENCE_REASONS: readonly string[] = [
+  'NotFenced',
+  'EarlierRegionNotFenced',
+] satisfies readonly DRScenarioReason[];
+
+function fencingObstacle({ conditions, placement }: DRScenarioStatus): MoveObstacle | undefined {
+  const [closable, fenced, dns] = ['Closable', 'Fenced', 'DNSReady'].map((type) =>
+    findCondition(conditions, type),
+  );
+  if (closable === undefined || closable.status === 'Unknown') {
+    const message = 'the operator has not yet checked whether both regions can be fenced';
+    return { rule: 'NotClosable', message, isTemporary: true };
+  }
+  if (closable.status !== 'True')
+    return { rule: 'NotClosable', message: `both regions must allow fencing: ${closable.message}` };
+  // The move itself clears what a failed first failover has left in the target.
+  const isAfterFailedFailover = fenced?.reason === 'PersonDecides' && placement === undefined;
+  if (
+    fenced?.status === 'False' &&
+    !TOLERATED_FENCE_REASONS.includes(fenced.reason) &&
+    !isAfterFailedFailover
+  ) {
+    const message = `fencing after the last move is not complete: ${fenced.message}`;
+    return {
+      rule: 'LastMoveUnsettled',
+      message,
+      ...(fenced.reason === 'RegionClosing' && { isTemporary: true }),
+    };
+  }
+  // A rollback would fence the region that the DNS records point to.
+  return dns?.reason === 'NamesElsewhere' ? { rule: 'LastMoveUnsettled', message: dns.message } : undefined;
+}
+
+export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
+
+function preflightObstacle({ conditions }: DRScenarioStatus): MoveObstacle | undefined {
+  const [replicated, dns] = ['Replicated', 'DNSReady'].map((type) => findCondition(conditions, type));
+  if (replicated?.reason === 'CaptureFailed' || replicated?.reason === 'VerificationFailed') {
+    const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;
+    return { rule: 'PreflightFailed', message };
+  }
+  if (dns === undefined || dns.status === 'True') return undefined;
+  const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
+  // external-dns needs a moment to publish a record, and the next check another.
+  const isPending = dns.reason === 'RecordsAnnounced' || dns.reason === 'RecordsNotServed';
+  return { rule: 'NamesStuck', message, ...(isPending && { isTemporary: true }) };
+}

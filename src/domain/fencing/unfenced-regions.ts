@@ -1,0 +1,59 @@
+/** Tracks the regions in which the application may still be running, whatever became of the execution. Pure. */
+
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { AttemptedPlacement, Placement, Side } from '../../api/v1alpha1/placement.ts';
+import { hasBegun } from '../execution/rollback.ts';
+import type { Executed } from './placement.ts';
+import { intendedPlacement, newestOf } from './placement.ts';
+
+/** Returns the target of the newest failover that started workloads, unless a later placement has replaced it. */
+export function attemptedAfter(
+  { attemptedPlacement: known, placement }: Pick<DRScenarioStatus, 'attemptedPlacement' | 'placement'>,
+  executions: readonly Executed[],
+  scenarioUid: string | undefined,
+): AttemptedPlacement | undefined {
+  const attempts = executions
+    .filter(
+      ({ status: { plan, steps = [] } }) =>
+        plan?.scenarioUid === scenarioUid && plan?.move?.planned !== true && hasBegun(steps, 'Restore'),
+    )
+    .map(intendedPlacement);
+  const newest = newestOf([known && asPlacement(known), ...attempts]);
+  // A partial placement without a previous region has not recorded its source, which still runs.
+  const isSamePartial =
+    placement?.epoch === newest?.epoch && placement?.state === 'Partial' && placement.left === undefined;
+  if (newest === undefined || (newest.epoch <= (placement?.epoch ?? 0) && !isSamePartial)) return undefined;
+  const { state: _state, departure: _departure, ...attempted } = newest;
+  return attempted;
+}
+
+export const asPlacement = (attempted: AttemptedPlacement): Placement => ({ ...attempted, state: 'Whole' });
+
+/** Lists every side that a move has started or left and that was not fenced afterwards. */
+export function unfencedSides(
+  placement: Placement | undefined,
+  attempted: AttemptedPlacement | undefined,
+): readonly Side[] {
+  const sides = [
+    ...(placement?.earlier ?? []),
+    placement?.closedAt === undefined ? placement?.left : undefined,
+    placement?.active,
+    attempted?.left,
+    attempted?.active,
+  ].filter((side) => side !== undefined);
+  return [...new Map(sides.map((side) => [side.region, side])).values()];
+}
+
+/** Drops the regions that an administrator has retired. */
+export function withoutRetired(placement: Placement, retired: readonly string[] = []): Placement {
+  const remaining = withoutEarlier(placement, retired);
+  if (!retired.includes(placement.left?.region ?? '')) return remaining;
+  const { left: _left, departure: _departure, closedAt: _closedAt, ...alone } = remaining;
+  return alone;
+}
+
+export function withoutEarlier(placement: Placement, regions: readonly string[]): Placement {
+  const { earlier = [], ...rest } = placement;
+  const remaining = earlier.filter(({ region }) => !regions.includes(region));
+  return remaining.length === 0 ? rest : { ...rest, earlier: remaining };
+}
