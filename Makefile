@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-kind bench bench-timing bench-data bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -36,6 +36,9 @@ test-all: node_modules/.installed ## make test and every area, with a random see
 
 test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 	@npx vitest run --project unit
+
+test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1; SOAK=60 for minutes)
+	@node --import tsx test/faults/main.ts
 
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, Velero, VolSync; needs Docker or podman (an hour)
 	@npx vitest run --project kind

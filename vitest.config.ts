@@ -30,6 +30,7 @@ export default defineConfig({
             'hack/**/*.test.ts',
             'console/**/*.test.ts',
             'test/support/**/*.test.ts',
+            'test/faults/**/*.test.ts',
           ],
           maxWorkers: ALL_CORES,
           testTimeout: 60_000,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Acknowledged, formatRow, nextRow, parseRows, type Row, type Rows } from './writer-rows.ts';
 
-const FILE = 'rows.csv';
+export const ROWS_FILE = 'rows.csv';
 
 export interface WriterOptions {
   /** The target rate. A slow disk lowers it. */
@@ -36,7 +36,7 @@ export async function startWriter(directory: string, options: WriterOptions): Pr
       `the rows in ${directory} are damaged: lines ${found.corrupt.join(', ') || 'none'} corrupt, first missing ${found.firstMissing ?? 'none'}`,
     );
   }
-  const file = await open(join(directory, FILE), 'a');
+  const file = await open(join(directory, ROWS_FILE), 'a');
   await file.truncate(found.wholeBytes);
   const acknowledged: Acknowledged[] = [];
   const waiting = new Set<() => void>();
@@ -74,7 +74,7 @@ export async function startWriter(directory: string, options: WriterOptions): Pr
 /** Reads the rows in a directory. A missing file counts as empty. */
 export async function readRows(directory: string): Promise<Rows> {
   try {
-    return parseRows(await readFile(join(directory, FILE), 'utf8'));
+    return parseRows(await readFile(join(directory, ROWS_FILE), 'utf8'));
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return parseRows('');
     throw error;

@@ -73,7 +73,7 @@ export const areaOf = (path: string): Area | undefined =>
 /** The first matching pattern decides. A path that matches none can affect every area. */
 const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
-  [/^(test\/(bench|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
+  [/^(test\/(bench|faults|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
   // These areas execute commands and manifests from the docs.
   [/^docs\//, ['api', 'chart', 'monitoring']],
   [/^(src\/|test\/)?console[/-]/, ['console', 'chart']],
