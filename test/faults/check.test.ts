@@ -130,7 +130,9 @@ describe('Protected means recoverable', () => {
     ['AtRisk', []],
   ])('judges an application that stays down after the phase was %s', (phase, expected) => {
     const samples = [aSample(1, 'west', { phase }), aSample(100, 'west', {}, { regions: {} })];
-    const checkpoints = [{ from: seconds(5), to: seconds(100), lost: { region: 'west', since: seconds(2) } }];
+    const checkpoints = [
+      { from: seconds(5), to: seconds(100), needsPoints: true, lost: { region: 'west', since: seconds(2) } },
+    ];
     expect(violations({ samples, checkpoints })).toEqual(expected);
   });
 });
@@ -155,7 +157,7 @@ describe('Fenced means one region', () => {
 });
 
 describe('Protection returns', () => {
-  const checkpoints = [{ from: seconds(10), to: seconds(100) }];
+  const checkpoints = [{ from: seconds(10), to: seconds(100), needsPoints: true }];
   const regions = { west: running('west'), north: running('north') };
 
   it('accepts a protected application in one region', () => {
@@ -176,12 +178,15 @@ describe('Protection returns', () => {
     ]);
   });
 
-  it('requires recovery points while the old region stays lost', () => {
-    const after = (hasCurrentPoint: boolean) => ({
+  it('can require recovery points while the old region stays lost', () => {
+    const after = (hasCurrentPoint: boolean, needsPoints = true) => ({
       samples: [aSample(1, 'west'), aSample(100, 'north', { phase: 'AtRisk', hasCurrentPoint })],
-      checkpoints: [{ from: seconds(5), to: seconds(100), lost: { region: 'west', since: seconds(2) } }],
+      checkpoints: [
+        { from: seconds(5), to: seconds(100), needsPoints, lost: { region: 'west', since: seconds(2) } },
+      ],
     });
     expect(violations(after(true))).toEqual([]);
+    expect(violations(after(false, false))).toEqual([]);
     expect(violations(after(false))).toEqual([expect.stringMatching(/^Protection returns/)]);
   });
 });

@@ -62,9 +62,13 @@ function missedGoal({ samples }: History, checkpoint: Checkpoint): readonly Viol
 }
 
 /** Lists what keeps a sample from meeting the goal of a checkpoint. */
-export function unmetGoals(sample: Sample, { from, lost }: Omit<Checkpoint, 'to'>): readonly string[] {
+export function unmetGoals(
+  sample: Sample,
+  { from, lost, needsPoints }: Omit<Checkpoint, 'to'>,
+): readonly string[] {
   const { claims } = sample;
   if (claims === undefined) return ['the status is unreadable'];
+  if (!needsPoints) return servingProblems(sample);
   // The phase also requires that the other region can read the volume data, which a lost region cannot show.
   const isProtected = lost === undefined ? claims.phase === 'Protected' : claims.hasCurrentPoint;
   return [

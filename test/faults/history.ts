@@ -74,6 +74,8 @@ export interface Checkpoint {
   readonly to: number;
   /** The region that is still lost. Absent if all faults have ended. */
   readonly lost?: { readonly region: string; readonly since: number } | undefined;
+  /** Whether new recovery points are required. Snapshots cannot be verified while the other region is lost. */
+  readonly needsPoints: boolean;
 }
 
 export interface History {

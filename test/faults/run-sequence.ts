@@ -48,6 +48,7 @@ export async function runSequence(
   const run: Run = {
     site,
     name,
+    volumes: sequence.volumes,
     log,
     recorder: startRecorder(site, name),
     faults: createFaults(site),
@@ -114,8 +115,9 @@ async function prepare({ site, name, recorder }: Run, sequence: Sequence, from: 
     '--timeout=120s',
   ]);
   await protectApplication(site, sequence);
-  if (!(await recorder.until(180, (sample) => unmetGoals(sample, { from }).length === 0)))
-    throw new Error(`before any fault, ${unmetGoals(await recorder.sample(), { from }).join('; ')}`);
+  const goal = { from, needsPoints: true };
+  if (!(await recorder.until(180, (sample) => unmetGoals(sample, goal).length === 0)))
+    throw new Error(`before any fault, ${unmetGoals(await recorder.sample(), goal).join('; ')}`);
 }
 
 async function save(directory: string, files: Readonly<Record<string, string>>): Promise<void> {

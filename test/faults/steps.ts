@@ -8,11 +8,13 @@ import { damagePoint, type Faults } from './faults.ts';
 import type { Checkpoint, Execution } from './history.ts';
 import { readStatus, scenarioPath } from './observe-objective.ts';
 import type { Recorder } from './recorder.ts';
-import type { Fault, Role, Step } from './sequence.ts';
+import type { Fault, Role, Sequence, Step } from './sequence.ts';
 import type { Site } from './site.ts';
 
-/** How long a checkpoint may take. It covers a DNS timeout or several step timeouts, on a busy machine. */
-const CHECKPOINT_SECONDS = 180;
+/** How long a checkpoint may take. It covers a DNS timeout and several step timeouts, on a busy machine. */
+const CHECKPOINT_SECONDS = 300;
+/** A checkpoint ends earlier if no execution has run, and no command was advised, for this long. */
+const IDLE_MILLIS = 90_000;
 /** How long the administrator lets Antipode work before acting on a notification. */
 const PATIENCE_MILLIS = { lost: 8000, healed: 25_000 } as const;
 /** A fault may keep an execution from starting or finishing, so these deadlines are not failures. */
@@ -21,6 +23,7 @@ const AWAIT_SECONDS = { started: 12, finished: 40 } as const;
 export interface Run {
   readonly site: Site;
   readonly name: string;
+  readonly volumes: Sequence['volumes'];
   readonly recorder: Recorder;
   readonly faults: Faults;
   readonly administrator: Administrator;
@@ -159,22 +162,22 @@ async function recover(run: Run): Promise<boolean> {
 /** Waits for the goal of a checkpoint, and follows the notifications whenever Antipode makes no progress. */
 async function reachGoal(run: Run, lost: Checkpoint['lost']): Promise<boolean> {
   const { recorder, administrator } = run;
-  const from = Date.now();
+  const goal = { from: Date.now(), lost, needsPoints: lost === undefined || run.volumes === 'Mover' };
   const patience = PATIENCE_MILLIS[lost === undefined ? 'healed' : 'lost'];
-  let [idleSince, to] = [from, from];
-  const isReached = await recorder.until(CHECKPOINT_SECONDS, async (sample) => {
+  let [idleSince, to, isReached] = [goal.from, goal.from, false];
+  await recorder.until(CHECKPOINT_SECONDS, async (sample) => {
     if (!sample.hasOperator) throw new Error('the operator has exited');
     to = sample.at;
     const phases = recorder.executions().map(({ phase }) => phase);
     if (phases.includes('Running')) idleSince = sample.at;
-    else if (!phases.includes('Pending') && unmetGoals(sample, { from, lost }).length === 0) return true;
-    if (sample.at - idleSince > patience && (await administrator.followAdvice(sample))) {
+    else isReached = !phases.includes('Pending') && unmetGoals(sample, goal).length === 0;
+    if (!isReached && sample.at - idleSince > patience && (await administrator.followAdvice(sample))) {
       run.advised += 1;
       idleSince = Date.now();
     }
-    return false;
+    return isReached || sample.at - idleSince > IDLE_MILLIS;
   });
-  run.checkpoints.push({ from, to, lost });
+  run.checkpoints.push({ ...goal, to });
   markAwaited(run);
   return isReached;
 }
