@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { anExecution, aRegion, aScenario, minute } from '../../../test/support/notify/statuses.ts';
+import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { notificationsOf } from './from-status.ts';
 
@@ -38,6 +39,15 @@ describe('the status of a scenario', () => {
   it('yields RPOMissed when all points are lost, but not for a new scenario', () => {
     expect(eventsOf(aScenario({ Protected: ['NoRecoveryPoint', 0] }))).toEqual([]);
     expect(eventsOf(aScenario({ Protected: ['NoRecoveryPoint', 90] }))).toEqual(['RPOMissed']);
+  });
+
+  it('yields RPOMissed after a move only if the first capture fails', () => {
+    const moved = (conditions: Parameters<typeof aScenario>[0]): KubeObject => {
+      const scenario = aScenario({ Protected: ['NoRecoveryPoint', 90], ...conditions });
+      return { ...scenario, status: { ...fieldsAt(scenario, 'status'), placement: { epoch: 1 } } };
+    };
+    expect(eventsOf(moved({}))).toEqual([]);
+    expect(eventsOf(moved({ Replicated: ['CaptureFailed', 91] }))).toEqual(['RPOMissed']);
   });
 
   it('yields RPOMissed unless the source has failed or the scenario is suspended', () => {

@@ -89,6 +89,8 @@ function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
   const protection = conditionOf(scenario, 'Protected');
   const replicated = conditionOf(scenario, 'Replicated');
   if (!isMissed(scenario, protection) || EXPECTED_REASONS.includes(replicated.reason)) return [];
+  // Reversing replication removes the Replicated condition until the first capture in the new direction has ended.
+  if (replicated.reason === undefined && storedScenario(scenario).status?.placement !== undefined) return [];
   const { name, about } = subjectOf(scenario);
   return [
     createNotification(scenario, {
