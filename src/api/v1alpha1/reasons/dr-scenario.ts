@@ -124,7 +124,8 @@ export const drScenarioReasons = {
   MayNotClose: 'RBAC or spec.access does not permit fencing a region. Failover still works.',
   // Fenced
   OtherRegionClosed: 'The other region is fenced, so the application can run only in the active region.',
-  RegionClosing: 'The previous region is being fenced, or its unreplicated changes are being recorded.',
+  RegionClosing:
+    'A failover is running, the previous region is being fenced, or its unreplicated changes are being recorded.',
   RegionSilent:
     'The previous region is unreachable and may still accept writes (split-brain risk). It will be fenced when it is reachable.',
   EarlierRegionNotFenced:

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { withConditions } from '../../../domain/conditions.ts';
@@ -58,6 +59,26 @@ test.for([
   );
 
   expect(conditions).toContainEqual(expect.objectContaining({ type: 'Fenced', status: 'False', reason }));
+});
+
+test.for([
+  ['Failover', 'Running', ['False']],
+  ['Failover', 'Pending', []],
+  ['Test', 'Running', []],
+] as const)('a %s that is %s updates Fenced to %j before it restores anything', ([kind, phase, updates]) => {
+  const fenced = { type: 'Fenced', status: 'True', reason: 'OtherRegionClosed', message: '' } as const;
+  const inputs = aScenarioInputs({
+    status: { acceptedSpec: shopSpec, placement: turned, conditions: withConditions([], [fenced], 1, now) },
+  });
+  const execution = {
+    name: 'back',
+    spec: drExecutionSpec.parse({ scenario: 'shop', kind }),
+    status: { phase },
+  };
+
+  const { conditions } = fencingView({ ...inputs, executions: [execution] }, undefined, undefined);
+
+  expect(conditions.filter(({ type }) => type === 'Fenced').map(({ status }) => status)).toEqual(updates);
 });
 
 test.for([

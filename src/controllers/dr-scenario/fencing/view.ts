@@ -51,7 +51,10 @@ export function fencingView(
   const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
   const checked = isCurrent ? result.condition : isNew ? CHECKING : undefined;
-  const fence = attemptCondition(inputs, status, checked) ?? (checked && unlessUnfenceable(checked, status));
+  const fence =
+    runningFailover(inputs) ??
+    attemptCondition(inputs, status, checked) ??
+    (checked && unlessUnfenceable(checked, status));
   const conditions = [
     ...closableCondition(gates ?? [], result, before),
     ...(fence === undefined ? [] : [fencedCondition(fence)]),
@@ -83,6 +86,20 @@ const CHECKING: FencedCondition = {
   reason: 'RegionClosing',
   message: 'checking the fences after the execution',
 };
+
+/**
+ * A failover unfences its target without fencing its source first. The condition changes when it starts, because the
+ * scenario is not reconciled for each of its steps.
+ */
+function runningFailover({ executions, parsed }: ScenarioInputs): FencedCondition | undefined {
+  const running = executions.find(
+    ({ spec, status }) => spec.kind === 'Failover' && status.phase === 'Running',
+  );
+  if (running === undefined || findCondition(parsed.status.conditions, 'Fenced') === undefined)
+    return undefined;
+  const message = `DRExecution ${running.name} is failing over, so the application may run in both regions until it finishes`;
+  return { reason: 'RegionClosing', message };
+}
 
 /** Reports a failover that has started workloads in its target without making it the active region. */
 function attemptCondition(
