@@ -26,7 +26,7 @@ const aSample = (
     phase: 'Protected',
     activeRegion: active,
     hasCurrentPoint: true,
-    isFenced: false,
+    fenced: 'False',
     pointAt: seconds(second),
     ...claims,
   },
@@ -139,20 +139,20 @@ describe('Protected means recoverable', () => {
 
 describe('Fenced means one region', () => {
   const regions = { west: running('west'), north: running('north') };
-  const both = (times: readonly number[], isFenced: boolean, hasOperator = true) => ({
-    samples: times.map((second) => aSample(second, 'north', { isFenced }, { regions, hasOperator })),
+  const both = (times: readonly number[], fenced: string | undefined, hasOperator = true) => ({
+    samples: times.map((second) => aSample(second, 'north', { fenced }, { regions, hasOperator })),
   });
 
-  it('rejects Pods in two regions', () => {
-    expect(violations(both([1, 4, 7], true))).toEqual([
+  it.each(['True', undefined])('rejects Pods in two regions while Fenced is %s', (fenced) => {
+    expect(violations(both([1, 4, 7], fenced))).toEqual([
       expect.stringMatching(/^Fenced means one region: .* west and north/),
     ]);
   });
 
   it('accepts them if status admits it, is about to be updated, or has no operator to update it', () => {
-    expect(violations(both([1, 4, 7], false))).toEqual([]);
-    expect(violations(both([1, 4], true))).toEqual([]);
-    expect(violations(both([1, 4, 7], true, false))).toEqual([]);
+    expect(violations(both([1, 4, 7], 'False'))).toEqual([]);
+    expect(violations(both([1, 4], 'True'))).toEqual([]);
+    expect(violations(both([1, 4, 7], 'True', false))).toEqual([]);
   });
 });
 

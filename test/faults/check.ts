@@ -24,14 +24,18 @@ export function check(history: History): readonly Violation[] {
 export const runningIn = ({ regions }: Sample): readonly string[] =>
   Object.entries(regions).flatMap(([name, { pods }]) => (pods > 0 ? [name] : []));
 
+/** A protected scenario without a `Fenced` condition reports that the application has never started elsewhere. */
+const claimsOneRegion = ({ claims }: Sample): boolean =>
+  claims?.fenced === 'True' || (claims?.fenced === undefined && claims?.phase === 'Protected');
+
 function splitBrain(samples: readonly Sample[]): readonly Violation[] {
   let since: number | undefined;
   for (const sample of samples) {
     const running = runningIn(sample);
-    const isFalse = sample.hasOperator && sample.claims?.isFenced === true && running.length > 1;
+    const isFalse = sample.hasOperator && claimsOneRegion(sample) && running.length > 1;
     since = isFalse ? (since ?? sample.at) : undefined;
     if (since !== undefined && sample.at - since > STATUS_LAG_MILLIS) {
-      const message = `Fenced was True from ${new Date(since).toISOString()} while Pods ran in ${running.join(' and ')}`;
+      const message = `the phase was ${sample.claims?.phase} and Fenced was ${sample.claims?.fenced ?? 'absent'} from ${new Date(since).toISOString()} while Pods ran in ${running.join(' and ')}`;
       return [{ invariant: 'Fenced means one region', message }];
     }
   }

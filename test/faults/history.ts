@@ -6,8 +6,8 @@ export interface Claims {
   readonly activeRegion: string;
   /** The `Protected` condition is True. */
   readonly hasCurrentPoint: boolean;
-  /** The `Fenced` condition is True. */
-  readonly isFenced: boolean;
+  /** The status of the `Fenced` condition, which is absent before the first move. */
+  readonly fenced?: string | undefined;
   /** When the newest verified recovery point last matched the source. */
   readonly pointAt?: number | undefined;
 }

@@ -20,13 +20,12 @@ export async function readStatus(
 
 export async function readClaims(api: ApiClient, name: string): Promise<Claims> {
   const { phase = '', activeRegion = '', conditions = [], recoveryPoint } = await readStatus(api, name);
-  const isTrue = (type: string): boolean =>
-    conditions.some((one) => one.type === type && one.status === 'True');
+  const statusOf = (type: string): string | undefined => conditions.find((one) => one.type === type)?.status;
   return {
     phase,
     activeRegion,
-    hasCurrentPoint: isTrue('Protected'),
-    isFenced: isTrue('Fenced'),
+    hasCurrentPoint: statusOf('Protected') === 'True',
+    fenced: statusOf('Fenced'),
     pointAt: timeOf(recoveryPoint?.confirmedAt ?? recoveryPoint?.capturedAt),
   };
 }
