@@ -40,6 +40,8 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
   await addOnPrograms(['restic'], progress);
   const lab = await startLab({ name: `faults-${process.pid}`, progress });
   const cleanups: (() => unknown)[] = [() => lab.stop()];
+  let cleaning: Promise<void> | undefined;
+  const cleanUp = (): Promise<void> => (cleaning ??= inOrder(cleanups));
   try {
     const csi = await ensureCsi(lab, { backend: 'shared', progress });
     const { s3, store } = await ensureBucket(lab, BUCKET);
@@ -56,7 +58,10 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
     cleanups.unshift(() => antipode.operator().kill());
     // The lab's programs exit with this process, but the operator would outlive it.
     for (const signal of ['SIGINT', 'SIGTERM'])
-      process.once(signal, () => void cleanUp(cleanups).finally(() => process.exit(1)));
+      process.once(signal, () => {
+        console.log(`${signal}: removing the lab`);
+        void cleanUp().finally(() => process.exit(1));
+      });
     return await work({
       lab,
       regions: [lab.source, lab.recovery],
@@ -75,12 +80,12 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
       },
     });
   } finally {
-    await cleanUp(cleanups);
+    await cleanUp();
   }
 }
 
-async function cleanUp(cleanups: (() => unknown)[]): Promise<void> {
-  for (const cleanup of cleanups.splice(0)) await cleanup();
+async function inOrder(cleanups: readonly (() => unknown)[]): Promise<void> {
+  for (const cleanup of cleanups) await cleanup();
 }
 
 function clientFor({ kubeconfig, directory }: LabCluster): ApiClient {
