@@ -58,7 +58,7 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   ActionRequired: {
     type: 'dev.antipode.scenario.action-required.v1',
     severity: 'critical',
-    when: 'A scenario cannot proceed without you: the active region is unclear, a deletion is unconfirmed, a former region is not fenced, it is unprotected after a move, or its DNS switch needs approval.',
+    when: 'A scenario cannot proceed without you: the active region is unclear, the application is missing from it, a deletion is unconfirmed, a former region is not fenced, it is unprotected after a move, or its DNS switch needs approval.',
   },
   QuorumLost: {
     type: 'dev.antipode.region.quorum-lost.v1',

@@ -50,6 +50,15 @@ describe('the status of a scenario', () => {
     expect(eventsOf(moved({ Replicated: ['CaptureFailed', 91] }))).toEqual(['RPOMissed']);
   });
 
+  it('names the failover command when a protected application is missing from its region', () => {
+    const unprotected = aScenario({ Replicated: ['NothingSelected', 1] });
+    const status = { ...fieldsAt(unprotected, 'status'), recoveryPoint: { name: 'last' } };
+    expect(eventsOf(unprotected)).toEqual([]);
+    expect(notificationsOf({ ...unprotected, status })).toMatchObject([
+      { event: 'ActionRequired', action: expect.stringContaining('kubectl dr failover shop -n dr') },
+    ]);
+  });
+
   it('yields RPOMissed unless the source has failed or the scenario is suspended', () => {
     const old = ['RecoveryPointTooOld', 2] as const;
     expect(eventsOf(aScenario({ Protected: old, Replicated: ['CaptureFailed', 1] }))).toEqual(['RPOMissed']);

@@ -21,7 +21,11 @@ const EXPECTED_REASONS: readonly (string | undefined)[] = [
 ] satisfies readonly DRScenarioReason[];
 
 export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
-  return [...waiting(scenario), ...rpoMissed(scenario), ...actionRequired(scenario)];
+  return [
+    ...waiting(scenario),
+    ...rpoMissed(scenario),
+    ...(sourceEmptied(scenario) ?? actionRequired(scenario)),
+  ];
 }
 
 /** The conditions that only an administrator can clear, most urgent first. Each message ends with the remedy. */
@@ -32,6 +36,24 @@ const NEEDS_ACTION: readonly (readonly [type: string, reason: DRScenarioReason])
   ['Fenced', 'EarlierRegionNotFenced'],
   ['Fenced', 'NodesUnconfirmed'],
 ];
+
+/** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */
+function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | undefined {
+  const { reason, message, since } = conditionOf(scenario, 'Replicated');
+  const hasPoint = storedScenario(scenario).status?.recoveryPoint !== undefined;
+  if (reason !== ('NothingSelected' satisfies DRScenarioReason) || !hasPoint) return undefined;
+  const { name, about } = subjectOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'ActionRequired',
+      since,
+      occasion: reason,
+      summary: `Scenario ${name} no longer finds its application in ${about.region}: ${message}.`,
+      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).recovery} with: kubectl dr failover ${commandTarget(scenario)}`,
+    }),
+  ];
+}
 
 /** Reports only the most urgent cause, because one notification of each event is remembered for an object. */
 function actionRequired(scenario: KubeObject): readonly StatusNotification[] {
