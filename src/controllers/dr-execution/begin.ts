@@ -147,7 +147,8 @@ function afterDamage(refusal: Refusal, cache: Cache): Refusal {
   if (refusal.rule !== 'NoVerifiedRecoveryPoint' && refusal.rule !== 'MaxDataLoss') return refusal;
   const alternative =
     refusal.rule === 'MaxDataLoss' ? refusal.message : 'no other verified recovery point is intact';
-  return refuse('RecoveryPointDamaged', `${firstFew([...damaged.values()], 2, '; ')}; ${alternative}`);
+  cache.blockingDamage = `${firstFew([...damaged.values()], 2, '; ')}; ${alternative}`;
+  return refuse('RecoveryPointDamaged', cache.blockingDamage);
 }
 
 /** @throws the errors that `classifyError` handles */
@@ -165,9 +166,15 @@ async function readAndPlan(
   const store = deps.storePlace(inStoreOf(spec, point.store));
   const source = { engine: deps.engine(inStoreOf(spec, store)), store };
   const reading = await readPoint(point, source, cache, deps, signal);
-  return reading.kind === 'reading'
-    ? waitingToRead(reading.problem, point.name)
-    : planExecution(world, admitted, reading.value, store);
+  if (reading.kind === 'reading') {
+    const waiting = waitingToRead(reading.problem, point.name);
+    const { blockingDamage: message } = cache;
+    return message === undefined || waiting.reason === 'StoreUnavailable'
+      ? waiting
+      : { ...waiting, reason: 'RecoveryPointDamaged', message };
+  }
+  cache.blockingDamage = undefined;
+  return planExecution(world, admitted, reading.value, store);
 }
 
 const waitForApproval = (

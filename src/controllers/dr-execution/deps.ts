@@ -82,6 +82,8 @@ export interface Cache {
   overwrites: ReadonlySet<string> | undefined;
   /** Describes the damage of each recovery point that turned out to be damaged, by name, newest first. */
   damaged: Map<string, string>;
+  /** Why damage blocked the last attempt. It stays in the status while the points are read again. */
+  blockingDamage: string | undefined;
   /** The progress of a planned move's dry run, which may take several passes. */
   dryRun: DryRunProgress | undefined;
   /** The read of the recovery point. All steps share it because the point is large. */
@@ -122,6 +124,7 @@ export const emptyCache = (): Cache => ({
   point: undefined,
   overwrites: undefined,
   damaged: new Map(),
+  blockingDamage: undefined,
   dryRun: undefined,
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),

@@ -4,7 +4,14 @@ import { createMetrics, type Metrics } from '../../../src/metrics/metrics.ts';
 
 const SCENARIO = 'dr/shop';
 const CONDITIONS = ['Accepted', 'Replicated', 'SourceIntact', 'Feasible', 'DNSReady', 'Closable'];
-const UNFENCED = ['RegionClosing', 'RegionSilent', 'PersonDecides', 'GateClosed'];
+const UNFENCED = [
+  'RegionClosing',
+  'RegionSilent',
+  'PersonDecides',
+  'GateClosed',
+  'EarlierRegionNotFenced',
+  'NodesUnconfirmed',
+];
 
 export interface SampleMetrics extends Metrics {
   /** Records every counted event once more. */
