@@ -57,7 +57,7 @@ describe('antipode switchover and failback', () => {
     [
       'switchover shop --yes',
       1,
-      'both regions must allow fencing',
+      'cannot be fenced',
       scenario({
         status: { ...status, conditions: [{ ...closable, status: 'False', reason: 'MayNotClose' }] },
       }),

@@ -47,7 +47,11 @@ function findBlocker(
     return `DRExecution ${running.name} is still running`;
   if (isLost(active)) return `a final capture is not possible because ${activeRegionOf(scenario)} is down`;
   const obstacle = moveObstacleOf(scenario.status, skipPreflight);
-  if (obstacle !== undefined && obstacle.isTemporary !== true) return obstacle.message;
+  // Without fencing, which is the default, the console always shows this text, so it has to be short.
+  if (obstacle !== undefined && obstacle.isTemporary !== true)
+    return obstacle.rule === 'NotClosable'
+      ? 'a region cannot be fenced: see the Closable condition'
+      : obstacle.message;
   if (isMoved(scenario) && scenario.spec.failover.reprotect === 'Manual')
     return 'the application is not protected in its active region: set failover.reprotect to Automatic';
   const deletion = unconfirmedDeletion(scenario.status);

@@ -61,7 +61,7 @@ it('a planned move that has not started does not hide that the region is down', 
 });
 
 it.each([
-  ['must allow fencing', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
+  ['cannot be fenced', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
   ['west is down', factsOf(aScenario({}, [closable]), 'west')],
   ['is not complete', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionSilent']]))],
   ['not protected in its active region', factsOf(withoutReprotection(aScenario(moved, [closable])))],
