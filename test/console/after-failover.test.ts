@@ -99,12 +99,16 @@ describe('a scenario that is not protected after its failover', () => {
     expect(await problemsOnAllScreens(page, 'failed-over')).toEqual([]);
   });
 
-  it('highlights the path through the database', async () => {
+  it('highlights the path that was measured to be slowest', async () => {
     const page = await open('#/scenario/dr/shop');
     await expandSections(page);
     await page.waitForSelector('.sheet');
 
-    expect((await page.locator('.unit.on-path').allInnerTexts()).join()).toContain('StatefulSet');
+    // In the fixture, the CRD and its object take 3.4 s, and the median path through the database takes less.
+    expect(await page.locator('.unit.on-path').allInnerTexts()).toEqual([
+      expect.stringContaining('CustomResourceDefinition'),
+      expect.stringContaining('Promotion'),
+    ]);
     expect(await problemsOnAllScreens(page, 'failed-over-expanded')).toEqual([]);
   });
 });
