@@ -2,6 +2,7 @@
  * Stops a scenario's Pods in a way that lets them start again. Most have a controller that recreates them. A Job
  * would count a deleted Pod as failed, so it is suspended. A Pod without a controller is parked in a PodTemplate.
  */
+
 import { at, fieldsAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { boundedName, PARKED_ANNOTATION, UNFENCED_ANNOTATION } from '../api/ownership.ts';
@@ -9,6 +10,7 @@ import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { counted } from '../domain/counted.ts';
 import { belongsTo } from '../domain/fencing/pod-membership.ts';
 import { firstFew } from '../domain/first-few.ts';
+import { hasTerminated } from '../domain/pod-phase.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { inParallel } from '../kube/parallel.ts';
@@ -16,9 +18,6 @@ import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-typ
 import { normalize } from '../replication/objects/normalize.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
 import { listIn, MAX_FENCING_REQUESTS, removeExactly } from './requests.ts';
-
-export const hasEnded = (pod: KubeObject): boolean =>
-  ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');
 
 export const isParked = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
@@ -32,7 +31,9 @@ export async function livePods(
   side: Side,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  return (await listIn(cluster, PODS, side, signal)).filter(belongsTo(side)).filter((pod) => !hasEnded(pod));
+  return (await listIn(cluster, PODS, side, signal))
+    .filter(belongsTo(side))
+    .filter((pod) => !hasTerminated(pod));
 }
 
 /** Includes each Pod's node, because a Pod on a lost node terminates only when the node returns or is deleted. */

@@ -159,9 +159,9 @@ export function admit(facts: AdmissionFacts): Admission {
     sourceRegion: spec.source.region,
     recoveryRegion: spec.recovery.region,
   };
-  // An automatic failover uses only verified points, because nobody reviews what it restores.
   const { damaged = [] } = scenario;
   const isIntact = ({ name: point }: { readonly name: string }): boolean => !damaged.includes(point);
+  // An automatic failover uses only verified points, because nobody reviews what it restores.
   const found = facts.automatic ? undefined : scenario.found?.filter(isIntact);
   const choose = (recoveryPoint: string) =>
     choosePoint({ ...wanted, recoveryPoint }, scenario.points.filter(isIntact), found);

@@ -3,13 +3,15 @@
  * follow the scheduler, except that inter-pod affinity and topology spread are not checked: "fits" means only that
  * requests, labels and taints allow it.
  */
+
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Labels, labelsAt, matches } from '../graph/labels.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
+import { hasTerminated } from '../pod-phase.ts';
 import { type Amounts, amountsAt, plus } from '../quantity.ts';
 import { type Demand, podAmounts } from './capacity-demand.ts';
-import { hasEnded, ownerAmong } from './capacity-owner.ts';
+import { ownerAmong } from './capacity-owner.ts';
 
 export interface NodeCapacity {
   readonly name: string;
@@ -59,7 +61,7 @@ function requestedByNode(
   const requested = new Map<string, Amounts>();
   for (const pod of pods) {
     const node = textAt(pod, 'spec', 'nodeName');
-    if (node === undefined || hasEnded(pod) || ownerOf(pod) !== undefined) continue;
+    if (node === undefined || hasTerminated(pod) || ownerOf(pod) !== undefined) continue;
     const amounts = plus(podAmounts(fieldsAt(pod, 'spec'), 'requests'), new Map([['pods', 1]]));
     requested.set(node, plus(requested.get(node) ?? new Map(), amounts));
   }

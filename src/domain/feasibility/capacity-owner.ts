@@ -2,7 +2,6 @@
  * Matches pods in the recovery cluster to the workloads of a recovery point, so that pods from an earlier recovery are
  * not counted twice.
  */
-import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { matches } from '../graph/labels.ts';
@@ -27,9 +26,3 @@ const matchesByLabels = (demand: Demand): boolean =>
   labelCount(demand) > 0 && parseRefKey(demand.key)?.kind !== 'Pod';
 
 const labelCount = ({ labels }: Demand): number => Object.keys(labels).length;
-
-/** A terminated pod uses no node capacity, and quotas do not count its requests. */
-export function hasEnded(pod: KubeObject): boolean {
-  const phase = textAt(pod, 'status', 'phase');
-  return phase === 'Succeeded' || phase === 'Failed';
-}

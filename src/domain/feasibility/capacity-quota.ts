@@ -3,14 +3,16 @@
  * object at a time, so it only detects a quota that is already full. This check sums all new objects and all pods still
  * to be started, including those of standby workloads. Scoped quotas count only some pods and are left to the dry run.
  */
+
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
+import { hasTerminated } from '../pod-phase.ts';
 import { type Amounts, amount, amountsAt, formatAmount, plus, subtractAmounts, times } from '../quantity.ts';
 import { type Demand, podAmounts } from './capacity-demand.ts';
-import { hasEnded, ownerAmong } from './capacity-owner.ts';
+import { ownerAmong } from './capacity-owner.ts';
 import type { Finding } from './feasibility-finding.ts';
 
 /** An object that the recovery cluster does not have yet. */
@@ -33,7 +35,7 @@ export function quotaFindings(
 ): readonly Finding[] {
   if (quotas.length === 0) return [];
   const running = groupBy(
-    pods.filter((pod) => !hasEnded(pod)),
+    pods.filter((pod) => !hasTerminated(pod)),
     ownerAmong(demands),
   );
   return quotas.flatMap((quota) => {

@@ -12,3 +12,6 @@ export interface Finding {
   /** Set if the existing object differs in a field that cannot be changed. */
   readonly isImmutable?: true;
 }
+
+export const describeFinding = ({ object, message, remedy }: Omit<Finding, 'reason'>): string =>
+  `${object}: ${message} (${remedy})`;

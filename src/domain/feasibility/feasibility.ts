@@ -2,6 +2,7 @@
  * Computes the `Feasible` condition: compares the RPO with capture durations and the RTO with the forecast, and adds the
  * result of the dry run in the recovery cluster. Messages include the numbers, so that users can pick a workable value.
  */
+
 import { type FindingReason, findingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import { counted } from '../counted.ts';
 import { firstFew, firstLines } from '../first-few.ts';
@@ -10,6 +11,7 @@ import { formatDuration, type Millis, millis, seconds, tick, toSeconds } from '.
 import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
 import type { Samples } from './durations.ts';
 import type { Finding } from './feasibility-finding.ts';
+import { describeFinding } from './feasibility-finding.ts';
 import type { Estimate, Forecast, Leg } from './forecast.ts';
 import type { Basis } from './forecast-quantile.ts';
 import { nearestRank } from './forecast-quantile.ts';
@@ -95,7 +97,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
 }
 
 function describeFindings(findings: readonly Finding[], recovery: RecoveryDryRun): string {
-  const descriptions = findings.map(({ object, message, remedy }) => `${object}: ${message} (${remedy})`);
+  const descriptions = findings.map(describeFinding);
   const skipped = recovery.kind === 'not-rehearsed' ? [recovery.message] : [];
   return [...firstLines(descriptions, MAX_LISTED, ', see status.feasibility'), ...skipped].join('; ');
 }

@@ -15,8 +15,8 @@ export function tenancyOf(region: string, scenarios: readonly KubeObject[]): Ten
     isFenced: status?.gates?.some(
       (gate) => gate.region === region && gate.state !== undefined && gate.state !== 'Open',
     ),
-    // A planned move fences its source before the scenario's status shows it.
     isActive: status?.activeRegion === region,
+    // A planned move fences its source before the scenario's status shows it.
     isMoving: status?.phase === 'FailingOver' && status.lastExecution?.kind !== 'Failover',
   }));
   const fenced = all.filter(

@@ -14,16 +14,15 @@ import { createNotification, type StatusNotification } from './notification.ts';
 
 export function executionNotifications(execution: KubeObject): readonly StatusNotification[] {
   const kind = storedExecution(execution).spec?.kind;
-  if (MOVES.some((move) => move === kind))
-    return [
-      ...waiting(execution),
-      ...blocked(execution),
-      ...dnsApproval(execution),
-      ...started(execution),
-      ...dnsSwitched(execution),
-      ...ended(execution),
-    ];
-  return kind === 'Test' ? drTestFailed(execution) : [];
+  if (!MOVES.some((move) => move === kind)) return kind === 'Test' ? drTestFailed(execution) : [];
+  const awaitsDecision = waiting(execution);
+  return [
+    ...(awaitsDecision.length > 0 ? awaitsDecision : blocked(execution)),
+    ...dnsApproval(execution),
+    ...started(execution),
+    ...dnsSwitched(execution),
+    ...ended(execution),
+  ];
 }
 
 /** Reports an automatic execution that needs approval, or that the hourly limit may delay by up to an hour. */
@@ -52,7 +51,7 @@ function waiting(execution: KubeObject): readonly StatusNotification[] {
 function blocked(execution: KubeObject): readonly StatusNotification[] {
   const { spec, status } = storedExecution(execution);
   const admitted = findCondition(status?.conditions, 'Admitted');
-  if (spec?.kind !== 'Failover' || !isFailoverBlocked(admitted) || waiting(execution).length > 0) return [];
+  if (spec?.kind !== 'Failover' || !isFailoverBlocked(admitted)) return [];
   const { scenario, name, message } = summarize(execution);
   const since = admitted?.lastTransitionTime ?? '';
   const target = `${spec.scenario} -n ${execution.metadata.namespace}`;

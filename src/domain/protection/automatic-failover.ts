@@ -130,11 +130,16 @@ function pointObstacle({ spec, points, source, now }: FailoverFacts): string | u
 /** A failover that fails this often has a cause other than its recovery region. */
 const MAX_ATTEMPTS = 5;
 
+/** @param attempt starts at 1 */
+function attemptName(scenarioName: string, failedAt: Instant, attempt: number): string {
+  const first = executionName(scenarioName, failedAt);
+  return attempt === 1 ? first : `${first}-${attempt}`;
+}
+
 /** Returns the names of the executions that this outage has started, oldest first. */
 function attemptsOf({ scenarioName, existing }: FailoverFacts, failedAt: Instant): readonly string[] {
-  const first = executionName(scenarioName, failedAt);
   const names = Array.from({ length: MAX_ATTEMPTS }, (_, index) =>
-    index === 0 ? first : `${first}-${index + 1}`,
+    attemptName(scenarioName, failedAt, index + 1),
   );
   return names.slice(0, names.findLastIndex((name) => existing.has(name)) + 1);
 }
@@ -157,7 +162,7 @@ function resumptionOf(facts: FailoverFacts): Start | undefined {
   return hasReturned &&
     findCondition(conditions, 'Complete')?.reason === 'StepsFailed' &&
     facts.isChosenManually !== true
-    ? { name: `${executionName(scenarioName, source.since)}-${attempts.length + 1}`, resumes: last }
+    ? { name: attemptName(scenarioName, source.since, attempts.length + 1), resumes: last }
     : undefined;
 }
 

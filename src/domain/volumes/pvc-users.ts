@@ -1,17 +1,18 @@
 /** Which Pods use a PVC, and whether the scenario's hooks prepare them for a copy. Pure. */
+
 import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { hasEnded } from '../feasibility/capacity-owner.ts';
 import { matches } from '../graph/labels.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
+import { hasTerminated } from '../pod-phase.ts';
 
 /** @param pods the Pods in the PVC's namespace */
 export const podsUsingPvc = (pvcName: string, pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.filter(
     (pod) =>
       textAt(pod, 'spec', 'nodeName') !== undefined &&
-      !hasEnded(pod) &&
+      !hasTerminated(pod) &&
       claimNamesOf(at(pod, 'spec')).includes(pvcName),
   );
 

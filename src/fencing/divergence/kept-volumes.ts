@@ -2,15 +2,16 @@
  * Retains the volume of a PVC that is replaced, because it may hold unreplicated data. Keeping the volume itself
  * needs no snapshots, so it works with any storage.
  */
+
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { hasTerminated } from '../../domain/pod-phase.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
 import { removeExactly } from '../requests.ts';
-import { hasEnded } from '../stop-pods.ts';
 
 const KEPT_LABEL = 'antipode.dev/kept-for';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';
@@ -67,7 +68,7 @@ export async function freePvc(
         (volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === metadata.name,
       ),
   );
-  const running = users.find((pod) => !hasEnded(pod));
+  const running = users.find((pod) => !hasTerminated(pod));
   if (running === undefined) for (const pod of users) await removeExactly(cluster, PODS, pod, signal);
   return running;
 }

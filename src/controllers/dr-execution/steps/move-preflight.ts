@@ -3,6 +3,7 @@
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
@@ -38,7 +39,7 @@ export async function checkMovePreflight(
     };
   const capacity = await checkRecoveryCapacity(point, progress, target, signal);
   const problems = [...progress.findings.filter(blocksMove(context)), ...capacity.findings].map(
-    ({ object, message, remedy }) => `${object}: ${message} (${remedy})`,
+    describeFinding,
   );
   if (problems.length === 0) return undefined;
   return {

@@ -43,6 +43,9 @@ export async function fenceEarlierRegions(
   return withoutEarlier(placement, fenced);
 }
 
+export const FORMER_REGION_ADVICE =
+  'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
+
 /** @returns undefined if the application can run only in the active region. @throws KubeError */
 export async function remainingRisk(
   request: FencingRequest,
@@ -52,7 +55,7 @@ export async function remainingRisk(
 ): Promise<FencedCondition | undefined> {
   if (earlier.length > 0) {
     const regions = earlier.map(({ region }) => region).join(', ');
-    const message = `the application ran in ${regions}, which has not been fenced since or has lost nodes (split-brain risk). Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions`;
+    const message = `the application ran in ${regions}, which has not been fenced since or has lost nodes (split-brain risk). ${FORMER_REGION_ADVICE}`;
     return { reason: 'EarlierRegionNotFenced', message };
   }
   const observed = left && observations.get(left.region);

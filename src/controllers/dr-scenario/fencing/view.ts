@@ -11,6 +11,7 @@ import { withoutVerification } from '../../recovery-point/known-points.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
 import { decisionRequired } from './reconcile-fences.ts';
+import { FORMER_REGION_ADVICE } from './remaining-risks.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
 import { isMoving } from './request.ts';
 
@@ -137,7 +138,7 @@ function unlessUnfenceable(
   if (isRemoved)
     return {
       reason: 'EarlierRegionNotFenced',
-      message: `${region} is unreachable and not fenced (split-brain risk). Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions`,
+      message: `${region} is unreachable and not fenced (split-brain risk). ${FORMER_REGION_ADVICE}`,
     };
   return {
     reason: 'NotFenced',

@@ -1,0 +1,7 @@
+/** Interprets the phase of a Pod. Pure. */
+import { textAt } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+
+/** A terminated Pod runs nothing and uses no node capacity, and quotas do not count its requests. */
+export const hasTerminated = (pod: KubeObject): boolean =>
+  ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');
