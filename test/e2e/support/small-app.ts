@@ -28,7 +28,7 @@ export function smallApp(lab: Lab, antipode: Antipode, name: string) {
   });
   const declare = (spec: Fields = {}) =>
     apply(lab.objective, [aNamespace(SCENARIOS), aScenario(lab, { ...key, namespaces: [name], spec })]);
-  const deploy = (cluster: LabCluster, more: readonly Fields[] = []) =>
+  const deploy = (cluster: LabCluster, more: readonly object[] = []) =>
     apply(cluster, [
       aNamespace(name),
       aDeployment(name, 'web'),
@@ -51,7 +51,7 @@ export function smallApp(lab: Lab, antipode: Antipode, name: string) {
     declare,
     deploy,
     newestPoint,
-    async protect(spec: Fields = {}, more: readonly Fields[] = []) {
+    async protect(spec: Fields = {}, more: readonly object[] = []) {
       await deploy(lab.source, more);
       await declare(spec);
       await scenario.untilProtectedIn(lab.source);

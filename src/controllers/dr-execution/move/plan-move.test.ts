@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { openPoint, scenarioSpec, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Unfinished } from '../../../domain/execution/resume.ts';
 import { instant } from '../../../domain/time.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
@@ -18,7 +18,12 @@ const unfinished: Unfinished = {
   startedAt: '',
 };
 
+const firstAttempt = { ...unfinished, plan: { ...unfinished.plan, move: { epoch: 6, from, to } } };
+const ofOlderPoint = { ...firstAttempt, plan: { ...firstAttempt.plan, pointDigest: 'older' } };
+
 interface Before {
+  readonly unfenced?: readonly Side[];
+  readonly closable?: boolean;
   readonly placement?: Placement;
   readonly unfinished?: Unfinished;
   /** The state of the target's fence. */
@@ -32,6 +37,16 @@ test.each<[string, string, string, Before]>([
   ['Failback', 'to a previously active region', 'close capture clear open', { placement, state: 'Closed' }],
   ['Failover', 'to a previously active region', 'clear open', { placement, state: 'Closed' }],
   ['Failover', 'that resumes another', '', { placement, unfinished, state: 'Open' }],
+  ['Failover', 'that resumes the first attempt', '', { unfinished: firstAttempt, unfenced: [from, to] }],
+  ['Failover', 'after an attempt from an older point', 'clear open', { unfinished: ofOlderPoint }],
+  ['Failover', 'after an attempt whose execution was deleted', 'clear open', { unfenced: [from, to] }],
+  ['Failover', 'from another point, without fencing,', '', { unfinished: ofOlderPoint, closable: false }],
+  [
+    'Failover',
+    'from another point, to the active region,',
+    '',
+    { unfinished: ofOlderPoint, placement: partly },
+  ],
   [
     'Failover',
     'whose earlier attempt has since been fenced',
@@ -60,8 +75,8 @@ test.each<[string, string, string, Before]>([
     recovery: region,
     now: instant(0),
   };
-  const gates = [{ region: to.region, closable: true, state: before.state }];
-  const whereabouts = { epoch: 12, placement: before.placement, gates };
+  const gates = [{ region: to.region, closable: before.closable ?? true, state: before.state }];
+  const whereabouts = { epoch: 12, placement: before.placement, gates, unfenced: before.unfenced ?? [] };
   const world = { facts, whereabouts, executionUid: '', scenarioUid: '', names: [] };
 
   const { steps } = planMove(world, scenarioSpec, transformedPoint(openPoint(), []));

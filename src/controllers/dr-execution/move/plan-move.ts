@@ -39,7 +39,15 @@ export function planMove(
     earlier?.returns === true &&
     (placement?.active.region === target ||
       (unfinished?.plan.pointDigest === point.digest && earlier.epoch > (placement?.epoch ?? 0)));
-  const clears = !resumes && (left !== undefined || isFencedOut || (isPlanned && unfinished !== undefined));
+  // An attempt that is not resumed has left PVCs with the data of another point. Its execution may have been deleted.
+  const isAbandoned =
+    closable === true &&
+    placement?.active.region !== target &&
+    (unfinished === undefined
+      ? unfenced.some(({ region }) => region === target)
+      : unfinished.plan.pointDigest !== point.digest);
+  const clears =
+    !resumes && (left !== undefined || isFencedOut || isAbandoned || (isPlanned && unfinished !== undefined));
   const { departure } = (resumes ? earlier : left) ?? {};
   const { namespaces } = spec.resources;
   const { retiredRegions = [] } = spec.failover;

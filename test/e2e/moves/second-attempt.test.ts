@@ -1,0 +1,63 @@
+/** Tests a failover that follows a failed one, after the source has been captured again. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
+import { aClaim } from '../../../hack/harness/csi-claims.ts';
+import { readRows } from '../../../hack/harness/writer.ts';
+import type { Lab } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
+import { type Antipode, installOn } from '../support/antipode.ts';
+import { smallApp } from '../support/small-app.ts';
+import { aDatabase, addRows } from './database.ts';
+import { BOTH_WAYS, removeFromRegions } from './support.ts';
+
+const NAME = 'second-attempt';
+let lab: Lab;
+let csi: LabCsi;
+let antipode: Antipode;
+
+const recoveryNodes = (verb: 'cordon' | 'uncordon') =>
+  lab.recovery.kubectl([verb, '-l', 'topology.kubernetes.io/zone']);
+
+beforeAll(async () => {
+  lab = await getLab();
+  csi = await ensureCsi(lab, { backend: 'shared' });
+  antipode = await installOn(lab, BOTH_WAYS);
+}, ADD_ON_TIMEOUT_MS);
+
+afterAll(async () => {
+  await antipode?.remove();
+  await removeFromRegions(lab, [NAME]);
+  await recoveryNodes('uncordon');
+});
+
+test('the second failover brings the newer rows, and retains the volume of the first', async () => {
+  const app = smallApp(lab, antipode, NAME);
+  await app.protect({ failover: { stepTimeout: '20s' } }, [
+    aClaim({ namespace: NAME, name: 'db' }),
+    aDatabase(NAME),
+  ]);
+  await recoveryNodes('cordon');
+  expect((await app.execute('first', { kind: 'Failover' })).phase).toBe('Failed');
+  await recoveryNodes('uncordon');
+  await app.expectApps(lab.recovery, ['db', 'web']);
+  const firstVolume = await csi.recovery.volumePath(NAME, 'db');
+  const firstRows = await addRows(firstVolume);
+  await addRows(await csi.source.volumePath(NAME, 'db'));
+  const rows = await addRows(await csi.source.volumePath(NAME, 'db'));
+  const writtenAt = Date.now();
+  await app.until(
+    'has the new rows',
+    ({ recoveryPoint }) => Date.parse(recoveryPoint?.capturedAt ?? '') > writtenAt,
+  );
+
+  const { phase, message } = await app.execute('second', { kind: 'Failover' });
+
+  expect(phase, message).toBe('Succeeded');
+  const secondVolume = await csi.recovery.volumePath(NAME, 'db');
+  expect(secondVolume).not.toBe(firstVolume);
+  expect(await readRows(secondVolume)).toMatchObject({ rows, corrupt: [] });
+  expect(await readRows(firstVolume)).toMatchObject({ rows: firstRows });
+  await app.untilProtectedIn(lab.recovery);
+  await app.expectApps(lab.source, []);
+});
