@@ -29,6 +29,17 @@ test.each([
   expect(scenarioNotifications(scenario)).toEqual(withCommand('ActionRequired'));
 });
 
+test('a scenario whose snapshots cannot be verified because its recovery region is down', () => {
+  const conditions = [
+    aCondition('Protected', 'False', 'RecoveryPointTooOld'),
+    aCondition('Replicated', 'False', 'VerificationFailed'),
+  ];
+
+  expect(scenarioNotifications(anObject('DRScenario', 'dr/shop', { status: { conditions } }))).toEqual(
+    withCommand('RPOMissed'),
+  );
+});
+
 test.each(['RecoveryPointDamaged', 'StoreUnavailable', 'RecoveryRegionUnhealthy'])(
   'a failover that %s blocks',
   (reason) => {

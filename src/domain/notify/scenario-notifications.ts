@@ -120,7 +120,7 @@ function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
       event: 'RPOMissed',
       since: protection.since,
       summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
-      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${replicated.message}.`,
+      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${replicated.message}. See the next step with: kubectl dr status ${commandTarget(scenario)}`,
     }),
   ];
 }
