@@ -7,10 +7,18 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, apply, conditionIn, installOn } from '../support/antipode.ts';
-import { POLLING, smallApp } from '../support/small-app.ts';
+import { POLLING, type SmallApp, smallApp } from '../support/small-app.ts';
 import { aDeployment, BOTH_WAYS, objectsIn, removeFromRegions } from './support.ts';
 
-const NAMES = ['no-store', 'at-once', 'immutable', 'checked', 'new-worker'] as const;
+const NAMES = [
+  'no-store',
+  'at-once',
+  'immutable',
+  'passing',
+  'checked',
+  'new-worker',
+  'target-lost',
+] as const;
 let lab: Lab;
 let antipode: Antipode;
 let directory: string;
@@ -91,13 +99,9 @@ test('a Failback that its target would reject stops no Pod', async () => {
   expect(await podsIn(lab.recovery, shop.name)).toEqual(pods);
 });
 
-test('a check with beforeDNS that fails rolls the move back before DNS is switched', async () => {
-  const shop = app('checked');
-  const pod = {
-    restartPolicy: 'Never',
-    containers: [{ name: 'check', image: 'check' }],
-    nodeSelector: { no: 'node' },
-  };
+/** Protects an application with a DNS record, and a Job as its `beforeDNS` check. */
+async function protectWithCheck(shop: SmallApp, timeout: string, nodeSelector: Fields) {
+  const pod = { restartPolicy: 'Never', containers: [{ name: 'check', image: 'check' }], nodeSelector };
   const cronJob = {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -106,15 +110,31 @@ test('a check with beforeDNS that fails rolls the move back before DNS is switch
   };
   const records = [
     {
-      hostname: 'checked.dr.test',
+      hostname: `${shop.name}.dr.test`,
       source: { addresses: ['192.0.2.8'] },
       recovery: { addresses: ['198.51.100.8'] },
     },
   ];
-  const checks = [{ name: 'smoke', job: { fromCronJob: 'checked/smoke' }, beforeDNS: true, timeout: '3s' }];
+  const checks = [{ name: 'smoke', job: { fromCronJob: `${shop.name}/smoke` }, beforeDNS: true, timeout }];
   await shop.protect({ verification: { checks }, dns: { records, authoritativeServers: [lab.dns.server] } }, [
     cronJob,
   ]);
+}
+
+test('a check with beforeDNS that passes has finished before DNS is switched', async () => {
+  const shop = app('passing');
+  await protectWithCheck(shop, '1m', {});
+
+  const { phase, steps = [] } = await shop.execute('passing', { kind: 'Switchover' });
+
+  const [check, dns] = ['Check', 'DNS'].map((wanted) => steps.find(({ kind }) => kind === wanted));
+  expect([phase, check?.phase, dns?.phase]).toEqual(['Succeeded', 'Succeeded', 'Succeeded']);
+  expect(Date.parse(check?.finishedAt ?? '')).toBeLessThanOrEqual(Date.parse(dns?.startedAt ?? ''));
+});
+
+test('a check with beforeDNS that fails rolls the move back before DNS is switched', async () => {
+  const shop = app('checked');
+  await protectWithCheck(shop, '3s', { no: 'node' });
 
   const { message, steps = [] } = await shop.execute('checked', { kind: 'Switchover' });
 
@@ -137,4 +157,21 @@ test('a workload that is deployed to both regions after the move is stopped in t
 
   await shop.expectApps(lab.source, ['local']);
   await shop.expectApps(lab.recovery, ['mailer', 'web']);
+});
+
+test('a Switchover rolls back as soon as its target is marked Failed, without waiting for the step timeout', async () => {
+  const shop = app('target-lost');
+  const stuck = {
+    name: 'no-node',
+    match: "object.kind == 'Deployment'",
+    patch: [{ op: 'add', path: '/spec/template/spec/nodeSelector', value: { no: 'node' } }],
+  };
+  await shop.protect({ failover: { stepTimeout: '1h' }, replication: { transforms: [stuck] } });
+
+  const moving = shop.execute('target-lost', { kind: 'Switchover', skipPreflight: true });
+  await expect.poll(() => podsIn(lab.recovery, shop.name), POLLING).toHaveLength(1);
+  await lab.recovery.kill();
+
+  expect(conditionIn(await moving, 'Complete')?.reason).toBe('RolledBack');
+  await shop.expectApps(lab.source, ['web']);
 });
