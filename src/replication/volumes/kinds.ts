@@ -157,6 +157,10 @@ export async function typeOf(
   return types.find((type) => type.group === group && type.kind === kind);
 }
 
+/** Refreshes discovery if the kind is missing, because it may have been installed since. @throws KubeError */
+export const isServedNow = async (cluster: Cluster, kind: KindName, signal: AbortSignal): Promise<boolean> =>
+  (await cluster.typeFor(kind, signal)) !== undefined;
+
 /** Returns the apiVersion in which the cluster serves a kind. @throws KubeError */
 export async function apiVersionFor(
   cluster: Cluster,

@@ -1,4 +1,5 @@
 /** Reads the recovery region's storage setup: CSI drivers, StorageClasses and snapshot support. */
+
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -7,7 +8,7 @@ import { defaultStorageClass } from '../../../domain/volumes/provisioning-target
 import type { PvcFacts } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
-import { CSI_DRIVER, listOf, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS, typeOf } from '../kinds.ts';
+import { CSI_DRIVER, isServedNow, listOf, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS } from '../kinds.ts';
 import { unlessUnreachable } from '../verify/unless-unreachable.ts';
 
 interface RecoveryStorage {
@@ -38,7 +39,7 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Re
   const [drivers, classes, isServed] = await Promise.all([
     listOf(recovery, CSI_DRIVER, {}, signal),
     listOf(recovery, STORAGE_CLASS, {}, signal),
-    isServedNow(recovery, signal),
+    isServedNow(recovery, SNAPSHOT, signal),
   ]);
   const snapshotClasses = await listOf(recovery, SNAPSHOT_CLASS, {}, signal);
   const provisioners = classes.map((each) => [each, textAt(each, 'provisioner') ?? ''] as const);
@@ -60,13 +61,6 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Re
       ? undefined
       : `${recovery.name} does not serve VolumeSnapshots: install its snapshot controller`,
   };
-}
-
-/** Refreshes discovery if the snapshot API is missing, because it may have been installed since. */
-async function isServedNow(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
-  if ((await typeOf(cluster, SNAPSHOT, signal)) !== undefined) return true;
-  await cluster.discover(signal, { refresh: true });
-  return (await typeOf(cluster, SNAPSHOT, signal)) !== undefined;
 }
 
 /** The PVC after the scenario's transforms. */

@@ -2,6 +2,7 @@
  * Snapshots several PVCs at one instant, if the source has a VolumeGroupSnapshotClass and the user's labels select
  * exactly those PVCs. All other PVCs get single snapshots.
  */
+
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
@@ -16,6 +17,7 @@ import {
   GROUP_CLASS,
   GROUP_CONTENT,
   getOne,
+  isServedNow,
   listOf,
   ownerMetadataFor,
   type PointOwner,
@@ -47,12 +49,10 @@ export async function requestGroupSnapshots(
   { source, recovery }: Regions,
   signal: AbortSignal,
 ): Promise<readonly RequestedGroup[]> {
-  // A group member can be restored only in a cluster that serves the group snapshot API.
-  const isUnsupportedInRecovery =
-    recovery !== undefined && (await typeOf(recovery, GROUP_CONTENT, signal)) === undefined;
-  if (isUnsupportedInRecovery) return [];
   const classes = await listOf(source, GROUP_CLASS, {}, signal);
   if (classes.length === 0) return [];
+  // A group member can be restored only in a cluster that serves the group snapshot API.
+  if (recovery !== undefined && !(await isServedNow(recovery, GROUP_CONTENT, signal))) return [];
   const candidates = new Map<string, SnapshotRequest[]>();
   for (const item of wanted) {
     const key = JSON.stringify([item.claim.metadata.namespace, item.driver]);

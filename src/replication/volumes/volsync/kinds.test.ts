@@ -12,11 +12,30 @@ function refusing(cluster: Cluster, code: KubeErrorCode, denial?: 'rbac' | 'admi
   return { ...cluster, create };
 }
 
+/** Like the real client, it discovers the kinds again only when a lookup misses. */
+function installedLate(cluster: Cluster): Cluster {
+  let isStale = true;
+  return {
+    ...cluster,
+    discover: async (stop) => (isStale ? [] : cluster.discover(stop)),
+    typeFor: (query, stop) => {
+      isStale = false;
+      return cluster.typeFor(query, stop);
+    },
+  };
+}
+
 const { source, recovery } = volSyncWorld();
 
 test.each([
   ['it may be used in both', source.cluster, recovery.cluster, undefined],
   ['the recovery region is unreachable', source.cluster, undefined, undefined],
+  [
+    'it was installed in the recovery region after its kinds were discovered',
+    source.cluster,
+    installedLate(recovery.cluster),
+    undefined,
+  ],
   ['one region does not have it', source.cluster, source.cluster, 'VolSync is not installed in eu-west'],
   [
     'the chart granted no RBAC permissions',

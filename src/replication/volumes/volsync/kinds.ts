@@ -1,10 +1,11 @@
 /** The VolSync kinds, the names of our VolSync objects, and a check that both regions allow us to use them. */
+
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { VOLSYNC_API } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { DRY_RUN_NAME, mayCreate } from '../choose/permission-check.ts';
-import { typeOf } from '../kinds.ts';
+import { isServedNow, typeOf } from '../kinds.ts';
 
 export const REPLICATION_SOURCE = { group: 'volsync.backube', kind: 'ReplicationSource' } as const;
 export const REPLICATION_DESTINATION = { group: 'volsync.backube', kind: 'ReplicationDestination' } as const;
@@ -37,8 +38,12 @@ export async function volSyncProblem(
     { cluster: source, kind: REPLICATION_SOURCE },
     ...(recovery === undefined ? [] : [{ cluster: recovery, kind: REPLICATION_DESTINATION }]),
   ];
+  // Each capture refreshes the source's discovery. The recovery region's is refreshed only where VolSync is in use.
+  const isInSource = (await typeOf(source, REPLICATION_SOURCE, signal)) !== undefined;
   const served = await Promise.all(
-    ends.map(async ({ cluster, kind }) => (await typeOf(cluster, kind, signal)) !== undefined),
+    ends.map(async ({ cluster, kind }) =>
+      isInSource ? isServedNow(cluster, kind, signal) : (await typeOf(cluster, kind, signal)) !== undefined,
+    ),
   );
   const missing = ends.filter((_, index) => served[index] === false);
   if (missing.length > 0) return `VolSync is not installed in ${namesOf(missing)}`;
