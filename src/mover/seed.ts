@@ -2,43 +2,56 @@
  * Copies the file contents of an old volume into a new one, so that a failback downloads only the changes
  * while the old volume stays as it is. The restore that follows compares every byte and sets all metadata.
  */
-import { mkdir, open } from 'node:fs/promises';
+import { closeSync, ftruncateSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import { joined, repeatedLinks, walk } from './files.ts';
 
 const CHUNK = 256 * 1024;
 const ZEROS = Buffer.alloc(CHUNK);
+/** The copy is synchronous, which is several times faster for small files. It yields this often to receive signals. */
+const CHUNKS_PER_YIELD = 256;
 
 /** @throws the first file system error */
 export async function copySeed(from: string, to: string, signal: AbortSignal): Promise<void> {
+  let chunks = 0;
+  for (const _ of copyTree(from, to)) {
+    signal.throwIfAborted();
+    chunks += 1;
+    if (chunks % CHUNKS_PER_YIELD === 0) await setImmediate();
+  }
+}
+
+/** Yields before each chunk. */
+function* copyTree(from: string, to: string): Generator<void> {
   const buffer = Buffer.alloc(CHUNK);
   const isRepeated = repeatedLinks();
   for (const { path, stats } of walk(from)) {
-    if (stats.isDirectory()) await mkdir(joined(to, path), { recursive: true, mode: 0o700 });
+    if (stats.isDirectory()) mkdirSync(joined(to, path), { recursive: true, mode: 0o700 });
     else if (stats.isFile() && !isRepeated(stats))
-      await copySparse(joined(from, path), joined(to, path), buffer, signal);
+      yield* copySparse(joined(from, path), joined(to, path), buffer);
   }
 }
 
 /** Holes stay holes, or a sparse file could overflow the volume. */
-async function copySparse(from: Buffer, to: Buffer, buffer: Buffer, signal: AbortSignal): Promise<void> {
-  const source = await open(from, 'r');
+function* copySparse(from: Buffer, to: Buffer, buffer: Buffer): Generator<void> {
+  const source = openSync(from, 'r');
   try {
-    const target = await open(to, 'wx', 0o600);
+    const target = openSync(to, 'wx', 0o600);
     try {
       let position = 0;
       for (;;) {
-        signal.throwIfAborted();
-        const { bytesRead } = await source.read(buffer, 0, CHUNK, position);
+        yield;
+        const bytesRead = readSync(source, buffer, 0, CHUNK, position);
         if (bytesRead === 0) break;
         if (buffer.compare(ZEROS, 0, bytesRead, 0, bytesRead) !== 0)
-          await target.write(buffer, 0, bytesRead, position);
+          writeSync(target, buffer, 0, bytesRead, position);
         position += bytesRead;
       }
-      await target.truncate(position);
+      ftruncateSync(target, position);
     } finally {
-      await target.close();
+      closeSync(target);
     }
   } finally {
-    await source.close();
+    closeSync(source);
   }
 }

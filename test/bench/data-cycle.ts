@@ -85,6 +85,9 @@ const repositoryOf = ({ name }: Load): string => `/storage/s3/points/antipode/vo
 async function remove(volume: BenchVolume, load: Load): Promise<void> {
   await volume.remove();
   await onNode('objective', `rm -rf ${repositoryOf(load)} /storage/s3/points/bare`);
+  // Deleting a scenario keeps the snapshots of its recovery points.
+  for (const region of ['eu-west', 'eu-north'])
+    await onNode(region, 'find /storage/snapshots -mindepth 1 -delete');
 }
 
 /** One file in a thousand changes before each. */
