@@ -29,12 +29,17 @@ app.kubernetes.io/name: {{ include "antipode.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
+{{/* Flux appends "+" and a digest to the chart's version, which a label cannot hold. */}}
+{{- define "antipode.chart" -}}
+{{- printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." -}}
+{{- end -}}
+
 {{- define "antipode.labels" -}}
 {{ include "antipode.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/component: {{ .Values.part }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- end -}}
 
 {{/* The console needs its own name label, because the operator's Service and Deployment select Pods by name. */}}
@@ -48,7 +53,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/component: console
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- end -}}
 
 {{- define "antipode.image" -}}

@@ -1,4 +1,4 @@
-{{- if and (include "antipode.runs" .) (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if include "antipode.runs" . }}
 {{- $name := printf "%s-requested-by" (include "antipode.fullname" .) }}
 # Ensures that the requester named in a failover report is authentic.
 apiVersion: admissionregistration.k8s.io/v1

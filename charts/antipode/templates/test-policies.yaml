@@ -1,4 +1,4 @@
-{{- if and (or (eq .Values.part "recovery") (and (eq .Values.part "source") .Values.bothWays)) .Values.recovery.tests (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if and (or (eq .Values.part "recovery") (and (eq .Values.part "source") .Values.bothWays)) .Values.recovery.tests }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "antipode.serviceAccount" .) }}
 # RBAC cannot select by label, so these policies restrict the region's ServiceAccount to DR test namespaces.

@@ -34,6 +34,25 @@ describe('helm', () => {
     await expect(helm(['lint', '--strict', CHART])).resolves.toContain('0 chart(s) failed');
   });
 
+  it('renders valid labels for a version with build metadata, as Flux sets it', async () => {
+    const directory = await mkdtemp(path.join(tmpdir(), 'antipode-chart-'));
+    const version = `0.2.0+${'0123456789.'.repeat(6)}1`;
+    await helm(['package', CHART, '--version', version, '--destination', directory]);
+
+    const manifests = await helm([
+      'template',
+      path.join(directory, `antipode-${version}.tgz`),
+      '--set',
+      'part=source',
+    ]);
+
+    await rm(directory, { recursive: true });
+    const accounts = manifests.split('\n---\n').filter((text) => /^kind: ServiceAccount$/m.test(text));
+    await expect(
+      lab.source.kubectl(['create', '--dry-run=server', '-f', '-'], { input: accounts.join('\n---\n') }),
+    ).resolves.toContain('created');
+  });
+
   it.each([
     ['an unknown part', 'part=everything', 'part'],
     ['an unknown value', 'replica=2', 'replica'],
