@@ -105,7 +105,7 @@ export function controllersOf(object: KubeObject): readonly string[] {
 }
 
 /** Whether the object has only a name, like the ServiceAccounts that platforms add to each namespace. */
-function isBare(object: KubeObject): boolean {
+export function isBare(object: KubeObject): boolean {
   const { metadata, ...body } = normalize(object);
   return (
     Object.keys(body).length === 2 && Object.keys(metadata).every((field) => /^name(space)?$/.test(field))

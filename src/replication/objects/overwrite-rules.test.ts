@@ -189,6 +189,14 @@ describe('a namespaced object that Antipode does not own', () => {
       { existing: mesh, known: { isPrepared: true, makers: ['mesh'] }, decided: 'accept' },
     ],
     [
+      'is accepted in an unused namespace when both copies are bare ServiceAccounts',
+      { existing: make('ServiceAccount', 'web'), known: { isPrepared: true }, decided: 'accept' },
+    ],
+    [
+      'is foreign when it is a bare ServiceAccount in a namespace that another application uses',
+      { existing: make('ServiceAccount', 'web'), known: { isPrepared: false }, decided: 'foreign' },
+    ],
+    [
       'is foreign in an unused namespace when the creator of the source copy is unknown',
       { existing: mesh, known: { isPrepared: true }, decided: 'foreign' },
     ],

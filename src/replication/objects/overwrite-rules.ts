@@ -3,6 +3,7 @@
  * place that decides who owns an object. The name alone proves nothing, since a staging application may use the same
  * names, so the decision rests on the object's field managers and owners. Pure.
  */
+
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
@@ -10,7 +11,7 @@ import { WORKLOAD_KINDS } from '../../domain/graph/pod-template.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { canonicalJson } from './digest.ts';
-import { controllersOf } from './field-managers.ts';
+import { controllersOf, isBare } from './field-managers.ts';
 import { checkShared, differenceOf, isNamespacePolicy, type SharedRequirements } from './shared-objects.ts';
 
 export type Decision =
@@ -68,6 +69,9 @@ export function decide(
   if (isDefaultServiceAccount(captured)) return { kind: 'complement', existing };
   if (isClusterCreated(captured)) return { kind: 'accept', existing };
   if (captured.metadata.namespace === undefined) return decideShared(captured, existing, context);
+  // Kubernetes records no manager for an object that has only a name, and there is no content to differ.
+  if (context.isPrepared === true && isBare(captured) && isBare(existing))
+    return { kind: 'accept', existing };
   const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context));
   if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));
   if (isNamespacePolicy(captured)) return decideShared(captured, existing, context);
