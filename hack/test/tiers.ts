@@ -4,10 +4,8 @@ import { type BinaryName, CORE_NAMES } from '../lab/binaries.ts';
 /** The end-to-end files of `make test`: one for each main feature. Each also belongs to its area. */
 export const CORE_FILES: readonly string[] = [
   'access/teams',
-  'api/admission',
   'api/examples',
   'api/released',
-  'cli/cli',
   'dr-test/dr-test',
   'engine/capture-restore',
   'engine/released-point',

@@ -45,8 +45,8 @@ export function createControlPlane(
       name: `${plan.name}/${name}`,
       executable,
       arguments: flags,
-      // Trade 50% more heap for half as many garbage collections: a lab is short of CPU, not memory.
-      environment: { GOGC: '200' },
+      // A lab is short of CPU, not memory: collect garbage less often, and reuse freed pages without a page fault.
+      environment: { GOGC: '400', GODEBUG: 'madvdontneed=0' },
       logPath: log(plan, name),
       directory: plan.directory,
     });
