@@ -26,6 +26,7 @@ const facts = (changes: Partial<FeasibilityFacts> = {}): FeasibilityFacts => ({
   captures: [seconds(5)],
   forecast: predicted(minutes(1), minutes(2)),
   recovery: dryRun(),
+  isTested: false,
   store: [],
   plan: [],
   lacks: [],
@@ -46,6 +47,16 @@ describe('feasibility', () => {
     expect(message).toContain('accepted 12 objects');
     expect(message).toContain('3 skipped: namespace does not exist yet');
     expect(message).toContain('predicted RTO 1m median, 2m p95 (measured');
+  });
+
+  it.each([
+    [3, false, 'True', 'Feasible'],
+    [2, false, 'Unknown', 'MostObjectsUnchecked'],
+    [0, true, 'True', 'Feasible'],
+  ])('with 3 skipped and %i accepted objects (tested: %s) is %s', (accepted, isTested, status, reason) => {
+    const recovery = { ...dryRun(), accepted };
+
+    expect(decideFeasibility(facts({ recovery, isTested }))).toMatchObject({ status, reason });
   });
 
   it('stays True with missing dependencies, and reports them', () => {

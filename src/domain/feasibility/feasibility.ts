@@ -45,6 +45,8 @@ export interface FeasibilityFacts {
   /** Undefined until there is a recovery point. */
   readonly forecast: Forecast | undefined;
   readonly recovery: RecoveryDryRun;
+  /** A DR test has passed in the recovery region, which shows more than a dry run. */
+  readonly isTested: boolean;
   /** Problems with the location of the recovery points. */
   readonly store: readonly Finding[];
   /** Problems that would prevent planning an execution. */
@@ -55,7 +57,7 @@ export interface FeasibilityFacts {
 
 export interface Feasibility {
   readonly status: 'True' | 'False' | 'Unknown';
-  readonly reason: 'Feasible' | 'NotRehearsed' | 'CapacityUnknown' | FindingReason;
+  readonly reason: 'Feasible' | 'NotRehearsed' | 'CapacityUnknown' | 'MostObjectsUnchecked' | FindingReason;
   readonly message: string;
   /** The most serious finding comes first. */
   readonly findings: readonly Finding[];
@@ -64,11 +66,14 @@ export interface Feasibility {
 const NO_NODES =
   'the recovery cluster has no nodes, so a recovery depends on its autoscaler: run a DR test to check that nodes are added';
 
+const MOSTLY_UNCHECKED =
+  'most objects could not be checked: run a DR test, or create the missing namespaces and CRDs in the recovery cluster';
+
 const severity = findingReason.options;
 /** The message includes this many findings. The rest are listed in the status. */
 const MAX_LISTED = 3;
 
-/** Any finding makes the condition False. Without findings, it is True only if the dry run was performed. */
+/** Any finding makes the condition False. It is True only if the dry run covered most objects or a DR test passed. */
 export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   const { recovery } = facts;
   const findings = [
@@ -93,8 +98,15 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     const message = [NO_NODES, ...parts].join('; ');
     return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
   }
+  if (!facts.isTested && skippedCount(recovery) > recovery.accepted) {
+    const message = [MOSTLY_UNCHECKED, ...parts].join('; ');
+    return { status: 'Unknown', reason: 'MostObjectsUnchecked', message, findings };
+  }
   return { status: 'True', reason: 'Feasible', message: parts.join('; '), findings };
 }
+
+export const skippedCount = ({ notRehearsed }: Extract<RecoveryDryRun, { kind: 'rehearsed' }>): number =>
+  notRehearsed.reduce((sum, { objects }) => sum + objects, 0);
 
 function describeFindings(findings: readonly Finding[], recovery: RecoveryDryRun): string {
   const descriptions = findings.map(describeFinding);

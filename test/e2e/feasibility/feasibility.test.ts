@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => antipode?.remove());
 
 describe('a scenario is', () => {
-  it('feasible without findings, and objects that the dry run skips are counted separately', async () => {
+  it('not known to be feasible while the dry run skips most objects, and feasible once their namespace exists', async () => {
     const name = 'feasible';
     await apply(lab.source, [
       aNamespace(name),
@@ -39,7 +39,7 @@ describe('a scenario is', () => {
     // These objectives can be met even on a busy machine.
     await scenarios.declare(name, { objectives: { rpo: '2m', rto: '2m' } });
 
-    const status = await scenarios.untilReason(name, 'Feasible');
+    const status = await scenarios.untilReason(name, 'MostObjectsUnchecked');
 
     const message = conditionIn(status, 'Feasible')?.message;
     expect(message).toContain('skipped: namespace does not exist yet');
@@ -52,6 +52,10 @@ describe('a scenario is', () => {
     );
     // The dry run created nothing.
     await expect(lab.recovery.kubectl(['get', 'namespace', name])).rejects.toThrow('NotFound');
+
+    await apply(lab.recovery, [aNamespace(name)]);
+    await scenarios.declare(name, { objectives: { rpo: '3m', rto: '2m' } });
+    await scenarios.untilReason(name, 'Feasible');
   });
 
   it('not feasible while a quota is exhausted, and feasible once it is raised', async () => {

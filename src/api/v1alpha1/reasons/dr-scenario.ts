@@ -51,7 +51,7 @@ export const drScenarioReasons = {
     'The API server rejects status updates, so the status is stale. Captures continue. The message gives the error.',
   // Feasible
   Feasible:
-    'Measurements indicate that the objectives can be met, and all objects that could be dry-run were accepted. The message counts the others.',
+    'Measurements indicate that the objectives can be met, and all objects that could be dry-run were accepted. They are at least half of all objects, or a DR test has passed.',
   StoreInSourceRegion:
     'The bucket, or the location of volume snapshots, is in the source region and would be lost with it.',
   Unplannable:
@@ -63,6 +63,8 @@ export const drScenarioReasons = {
   RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
   CapacityUnknown:
     'The dry run passed, but the recovery cluster has no nodes. Only a DR test shows whether its autoscaler adds enough.',
+  MostObjectsUnchecked:
+    'The dry run found no problem but skipped most objects, usually because their namespaces do not exist in the recovery cluster. No DR test has passed there.',
   NotRehearsed:
     'The dry run in the recovery cluster has not run yet or cannot run. The message gives the cause.',
   // StandbyReady

@@ -340,7 +340,10 @@ describe('the feasibility status', () => {
     expect(status.feasibility).toEqual({ accepted: 1, notRehearsed: 2, findings: [] });
     expect(status.rto).toMatchObject({ achievedMillis: 5, basis: 'prior' });
     expect(status.rto?.predictedP95Millis).toBeGreaterThan(status.rto?.predictedP50Millis ?? 0);
-    expect(view && feasibleCondition(view)).toMatchObject({ status: 'True', reason: 'Feasible' });
+    expect(view && feasibleCondition(view)).toMatchObject({
+      status: 'Unknown',
+      reason: 'MostObjectsUnchecked',
+    });
   });
 
   it('is False for a point that is too large for an execution, though the recovery cluster would take it', async () => {

@@ -1,12 +1,15 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
+
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
+import { findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
 import { measuredDurations } from '../../../domain/feasibility/durations.ts';
 import {
   decideFeasibility,
   type Feasibility,
   type RecoveryDryRun,
+  skippedCount,
 } from '../../../domain/feasibility/feasibility.ts';
 import { type Forecast, forecast } from '../../../domain/feasibility/forecast.ts';
 import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
@@ -47,7 +50,7 @@ export function feasibilityView(
   const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph);
   const lacks = isFailedOver ? [] : (cache?.lacks ?? []);
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
-  const { volumes } = inputs.parsed.status;
+  const { volumes, conditions = [] } = inputs.parsed.status;
   const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
   const verdict = decideFeasibility({
     rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
@@ -56,6 +59,7 @@ export function feasibilityView(
     snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,
     recovery,
+    isTested: findCondition(conditions, 'Proven')?.status === 'True',
     plan:
       graph === undefined
         ? []
@@ -116,7 +120,7 @@ export function feasibilityStatus(
     recovery.kind === 'rehearsed'
       ? {
           accepted: recovery.accepted,
-          notRehearsed: recovery.notRehearsed.reduce((sum, { objects }) => sum + objects, 0),
+          notRehearsed: skippedCount(recovery),
         }
       : {};
   const findings = verdict.findings
