@@ -1532,6 +1532,15 @@ spec:
                             maxLength: 317
                           maxItems: 64
                           x-kubernetes-list-type: set
+                        copyFromNamespace:
+                          description: Labels and annotations that the test namespaces copy.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                          maxItems: 32
+                          x-kubernetes-list-type: set
                         withoutIsolation:
                           description: Whether the test may run without network isolation.
                           type: boolean

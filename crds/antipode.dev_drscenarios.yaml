@@ -1634,6 +1634,15 @@ spec:
                         maxLength: 317
                       maxItems: 64
                       x-kubernetes-list-type: set
+                    copyFromNamespace:
+                      description: Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 317
+                      maxItems: 32
+                      x-kubernetes-list-type: set
                     withoutIsolation:
                       description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                       default: false
@@ -3689,6 +3698,15 @@ spec:
                             minLength: 1
                             maxLength: 317
                           maxItems: 64
+                          x-kubernetes-list-type: set
+                        copyFromNamespace:
+                          description: Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                          maxItems: 32
                           x-kubernetes-list-type: set
                         withoutIsolation:
                           description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.

@@ -51,7 +51,7 @@ const sandbox: DrTestSandbox = {
   id: 'x1',
   namespaces: new Map([
     ['drill-x1-shop', {}],
-    ['drill-x1-data', { 'pod-security.kubernetes.io/enforce': 'baseline' }],
+    ['drill-x1-data', { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } }],
   ]),
   owner: { namespace: 'dr', name: 'audit', uid: 'uid-1', objective: 'o' },
   probeImage: 'antipode',

@@ -2,19 +2,22 @@
  * Creates and isolates the namespaces of a DR test in the recovery region. The test starts only after a probe has
  * verified the isolation. Progress is read from the cluster, so any process can resume the work.
  */
+
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { type ProbePhase, type ProbeTarget, probeName, probePod } from '../domain/dr-test/isolation-probe.ts';
 import { isolationPolicy } from '../domain/dr-test/network-policies.ts';
+import type { NamespaceMetadata } from '../domain/dr-test/test-metadata.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
+import { KubeError } from '../kube/errors.ts';
 import { getOne, listOf, NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';
 import { type DrTestOwner, drTestMetadata } from './ownership.ts';
 
 export interface DrTestSandbox {
   readonly id: string;
-  /** The namespace names, with the labels that each needs. */
-  readonly namespaces: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** By namespace name. */
+  readonly namespaces: ReadonlyMap<string, NamespaceMetadata>;
   readonly owner: DrTestOwner;
   /** The probe's image. Undefined if the isolation is not verified. */
   readonly probeImage: string | undefined;
@@ -38,11 +41,8 @@ export async function isolate(
   const type = await typeOf(target, NAMESPACE, signal);
   const isNew = type !== undefined && (await target.get(type, { name: first }, signal)) === undefined;
   if (isNew) await target.remove(type, { name: first }, signal);
-  for (const [name, labels] of sandbox.namespaces) {
-    const marks = drTestMetadata(sandbox.id, sandbox.owner);
-    const metadata = { name, ...marks, labels: { ...labels, ...marks.labels } };
-    await createIfAbsent({ apiVersion: 'v1', kind: 'Namespace', metadata }, target, signal);
-  }
+  const rejection = await createNamespaces(sandbox, target, signal);
+  if (rejection !== undefined) return { kind: 'open', message: rejection };
   const callers = await apiServers(target, signal);
   const applyPolicy = (name: string) =>
     createIfAbsent(isolationPolicy(name, sandbox.id, callers), target, signal);
@@ -64,6 +64,30 @@ export async function isolate(
   return closed.kind === 'succeeded'
     ? { kind: 'closed' }
     : { kind: 'open', message: describeLeak(closed.message, target) };
+}
+
+/** @returns why an admission policy rejected a namespace. @throws KubeError */
+async function createNamespaces(
+  { id, owner, namespaces }: DrTestSandbox,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const marks = drTestMetadata(id, owner);
+  try {
+    for (const [name, { labels, annotations }] of namespaces) {
+      const metadata = {
+        name,
+        labels: { ...labels, ...marks.labels },
+        annotations: { ...annotations, ...marks.annotations },
+      };
+      await createIfAbsent({ apiVersion: 'v1', kind: 'Namespace', metadata }, target, signal);
+    }
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof KubeError && (error.code === 'Invalid' || error.denial === 'admission')))
+      throw error;
+    return `${error.message}. If namespaces need certain labels or annotations, list their keys in the DRScenario's spec.verification.copyFromNamespace`;
+  }
 }
 
 const OVERRIDE_HINT = "set the DRScenario's spec.verification.withoutIsolation to run the DR test anyway";

@@ -139,10 +139,15 @@ const checks = z
 
 const customResources = z.array(z.string().min(1).max(317)).max(64).meta({ 'x-kubernetes-list-type': 'set' });
 
+const metadataKeys = z.array(z.string().min(1).max(317)).max(32).meta({ 'x-kubernetes-list-type': 'set' });
+
 /** The settings as stored in a Test's plan. Later edits to the scenario do not affect the running test. */
 export const frozenVerification = z.object({
   checks: checks.describe('Checks to run.'),
   customResources: customResources.describe('Custom resource kinds that are restored.'),
+  copyFromNamespace: metadataKeys
+    .optional()
+    .describe('Labels and annotations that the test namespaces copy.'),
   withoutIsolation: z.boolean().describe('Whether the test may run without network isolation.'),
 });
 
@@ -160,6 +165,11 @@ export const verification = z
       .default([])
       .describe(
         'Custom resource kinds that a test may restore, e.g. `Cluster.postgresql.cnpg.io`. Others are skipped, because their controllers could act on production buckets or databases.',
+      ),
+    copyFromNamespace: metadataKeys
+      .optional()
+      .describe(
+        'Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.',
       ),
     withoutIsolation: z
       .boolean()

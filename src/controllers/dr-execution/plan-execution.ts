@@ -106,7 +106,7 @@ function planDrTest(
   { spec: { verification } }: Admitted,
   { manifest }: OpenPoint,
 ): DrTest {
-  const { checks, customResources, withoutIsolation } = verification;
+  const { checks, customResources, copyFromNamespace, withoutIsolation } = verification;
   const namespaces = [...namespacesIn(manifest)];
   return {
     id: drTestId(executionUid),
@@ -114,6 +114,7 @@ function planDrTest(
     ...(lastProven === undefined ? {} : { lastProven }),
     checks,
     customResources,
+    ...(copyFromNamespace && { copyFromNamespace }),
     withoutIsolation,
   };
 }

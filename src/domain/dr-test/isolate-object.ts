@@ -2,12 +2,14 @@
  * Transforms an object for a DR test so that it cannot affect production. Objects that could act outside the test,
  * or on behalf of the live application, are omitted with a reason, because the test does not cover them. Pure.
  */
+
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { type Setting, sideEffectAnnotations, withoutExternalAddress } from '../external-effects.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { podTemplatesOf } from '../graph/pod-template.ts';
 import { withField } from '../standby/field.ts';
+import { untracked } from './test-metadata.ts';
 
 export type Isolated =
   | { readonly kind: 'isolated'; readonly object: KubeObject }
@@ -62,7 +64,7 @@ export function isolated(object: KubeObject, allowed: ReadonlySet<string>): Isol
   const settings = [...settingsFor(object), ...priorities(object), ...hostPorts(object)];
   return {
     kind: 'isolated',
-    object: settings.reduce((current, { path, value }) => withField(current, path, value), object),
+    object: untracked(settings.reduce((current, { path, value }) => withField(current, path, value), object)),
   };
 }
 

@@ -9,6 +9,8 @@ import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts'
 import { namespacesOf } from '../../domain/dr-test/namespace-names.ts';
 import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
+import type { NamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
+import { testNamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
 import { type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
@@ -21,13 +23,13 @@ import { chosenPoint, wantedPoint } from './wanted-point.ts';
 export interface DrTestPoint extends TransformedPoint {
   /** Why each omitted object is not part of the DR test, by its key in the source. */
   readonly omitted: ReadonlyMap<string, string>;
-  /** The labels that each test namespace needs, by namespace name. */
-  readonly namespaceLabels: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** By the name of each test namespace. */
+  readonly testNamespaces: ReadonlyMap<string, NamespaceMetadata>;
 }
 
-export const isDrTestPoint = (point: TransformedPoint): point is DrTestPoint => 'namespaceLabels' in point;
+export const isDrTestPoint = (point: TransformedPoint): point is DrTestPoint => 'testNamespaces' in point;
 
-export type DrTestPointOptions = Pick<DrTest, 'id' | 'namespaces' | 'customResources'>;
+export type DrTestPointOptions = Pick<DrTest, 'id' | 'namespaces' | 'customResources' | 'copyFromNamespace'>;
 
 /** Returns the source names of the namespaces that have objects in a point. */
 export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): readonly string[] =>
@@ -66,17 +68,13 @@ export function drTestPoint(
     const found = object(key);
     return found && objectDigest(found);
   };
-  const labels = ([from, to]: readonly [string, string]) => [to, admissionLabels(from, point)] as const;
-  const namespaceLabels = new Map([...namespacesOf(drTest)].map(labels));
-  return { ...moved, captured: point.manifest, object, objectDigest: digestOf, omitted, namespaceLabels };
-}
-
-/** Copies only the Pod Security labels. Other labels could give the test namespace access to production ones. */
-function admissionLabels(namespace: string, point: OpenPoint): Readonly<Record<string, string>> {
-  const { labels = {} } = point.object(`Namespace/${namespace}`)?.metadata ?? {};
-  return Object.fromEntries(
-    Object.entries(labels).filter(([name]) => name.startsWith('pod-security.kubernetes.io/')),
+  const testNamespaces = new Map(
+    [...namespacesOf(drTest)].map(([from, to]) => [
+      to,
+      testNamespaceMetadata(point.object(`Namespace/${from}`), drTest.copyFromNamespace),
+    ]),
   );
+  return { ...moved, captured: point.manifest, object, objectDigest: digestOf, omitted, testNamespaces };
 }
 
 /** Returns the point to restore: isolated for a DR test, otherwise just transformed. @throws InvalidTransformsError */

@@ -256,6 +256,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       lastProven: point.name,
       checks,
       customResources: ['Cluster.postgresql.cnpg.io'],
+      copyFromNamespace: ['cost-centre'],
       withoutIsolation: true,
     },
   },

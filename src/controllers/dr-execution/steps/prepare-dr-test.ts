@@ -77,7 +77,7 @@ function sandboxOf({ world, point, deps }: RestoreContext): DrTestSandbox | unde
   const { namespace, name, object } = execution;
   return {
     id,
-    namespaces: point.namespaceLabels,
+    namespaces: point.testNamespaces,
     owner: { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid },
     probeImage: withoutIsolation ? undefined : deps.probeImage,
   };
