@@ -158,8 +158,11 @@ export async function typeOf(
 }
 
 /** Refreshes discovery if the kind is missing, because it may have been installed since. @throws KubeError */
-export const isServedNow = async (cluster: Cluster, kind: KindName, signal: AbortSignal): Promise<boolean> =>
-  (await cluster.typeFor(kind, signal)) !== undefined;
+export async function isServedNow(cluster: Cluster, kind: KindName, signal: AbortSignal): Promise<boolean> {
+  if ((await typeOf(cluster, kind, signal)) !== undefined) return true;
+  await cluster.discover(signal, { refresh: true });
+  return (await typeOf(cluster, kind, signal)) !== undefined;
+}
 
 /** Returns the apiVersion in which the cluster serves a kind. @throws KubeError */
 export async function apiVersionFor(

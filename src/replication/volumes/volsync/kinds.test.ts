@@ -12,15 +12,14 @@ function refusing(cluster: Cluster, code: KubeErrorCode, denial?: 'rbac' | 'admi
   return { ...cluster, create };
 }
 
-/** Like the real client, it discovers the kinds again only when a lookup misses. */
+/** Like the real client, it returns its cached kinds until it is asked to refresh them. */
 function installedLate(cluster: Cluster): Cluster {
   let isStale = true;
   return {
     ...cluster,
-    discover: async (stop) => (isStale ? [] : cluster.discover(stop)),
-    typeFor: (query, stop) => {
-      isStale = false;
-      return cluster.typeFor(query, stop);
+    discover: async (stop, { refresh = false } = {}) => {
+      isStale &&= !refresh;
+      return isStale ? [] : cluster.discover(stop);
     },
   };
 }
