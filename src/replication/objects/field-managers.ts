@@ -100,12 +100,13 @@ const UNKNOWN_MANAGER = '';
  */
 export function controllersOf(object: KubeObject): readonly string[] {
   const managers = fieldManagersOf(object);
-  if (managers.length === 0) return isBare(object) ? [UNKNOWN_MANAGER] : [];
+  if (isBare(object)) return [UNKNOWN_MANAGER];
   return managers.some(isUserManager) ? [] : managers;
 }
 
 /** Whether the object has only a name, like the ServiceAccounts that platforms add to each namespace. */
 export function isBare(object: KubeObject): boolean {
+  if (fieldManagersOf(object).length > 0) return false;
   const { metadata, ...body } = normalize(object);
   return (
     Object.keys(body).length === 2 && Object.keys(metadata).every((field) => /^name(space)?$/.test(field))
