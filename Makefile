@@ -49,7 +49,7 @@ bench: node_modules/.installed ## Measure the performance figures in the README
 bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)
 	@node --import tsx test/bench/timing.ts $(ARGS)
 
-bench-data: node_modules/.installed ## Compare the mover with VolSync and Velero, on kind (ARGS="live peers large pruning" selects parts)
+bench-data: node_modules/.installed ## Compare the mover with VolSync and Velero, on kind (ARGS="live peers" selects parts)
 	@node --import tsx test/bench/data.ts $(ARGS)
 
 bench-dr-test: node_modules/.installed ## Compare a DR test with a failover from the same recovery point (ARGS="500" for 500 objects)

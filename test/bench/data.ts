@@ -1,5 +1,5 @@
 /**
- * `make bench-data [ARGS="peers live large pruning"]`: volume data with real Pods on kind. Without ARGS all parts
+ * `make bench-data [ARGS="live peers"]`: volume data with real Pods on kind. Without ARGS all parts
  * run. It ends with 1 when a figure is over its limit. docs/reference/performance.md has the method.
  */
 import { bundle } from '../../hack/bundle.ts';
@@ -65,6 +65,13 @@ async function failoverOfTenGb(name: string, method: MethodName, storageClass: s
   return seconds;
 }
 
+let largeFailover: Promise<number> | undefined;
+/** Measured once, for both parts that use it. */
+const moverWithTenGb = (): Promise<number> => {
+  largeFailover ??= failoverOfTenGb('mover-large', 'Mover', 'local-path');
+  return largeFailover;
+};
+
 const ofMover = (
   what: string,
   { cycle, age, memoryMiB = Number.NaN, failover, failback = Number.NaN }: Measured,
@@ -110,11 +117,13 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
       ...beside('Velero', mover, await run('velero-gb', 'VeleroDataMover', 'csi-lab', GB)),
     ];
   },
-  large: async () => {
-    const mover = await failoverOfTenGb('mover-large', 'Mover', 'local-path');
+  large: async () => [
+    { what: '10 GB: failover until bound', value: await moverWithTenGb(), unit: 's', limit: 10 },
+  ],
+  'large-velero': async () => {
+    const mover = await moverWithTenGb();
     const velero = await failoverOfTenGb('velero-large', 'VeleroDataMover', 'csi-lab');
     return [
-      { what: '10 GB: failover until bound', value: mover, unit: 's', limit: 10 },
       { what: 'Velero, 10 GB: failover until bound', value: velero, unit: 's' },
       { what: 'mover / Velero, 10 GB: failover', value: mover / velero, unit: 'x', limit: 0.1 },
     ];
