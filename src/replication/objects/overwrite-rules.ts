@@ -69,8 +69,13 @@ export function decide(
   if (isDefaultServiceAccount(captured)) return { kind: 'complement', existing };
   if (isClusterCreated(captured)) return { kind: 'accept', existing };
   if (captured.metadata.namespace === undefined) return decideShared(captured, existing, context);
-  // Kubernetes records no manager for an object that has only a name, and there is no content to differ.
-  if (context.isPrepared === true && isBare(captured) && isBare(existing))
+  // Kubernetes records no manager for a ServiceAccount that has only a name, and there is no content to differ.
+  if (
+    context.isPrepared === true &&
+    captured.kind === 'ServiceAccount' &&
+    isBare(captured) &&
+    isBare(existing)
+  )
     return { kind: 'accept', existing };
   const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context));
   if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));

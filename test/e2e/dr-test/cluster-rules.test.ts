@@ -1,10 +1,11 @@
 /** Tests that a DR test follows the recovery cluster's namespace policy, and hides its objects from Argo CD. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 import { removeFromRegions } from '../moves/support.ts';
 import { type Antipode, apply, installOn } from '../support/antipode.ts';
-import { POLLING, type SmallApp, smallApp } from '../support/small-app.ts';
+import { type SmallApp, smallApp } from '../support/small-app.ts';
 
 const NAME = 'cluster-rules';
 const ADMISSION = 'admissionregistration.k8s.io/v1';
@@ -50,12 +51,12 @@ beforeAll(async () => {
   await lab.source.kubectl(['-n', NAME, 'label', 'service/web', `${TRACKING_LABEL}=shop`]);
   await app.declare({ verification: { withoutIsolation: true } });
   await app.newestPoint();
-  await expect
-    .poll(
-      () => lab.recovery.kubectl(['create', 'namespace', `a-${NAME}`, '--dry-run=server']).catch(String),
-      POLLING,
-    )
-    .toContain('cost-centre');
+  await waitFor({ what: 'the namespace policy to be enforced', seconds: 60 }, async () => {
+    const answer = await lab.recovery
+      .kubectl(['create', 'namespace', `a-${NAME}`, '--dry-run=server'])
+      .catch(String);
+    return answer.includes('cost-centre') || undefined;
+  });
 });
 
 afterAll(async () => {
