@@ -164,7 +164,7 @@ test('a Switchover rolls back as soon as its target is marked Failed, without wa
   const stuck = {
     name: 'no-node',
     match: "object.kind == 'Deployment'",
-    patch: [{ op: 'add', path: '/spec/template/spec/nodeSelector', value: { no: 'node' } }],
+    patch: [{ op: 'add', path: '/spec/template/spec/nodeSelector', value: '{"no": "node"}' }],
   };
   await shop.protect({ failover: { stepTimeout: '1h' }, replication: { transforms: [stuck] } });
 
