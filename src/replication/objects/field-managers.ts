@@ -100,7 +100,7 @@ const UNKNOWN_MANAGER = '';
  */
 export function controllersOf(object: KubeObject): readonly string[] {
   const managers = fieldManagersOf(object);
-  if (isBare(object)) return [UNKNOWN_MANAGER];
+  if (managers.length === 0) return isBare(object) ? [UNKNOWN_MANAGER] : [];
   return managers.some(isUserManager) ? [] : managers;
 }
 

@@ -69,15 +69,7 @@ export function decide(
   if (isDefaultServiceAccount(captured)) return { kind: 'complement', existing };
   if (isClusterCreated(captured)) return { kind: 'accept', existing };
   if (captured.metadata.namespace === undefined) return decideShared(captured, existing, context);
-  // Kubernetes records no manager for a ServiceAccount that has only a name, and there is no content to differ.
-  if (
-    context.isPrepared === true &&
-    captured.kind === 'ServiceAccount' &&
-    isBare(captured) &&
-    isBare(existing)
-  )
-    return { kind: 'accept', existing };
-  const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context));
+  const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context, captured));
   if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));
   if (isNamespacePolicy(captured)) return decideShared(captured, existing, context);
   return { kind: 'foreign', owner: foreignOwnerOf(existing, context) };
@@ -87,7 +79,12 @@ const accepted = (existing: KubeObject, note: string | undefined): Decision =>
   note === undefined ? { kind: 'accept', existing } : { kind: 'accept', existing, note };
 
 interface AcceptRule {
-  readonly when: (existing: KubeObject, scenario: ScenarioIdentity, context: OwnershipContext) => boolean;
+  readonly when: (
+    existing: KubeObject,
+    scenario: ScenarioIdentity,
+    context: OwnershipContext,
+    captured: KubeObject,
+  ) => boolean;
   readonly note?: (captured: KubeObject, existing: KubeObject) => string | undefined;
 }
 
@@ -125,6 +122,11 @@ const ACCEPT_RULES: readonly AcceptRule[] = [
       makers !== undefined &&
       hasSameController(existing, makers),
     note: differenceOf,
+  },
+  {
+    // The same case for a ServiceAccount that has only a name, for which Kubernetes records no manager.
+    when: (existing, _, { isPrepared = false }, captured) =>
+      isPrepared && captured.kind === 'ServiceAccount' && isBare(captured) && isBare(existing),
   },
 ];
 

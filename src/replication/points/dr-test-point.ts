@@ -9,8 +9,7 @@ import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts'
 import { namespacesOf } from '../../domain/dr-test/namespace-names.ts';
 import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
-import type { NamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
-import { testNamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
+import { type NamespaceMetadata, testNamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
 import { type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';

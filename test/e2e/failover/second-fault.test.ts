@@ -7,7 +7,7 @@ import { freePort } from '../../../hack/harness/ports.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { archiveKey } from '../../../src/replication/points/layout.ts';
 import { getLab } from '../lab.ts';
-import { aDeployment, BOTH_WAYS, removeFromRegions } from '../moves/support.ts';
+import { aDeployment, BOTH_WAYS, recoveryNodes, removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, conditionIn, installOn } from '../support/antipode.ts';
 import { receiveOn, signingKey, type WebhookReceiver } from '../support/receiver.ts';
 import { POLLING, SCENARIOS, smallApp } from '../support/small-app.ts';
@@ -23,8 +23,6 @@ const app = (name: (typeof NAMES)[number]) => smallApp(lab, antipode, name);
 const damage = (point: string) => appendFile(join(antipode.storeDir, archiveKey(point)), 'damage');
 const phasesOf = async (name: (typeof NAMES)[number]) =>
   (await app(name).executions()).map(({ phase }) => phase);
-const recoveryNodes = (verb: 'cordon' | 'uncordon') =>
-  lab.recovery.kubectl([verb, '-l', 'topology.kubernetes.io/zone']);
 const expectNotification = (type: string, summary: string, action: string) =>
   expect
     .poll(() => receiver.events, POLLING)
@@ -49,7 +47,7 @@ afterAll(async () => {
   await receiver?.close();
   await antipode?.remove();
   await removeFromRegions(lab, NAMES);
-  await recoveryNodes('uncordon');
+  await recoveryNodes(lab, 'uncordon');
 });
 
 describe('with bad recovery points', () => {
@@ -155,7 +153,7 @@ describe('with a recovery region that cannot run Pods and then fails', () => {
       ]),
       app('timed-out').protect({ failover: { stepTimeout: '15s' }, notify }),
     ]);
-    await recoveryNodes('cordon');
+    await recoveryNodes(lab, 'cordon');
     await lab.source.kill();
   });
 
@@ -172,7 +170,7 @@ describe('with a recovery region that cannot run Pods and then fails', () => {
     await expect.poll(() => phasesOf('resumed'), POLLING).toEqual(['Failed']);
 
     await lab.recovery.start();
-    await recoveryNodes('uncordon');
+    await recoveryNodes(lab, 'uncordon');
 
     await expect.poll(() => phasesOf('resumed'), POLLING).toEqual(['Failed', 'Succeeded']);
     await app('resumed').expectApps(lab.recovery, ['api', 'web']);

@@ -9,15 +9,12 @@ import { getLab } from '../lab.ts';
 import { type Antipode, installOn } from '../support/antipode.ts';
 import { smallApp } from '../support/small-app.ts';
 import { aDatabase, addRows } from './database.ts';
-import { BOTH_WAYS, removeFromRegions } from './support.ts';
+import { BOTH_WAYS, recoveryNodes, removeFromRegions } from './support.ts';
 
 const NAME = 'second-attempt';
 let lab: Lab;
 let csi: LabCsi;
 let antipode: Antipode;
-
-const recoveryNodes = (verb: 'cordon' | 'uncordon') =>
-  lab.recovery.kubectl([verb, '-l', 'topology.kubernetes.io/zone']);
 
 beforeAll(async () => {
   lab = await getLab();
@@ -28,7 +25,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await antipode?.remove();
   await removeFromRegions(lab, [NAME]);
-  await recoveryNodes('uncordon');
+  await recoveryNodes(lab, 'uncordon');
 });
 
 test('the second failover brings the newer rows, and retains the volume of the first', async () => {
@@ -37,9 +34,9 @@ test('the second failover brings the newer rows, and retains the volume of the f
     aClaim({ namespace: NAME, name: 'db' }),
     aDatabase(NAME),
   ]);
-  await recoveryNodes('cordon');
+  await recoveryNodes(lab, 'cordon');
   expect((await app.execute('first', { kind: 'Failover' })).phase).toBe('Failed');
-  await recoveryNodes('uncordon');
+  await recoveryNodes(lab, 'uncordon');
   await app.expectApps(lab.recovery, ['db', 'web']);
   const firstVolume = await csi.recovery.volumePath(NAME, 'db');
   const firstRows = await addRows(firstVolume);

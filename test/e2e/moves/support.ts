@@ -97,6 +97,10 @@ export function aDeployment(namespace: string, name: string, labels: Fields = {}
   };
 }
 
+/** Stops or resumes the scheduling of Pods on all nodes of the recovery region. */
+export const recoveryNodes = (lab: Lab, verb: 'cordon' | 'uncordon'): Promise<string> =>
+  lab.recovery.kubectl([verb, '-l', 'topology.kubernetes.io/zone']);
+
 /** Removes all fences and deletes the namespaces in both regions, so that later tests are not affected. */
 export async function removeFromRegions(lab: Lab, namespaces: readonly string[]): Promise<void> {
   for (const cluster of [lab.source, lab.recovery]) {

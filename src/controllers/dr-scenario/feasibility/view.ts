@@ -1,8 +1,7 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { ConditionUpdate } from '../../../domain/conditions.ts';
-import { findCondition } from '../../../domain/conditions.ts';
+import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
 import { measuredDurations } from '../../../domain/feasibility/durations.ts';
 import {
