@@ -27,6 +27,8 @@ export const BINARY_NAMES = [
   'snapshot-controller',
   'promtool',
   'prometheus',
+  'source-controller',
+  'kustomize-controller',
 ] as const;
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
@@ -41,6 +43,8 @@ const ADD_ON_NAMES: readonly BinaryName[] = [
   'snapshot-controller',
   'promtool',
   'prometheus',
+  'source-controller',
+  'kustomize-controller',
 ];
 /** The programs that every lab needs. */
 export const CORE_NAMES: readonly BinaryName[] = BINARY_NAMES.filter((name) => !ADD_ON_NAMES.includes(name));
@@ -87,18 +91,27 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   {
     module: 'kubernetes',
     version: KUBERNETES,
-    purpose: 'etcd, the Kubernetes control plane and kubectl',
+    purpose: 'etcd and the Kubernetes control plane',
     package: '.',
     executable: 'kubernetes',
-    names: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'],
+    names: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'],
     linkerFlags: [`-X k8s.io/component-base/version.gitVersion=v${KUBERNETES}`],
     installed: {
       etcd: { arguments: ['--version'], rule: { version: '3.6.5', precision: 'minor' } },
       'kube-apiserver': { arguments: ['--version'], rule: sameKubernetesMinor },
       'kube-controller-manager': { arguments: ['--version'], rule: sameKubernetesMinor },
       'kube-scheduler': { arguments: ['--version'], rule: sameKubernetesMinor },
-      kubectl: { arguments: ['version', '--client'], rule: sameKubernetesMinor },
     },
+  },
+  {
+    module: 'kubernetes',
+    version: KUBERNETES,
+    purpose: 'the Kubernetes client',
+    package: './kubectl',
+    executable: 'kubectl',
+    names: ['kubectl'],
+    linkerFlags: [`-X k8s.io/component-base/version.gitVersion=v${KUBERNETES}`],
+    installed: { kubectl: { arguments: ['version', '--client'], rule: sameKubernetesMinor } },
   },
   {
     module: 'tools',
@@ -195,7 +208,20 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   csiSidecar('external-snapshotter/v8', 'snapshot-controller', '8.6.0', 'binds snapshots to their contents'),
   prometheusProgram('promtool', 'tests alerts'),
   prometheusProgram('prometheus', 'evaluates the dashboard queries'),
+  fluxController('source-controller', 'fetches Git repositories for Flux'),
+  fluxController('kustomize-controller', 'applies manifests for Flux'),
 ];
+
+function fluxController(name: 'source-controller' | 'kustomize-controller', purpose: string): BinaryModule {
+  return {
+    module: 'flux',
+    version: '1.9.6',
+    purpose,
+    package: `github.com/fluxcd/${name}`,
+    executable: name,
+    names: [name],
+  };
+}
 
 /** Prometheus 3.16 is version 0.316 as a Go module. Cloud service discovery is excluded. */
 function prometheusProgram(name: 'promtool' | 'prometheus', purpose: string): BinaryModule {
