@@ -59,6 +59,15 @@ describe('the status of a scenario', () => {
     ]);
   });
 
+  it('names the region to leave if the empty region is the recovery region', () => {
+    const emptied = aScenario({ Replicated: ['NothingSelected', 1] });
+    const placement = { reversed: { home: 'eu-west', away: 'eu-north' } };
+    const status = { ...fieldsAt(emptied, 'status'), recoveryPoint: { name: 'last' }, placement };
+    expect(notificationsOf({ ...emptied, status })).toMatchObject([
+      { action: expect.stringContaining('kubectl dr failover shop -n dr --from eu-north') },
+    ]);
+  });
+
   it('yields RPOMissed unless the source has failed or the scenario is suspended', () => {
     const old = ['RecoveryPointTooOld', 2] as const;
     expect(eventsOf(aScenario({ Protected: old, Replicated: ['CaptureFailed', 1] }))).toEqual(['RPOMissed']);

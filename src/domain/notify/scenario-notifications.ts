@@ -42,6 +42,9 @@ function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | un
   const { reason, message, since } = conditionOf(scenario, 'Replicated');
   const hasPoint = storedScenario(scenario).status?.recoveryPoint !== undefined;
   if (reason !== ('NothingSelected' satisfies DRScenarioReason) || !hasPoint) return undefined;
+  // A failover to the primary region is refused unless it names the healthy region that it leaves.
+  const away = storedScenario(scenario).status?.placement?.reversed?.away;
+  const from = away === undefined ? '' : ` --from ${away}`;
   const { name, about } = subjectOf(scenario);
   return [
     createNotification(scenario, {
@@ -50,7 +53,7 @@ function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | un
       since,
       occasion: reason,
       summary: `Scenario ${name} no longer finds its application in ${about.region}: ${message}.`,
-      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).recovery} with: kubectl dr failover ${commandTarget(scenario)}`,
+      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).recovery} with: kubectl dr failover ${commandTarget(scenario)}${from}`,
     }),
   ];
 }
