@@ -1,7 +1,9 @@
 /** Incremental copies, a failover and a failback of one volume. */
+
 import { bashWithLibrary } from '../../hack/kind/bash.ts';
 import { s3Endpoint } from '../../hack/kind/clusters.ts';
 import type { Clusters } from '../../hack/lab/types.ts';
+import type { DRScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { type BenchVolume, type Load, volumeOn } from './data-volume.ts';
 
 const CYCLES = 3;
@@ -57,10 +59,23 @@ export async function measureFailover(clusters: Clusters, load: Load): Promise<n
   const checksum = await volume.checksum(clusters.source);
   await volume.protect();
   await untilFirstCopy(volume, load);
-  await volume.suspend();
+  await suspendWhenCurrent(volume, load);
   const failover = await checkedFailover(clusters, volume, checksum);
   await remove(volume, load);
   return failover;
+}
+
+/** Suspending also stops the refresh, so a point that is published in between means another attempt. */
+async function suspendWhenCurrent(volume: BenchVolume, { method }: Load): Promise<void> {
+  const isCurrent = ({ recoveryPoint, volumes }: DRScenarioStatus): boolean =>
+    method !== 'Mover' || volumes?.[0]?.prefill?.asOf === recoveryPoint?.capturedAt;
+  for (;;) {
+    await volume.until('a current pre-fill', isCurrent);
+    await volume.suspend();
+    if (isCurrent(await volume.until('the suspension', ({ phase }) => phase === 'Suspended'))) return;
+    await volume.suspend(false);
+    await volume.until('the resumption', ({ phase }) => phase !== 'Suspended');
+  }
 }
 
 async function untilFirstCopy(volume: BenchVolume, { method }: Load): Promise<void> {

@@ -121,7 +121,7 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
       await inVolume(source, "find . -type f -exec touch -d '1 hour ago' {} +");
     },
     protect: async () => apply(objective, await scenarioOf(load)),
-    suspend: () =>
+    suspend: (suspend = true) =>
       objective.kubectl([
         '-n',
         'dr',
@@ -130,7 +130,7 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
         name,
         '--type=merge',
         '-p',
-        '{"spec":{"suspend":true}}',
+        JSON.stringify({ spec: { suspend } }),
       ]),
     /** @returns the seconds until the PVC is bound in the recovery region */
     failOver: async (): Promise<number> => {
