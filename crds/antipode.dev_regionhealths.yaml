@@ -729,3 +729,5 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+              default:
+                observedGeneration: -1

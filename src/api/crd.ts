@@ -2,6 +2,7 @@
  * Converts a kind's definition to a CustomResourceDefinition.
  * Pure: hack/generate-crds.ts writes the files.
  */
+import { at } from './fields.ts';
 import { toStructural } from './structural.ts';
 import type { Finding, StructuralSchema } from './structural-schema.ts';
 import { GROUP, VERSION } from './v1alpha1/common.ts';
@@ -61,6 +62,11 @@ export function toCrd(
 }
 
 function wholeObject(definition: KindDefinition, spec: StructuralSchema, status: StructuralSchema): object {
+  // Without a status, kstatus would report a new object as healthy before the operator has seen it.
+  const unobserved =
+    at(status, 'properties', 'observedGeneration') === undefined
+      ? {}
+      : { default: { observedGeneration: -1 } };
   const rules = definition.rules.length === 0 ? {} : { 'x-kubernetes-validations': definition.rules };
   return {
     type: 'object',
@@ -72,7 +78,7 @@ function wholeObject(definition: KindDefinition, spec: StructuralSchema, status:
       kind: { type: 'string' },
       metadata: { type: 'object' },
       spec: { description: 'Desired state.', ...spec },
-      status: { description: 'Observed state, written by Antipode.', ...status },
+      status: { description: 'Observed state, written by Antipode.', ...status, ...unobserved },
     },
   };
 }

@@ -20,6 +20,9 @@ export const RECOVERY_POINT_ANNOTATION = 'antipode.dev/recovery-point';
 /** Annotation on restored objects: digest of the desired state, used to skip identical writes. */
 export const DESIRED_DIGEST_ANNOTATION = 'antipode.dev/wished';
 
+/** Annotation on restored objects: the UID in the source, which shows that two scenarios restore the same object. */
+export const SOURCE_UID_ANNOTATION = 'antipode.dev/source-uid';
+
 /** Label on a fence's policy and binding. The value is the same as for {@link SCENARIO_LABEL}. */
 export const FENCE_LABEL = 'antipode.dev/gate';
 /** Annotation on objects that fencing has parked: a suspended Job, a Pod saved in a PodTemplate, webhooks set to fail open. */

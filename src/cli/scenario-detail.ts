@@ -1,7 +1,9 @@
 /** The data for `antipode status SCENARIO`: unhealthy conditions, the running execution and the last DR test. Pure. */
+
 import type { Condition } from '../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
+import { isSummaryCondition } from '../domain/gitops/summary-conditions.ts';
 import { conditionOf } from '../domain/overview/assessment.ts';
 import {
   directionOf,
@@ -53,7 +55,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(divergence && { divergence }),
     ...(volumes.length > 0 && { volumes }),
     conditions: (scenario.status.conditions ?? [])
-      .filter((condition) => !isHealthyCondition(condition))
+      .filter((condition) => !isHealthyCondition(condition) && !isSummaryCondition(condition))
       .map(({ type, status, reason, message }) => ({ type, status, reason, message })),
     ...(surveyed.running === undefined ? {} : { running: executionLine(surveyed.running) }),
     ...(lastTest === undefined ? {} : { lastTest: executionLine(lastTest) }),

@@ -68,6 +68,16 @@ export async function unfenceRegion(
   );
 }
 
+/** Deletes the fence, its binding first. @throws KubeError */
+export async function removeFence(
+  { cluster, scenario, assertLeading }: FenceTarget,
+  signal: AbortSignal,
+): Promise<void> {
+  assertLeading();
+  for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
+    await cluster.remove(type, { name: fenceName(scenario) }, signal);
+}
+
 /** Writes the fence with compare-and-swap. @returns undefined once it is written and enforced */
 async function writeFence(
   place: FenceTarget,

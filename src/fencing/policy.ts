@@ -41,7 +41,7 @@ const creating = (group: string, ...resources: string[]) => ({
 export function fencePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
   const closed = {
-    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || !(${side.members === undefined ? 'true' : IS_OWN})`,
+    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})`,
     message: `closed by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
     reason: 'Forbidden',
   };
@@ -83,11 +83,21 @@ const NAME = 'object.metadata.name';
 const isMember = (kind: string, name: string): string =>
   `${kind} + '/' + request.namespace + '/' + ${name} in variables.members`;
 
-/** Exempts data movers, and PVCs that are restored with their data. */
+/** Exempts data movers, PVCs that are restored with their data, and Jobs that are restored as finished. */
 const IS_EXEMPT = [
   `variables.labels[?'${MOVER_LABEL.name}'].orValue('') == '${MOVER_LABEL.value}'`,
   `object.kind == 'PersistentVolumeClaim' && ['${SCENARIO_LABEL}', 'velero.io/restore-name'].exists(l, l in variables.labels)`,
+  `object.kind == 'Job' && '${SCENARIO_LABEL}' in variables.labels`,
 ].join(' || ');
+
+/**
+ * Between moves, deployers may create Jobs and PVCs. Otherwise every sync would fail and leave the release half
+ * applied. Their Pods are still denied, and the next move replaces the PVCs and finishes or stops the Jobs.
+ */
+const IS_DEPLOYED = `object.kind != 'Pod' && !has(object.metadata.ownerReferences) && (${[
+  "['kustomize.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/name', 'argocd.argoproj.io/instance'].exists(l, l in variables.labels)",
+  "['argocd.argoproj.io/tracking-id', 'meta.helm.sh/release-name'].exists(a, a in object.metadata.?annotations.orValue({}))",
+].join(' || ')})`;
 
 const IS_OWNED_BY_MEMBER = [
   isMember('o.kind', 'o.name'),

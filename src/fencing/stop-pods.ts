@@ -70,7 +70,7 @@ export async function terminatePods(
   });
 }
 
-const controllerOf = ({ metadata }: KubeObject) =>
+export const controllerOf = ({ metadata }: KubeObject) =>
   metadata.ownerReferences?.find(({ controller }) => controller === true);
 
 function suspend(cluster: Cluster, { metadata }: KubeObject, isSuspended: boolean, signal: AbortSignal) {
@@ -95,7 +95,7 @@ function parked(pod: KubeObject): KubeObject {
   };
 }
 
-function podIn(template: KubeObject): KubeObject {
+export function podIn(template: KubeObject): KubeObject {
   const { namespace = '', labels = {}, annotations } = template.metadata;
   const name = annotations?.[PARKED_ANNOTATION] ?? '';
   const metadata = { ...fieldsAt(template, 'template', 'metadata'), namespace, name, labels };

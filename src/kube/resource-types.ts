@@ -28,6 +28,8 @@ export const PVCS = namespaced('', 'PersistentVolumeClaim');
 export const SECRETS = namespaced('', 'Secret');
 export const SERVICES = namespaced('', 'Service');
 export const DEPLOYMENTS = namespaced('apps', 'Deployment');
+export const STATEFUL_SETS = namespaced('apps', 'StatefulSet');
+export const CRON_JOBS = namespaced('batch', 'CronJob');
 export const JOBS = namespaced('batch', 'Job');
 export const LEASES = namespaced('coordination.k8s.io', 'Lease');
 export const CRDS = clusterScoped('apiextensions.k8s.io', 'CustomResourceDefinition');
@@ -41,7 +43,7 @@ export const MUTATING_WEBHOOKS = clusterScoped(ADMISSION, 'MutatingWebhookConfig
 export const VALIDATING_WEBHOOKS = clusterScoped(ADMISSION, 'ValidatingWebhookConfiguration');
 export const POD_CONTROLLERS = [
   namespaced('apps', 'ReplicaSet'),
-  namespaced('apps', 'StatefulSet'),
+  STATEFUL_SETS,
   namespaced('apps', 'DaemonSet'),
   namespaced('', 'ReplicationController'),
 ];

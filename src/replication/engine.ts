@@ -11,7 +11,7 @@ import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { ApplyOutcome, DryRunBudget, DryRunProgress, RestoreOptions } from './apply-outcome.ts';
 import type { KeptPoint, Pruned, PruneRequest } from './kept-points.ts';
-import type { ScenarioIdentity, ScenarioName } from './scenario.ts';
+import type { RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
 import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
 
@@ -210,7 +210,7 @@ export interface Engine {
    */
   preflight(
     point: OpenPoint,
-    scenario: ScenarioIdentity,
+    scenario: RestoringScenario,
     target: Cluster,
     signal: AbortSignal,
   ): Promise<readonly ApplyOutcome[]>;
@@ -221,7 +221,7 @@ export interface Engine {
    */
   dryRun(
     point: OpenPoint,
-    scenario: ScenarioIdentity,
+    scenario: RestoringScenario,
     target: Cluster,
     before: DryRunProgress | undefined,
     budget: DryRunBudget,
@@ -238,7 +238,7 @@ export interface Engine {
   restore(
     point: OpenPoint,
     keys: readonly string[],
-    scenario: ScenarioIdentity,
+    scenario: RestoringScenario,
     target: Cluster,
     options: RestoreOptions,
     signal: AbortSignal,

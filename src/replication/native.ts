@@ -76,8 +76,8 @@ export function nativeEngine({
     await erasePoint(store, name, signal);
     removed.add(name);
   };
-  const makerFor = (scenario: ScenarioIdentity) => ({
-    owner: { ...scenario, objective },
+  const makerFor = ({ namespace, name, uid }: ScenarioIdentity) => ({
+    owner: { namespace, name, uid, objective },
     store: store.location,
   });
   const cache: CaptureCache = new Map();

@@ -5,6 +5,8 @@ import { partsOf, shortName } from '../../parts/names.ts';
 
 const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> = {
   Prepare: () => 'Prepare the recovery region',
+  Suspend: () => 'Suspend Flux and Argo CD',
+  Resume: () => 'Resume Flux and Argo CD',
   Close: () => 'Fence the source region',
   Capture: () => 'Take the final capture',
   Clear: () => 'Remove leftover objects',

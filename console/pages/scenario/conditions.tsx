@@ -1,5 +1,6 @@
 /** The conditions of a scenario. Those that need attention are shown, and the healthy ones are collapsed. */
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
+import { isSummaryCondition } from '../../../src/domain/gitops/summary-conditions.ts';
 import { isHealthyCondition } from '../../../src/domain/overview/healthy-condition.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago } from '../../parts/figures.tsx';
@@ -23,7 +24,9 @@ interface Props {
 }
 
 export function Conditions({ conditions, now }: Props) {
-  const sorted = conditions.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)));
+  const sorted = conditions
+    .filter((condition) => !isSummaryCondition(condition))
+    .toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)));
   const healthy = sorted.filter(isHealthyCondition);
   const unhealthy = sorted.filter((condition) => !isHealthyCondition(condition));
   return (

@@ -114,6 +114,8 @@ const stepKind = z.enum([
   'Report',
   'Withdraw',
   'Reopen',
+  'Suspend',
+  'Resume',
 ]);
 
 const step = z.object({

@@ -42,12 +42,3 @@ export const divergenceStatus = z.object({
   keptUntil: timestamp.describe('When that file will be deleted.'),
 });
 export type DivergenceStatus = z.infer<typeof divergenceStatus>;
-
-export const MAX_REMEMBERED_MOVES = 32;
-export const movedBy = z
-  .array(objectName)
-  .max(MAX_REMEMBERED_MOVES)
-  .meta({ 'x-kubernetes-list-type': 'atomic' })
-  .describe(
-    'Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
-  );

@@ -5,7 +5,8 @@ import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
 import { failover, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
-import { divergenceStatus, fencesStatus, movedBy } from './dr-scenario-fencing.ts';
+import { divergenceStatus, fencesStatus } from './dr-scenario-fencing.ts';
+import { gitOps } from './dr-scenario-gitops.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
 import { replication } from './dr-scenario-replication.ts';
@@ -15,7 +16,7 @@ import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
 import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
 import type { KindDefinition } from './kind-definition.ts';
-import { attemptedPlacement, placement } from './placement.ts';
+import { attemptedPlacement, movedBy, placement } from './placement.ts';
 import { durationText } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
@@ -43,6 +44,7 @@ export const drScenarioSpec = z.object({
   priority,
   dns: dns.describe('DNS records to switch on failover.'),
   verification: verification.describe('DR test schedule and checks.'),
+  gitOps: gitOps.optional(),
   notify: notify.optional(),
   suspend: z
     .boolean()
@@ -181,6 +183,11 @@ export const drScenarioKind: KindDefinition = {
       rule: 'size(self.spec.resources.namespaces) > 0 || self.spec.suspend',
       message: 'name at least one namespace',
       fieldPath: '.spec.resources.namespaces',
+    },
+    {
+      rule: "!has(self.spec.gitOps) || !has(self.spec.gitOps.fenceStandby) || !self.spec.gitOps.fenceStandby || self.spec.replication.standby != 'Warm'",
+      message: 'a fenced region holds no warm standby: remove gitOps.fenceStandby or replication.standby',
+      fieldPath: '.spec.gitOps.fenceStandby',
     },
     {
       rule: `size(self.metadata.name) <= ${MAX_NAME_LENGTH}`,

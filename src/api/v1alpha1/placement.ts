@@ -69,6 +69,15 @@ const earlier = z
   .optional()
   .describe('Regions that earlier moves left and that have been neither fenced nor retired.');
 
+export const MAX_REMEMBERED_MOVES = 32;
+export const movedBy = z
+  .array(objectName)
+  .max(MAX_REMEMBERED_MOVES)
+  .meta(ATOMIC)
+  .describe(
+    'Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
+  );
+
 export const placement = z.object({
   epoch,
   state: z
@@ -88,6 +97,8 @@ export const placement = z.object({
     .optional()
     .describe('When the last Pod in the previous region was observed to have stopped.'),
   settled: flag.describe("The previous region's unreplicated changes have been recorded."),
+  standby: flag.describe('The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.'),
+  movedBy: movedBy.optional(),
   reversed: reversed.optional(),
 });
 export type Placement = z.infer<typeof placement>;
@@ -115,6 +126,9 @@ export const move = z.object({
   closable: flag.describe('Antipode is permitted to fence the region that the application leaves.'),
   returns: flag.describe(
     'The application ran in the target region before, so its leftover objects are replaced.',
+  ),
+  fenced: flag.describe(
+    "The target region was fenced for this application, so the objects there are the application's own.",
   ),
   departure: departure.optional(),
   reversed: reversed.optional(),

@@ -17,14 +17,17 @@ import type { Millis } from '../../domain/time.ts';
 import { elapsed, fromRfc3339, millis, parseDuration, seconds } from '../../domain/time.ts';
 import { after, done, type Key, type Next } from '../../kube/reconciler.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
+import { storeSpecKey } from '../../store/stores.ts';
+import { readInBackground } from '../background-read.ts';
 import { hasFinalizer } from '../fencing-finalizer.ts';
 import { decideAdmission } from './admission.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
+import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
 import { type Execution, gather } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
 import { addMoveFinalizers } from './move/finalizers.ts';
-import { readPoint, reasonOf, waitingToRead } from './open-point.ts';
+import { readPoint, reasonOf, waitingFor, waitingToRead } from './open-point.ts';
 import type { Admitted } from './plan-execution.ts';
 import { type Planned, planExecution } from './plan-execution.ts';
 import { requestOf } from './running-status.ts';
@@ -174,6 +177,19 @@ async function readAndPlan(
       : { ...waiting, reason: 'RecoveryPointDamaged', message };
   }
   cache.blockingDamage = undefined;
+  if (runsOnlyOnce(world.facts)) {
+    const what = `the earlier reports of ${execution.spec.scenario}`;
+    const read = (readSignal: AbortSignal) =>
+      checkNotRunBefore(execution, deps.store(inStoreOf(spec, store)), readSignal);
+    const earlier = await readInBackground(
+      cache.earlierRun,
+      { id: storeSpecKey(store), what, read },
+      deps,
+      signal,
+    );
+    if (earlier.kind === 'reading') return waitingFor(earlier.problem, `reading ${what}`);
+    if (earlier.value !== undefined) return earlier.value;
+  }
   return planExecution(world, admitted, reading.value, store);
 }
 

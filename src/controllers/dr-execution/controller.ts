@@ -47,7 +47,14 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
   const forget = (key: Key): void => {
     const cache = caches.get(keyText(key));
     if (cache !== undefined)
-      for (const read of [cache.read, cache.storedPoints, cache.backup, cache.finalCapture, cache.departure])
+      for (const read of [
+        cache.read,
+        cache.storedPoints,
+        cache.earlierRun,
+        cache.backup,
+        cache.finalCapture,
+        cache.departure,
+      ])
         cancelRead(read);
     caches.delete(keyText(key));
     deps.hooks.forget(key);

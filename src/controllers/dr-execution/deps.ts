@@ -8,6 +8,7 @@ import type { Authority } from '../../dns/authoritative.ts';
 import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { HostResolver } from '../../dns/resolve-host.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
+import type { Refusal } from '../../domain/execution/admit.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
@@ -90,6 +91,8 @@ export interface Cache {
   readonly read: BackgroundRead<OpenPoint>;
   /** The listing of the scenario's points in the store. */
   readonly storedPoints: BackgroundRead<readonly KeptPoint[]>;
+  /** The search for an earlier execution with the same name. */
+  readonly earlierRun: BackgroundRead<Refusal | undefined>;
   /** The import of the Velero backup named in `spec.recoveryPoint`. */
   readonly backup: BackgroundRead<Imported>;
   /** The final capture of a planned move. */
@@ -128,6 +131,7 @@ export const emptyCache = (): Cache => ({
   dryRun: undefined,
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),
+  earlierRun: createBackgroundRead(),
   backup: createBackgroundRead(),
   finalCapture: createBackgroundRead(),
   departure: createBackgroundRead(),

@@ -17,6 +17,7 @@ import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
 import { checkStep, planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { ranBefore } from '../../domain/execution/resume.ts';
+import { pendingStep } from '../../domain/execution/step-kinds.ts';
 import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts';
 import { TOO_MANY_MEMBERS } from '../../domain/fencing/decisions.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
@@ -91,11 +92,16 @@ export function planExecution(
     ...(kind !== 'Restore' && !hasRunningWorkload(wanted) && { noWorkloads: true as const }),
     ...(moveChecks.length > 0 && { checks: moveChecks }),
   };
-  const checkSteps = moveChecks.map(({ name }) => checkStep(name));
+  const suspends = move !== undefined && spec.gitOps?.suspend === true;
+  const first = [...(suspends ? [pendingStep('Suspend')] : []), ...fenceSteps];
+  const last = [
+    ...moveChecks.map(({ name }) => checkStep(name)),
+    ...(suspends ? [pendingStep('Resume')] : []),
+  ];
   return {
     kind: 'planned',
     plan,
-    steps: planned.steps.toSpliced(-1, 0, ...checkSteps).toSpliced(1, 0, ...fenceSteps),
+    steps: planned.steps.toSpliced(-1, 0, ...last).toSpliced(1, 0, ...first),
     stuck: dnsProblems,
   };
 }

@@ -3,6 +3,7 @@
  * crash, so it is written with the resourceVersion at which it was read. A process that has lost the lease without
  * noticing therefore cannot overwrite its successor's journal.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
@@ -17,6 +18,7 @@ import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
 import { withinSize } from '../../domain/execution/journal-size.ts';
+import { executionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { elapsed, fromRfc3339, type Millis, millis } from '../../domain/time.ts';
 import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
@@ -31,7 +33,15 @@ export async function publish(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  const status = writable(isEndPhase(desired.phase) ? withPendingReport(desired) : desired);
+  const { generation } = execution;
+  const conditions = withSummary(
+    desired.conditions ?? [],
+    executionSummary(desired),
+    generation,
+    deps.clock.now(),
+  );
+  const summarised = { ...desired, observedGeneration: generation, conditions };
+  const status = writable(isEndPhase(desired.phase) ? withPendingReport(summarised) : summarised);
   if (isDeepStrictEqual(execution.status, status)) return;
   await apply(execution.object, status, deps, signal);
   recordChanges(execution, status, deps);

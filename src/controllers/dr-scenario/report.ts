@@ -1,6 +1,8 @@
 /** Reports changes in a scenario's status through metrics, logs and Events. */
+
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
+import { isSummaryCondition } from '../../domain/gitops/summary-conditions.ts';
 import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
 import { summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
@@ -58,6 +60,7 @@ export function report(
       deps.events.record(inputs.object, 'Warning', 'RecoveryPointDamaged', damage);
   }
   for (const condition of status.conditions ?? []) {
+    if (isSummaryCondition(condition)) continue;
     const before = findCondition(inputs.parsed.status.conditions ?? [], condition.type);
     if (before?.status === condition.status && before.reason === condition.reason) continue;
     deps.events.record(

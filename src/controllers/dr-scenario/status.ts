@@ -9,6 +9,7 @@ import {
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
+import { scenarioSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
 import { isVerified, isVerifiedFor } from '../../domain/protection/point-data.ts';
@@ -96,7 +97,8 @@ export function statusFor(
     ...(drTest.condition === undefined ? [] : [drTest.condition]),
   ];
   const { feasibility, rto } = feasibilityStatus(before, outcome.feasibility);
-  return truncateToSchema(drScenarioStatus, {
+  const { generation } = inputs.parsed;
+  const status = {
     ...before,
     observedGeneration: inputs.parsed.generation,
     acceptedGeneration: decision.acceptedGeneration,
@@ -117,8 +119,10 @@ export function statusFor(
     ...standbyOf(outcome.standby),
     proven: drTest.proven,
     ...lastExecution(inputs, { ...before, rto }),
-    conditions: withConditions(before.conditions ?? [], updates, inputs.parsed.generation, now),
-  });
+    conditions: withConditions(before.conditions ?? [], updates, generation, now),
+  };
+  const conditions = withSummary(status.conditions, scenarioSummary(status), generation, now);
+  return truncateToSchema(drScenarioStatus, { ...status, conditions });
 }
 
 /** The schema's limit. */

@@ -1,5 +1,7 @@
 /** Builds a RegionHealth's status from a decision: the message, the zone table and the conditions. */
+
 import { truncateToSchema } from '../../api/truncate.ts';
+import type { Condition } from '../../api/v1alpha1/common.ts';
 import {
   type RegionHealthStatus,
   regionHealthStatus,
@@ -8,6 +10,7 @@ import {
 import type { AccessPolicy } from '../../domain/access.ts';
 import { withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
+import { regionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
 import { between, type Instant, instant, type Tick, toRfc3339 } from '../../domain/time.ts';
 import { accessConditions, type Update } from './access-conditions.ts';
@@ -60,8 +63,18 @@ export function statusOf(
     observations: [decision.observation],
     view,
     quorum: quorum?.status,
-    conditions: withConditions(before.conditions ?? [], updates, subject.generation, now),
+    conditions: conditionsAfter(before, updates, subject.generation, now),
   });
+}
+
+function conditionsAfter(
+  before: RegionHealthStatus,
+  updates: readonly Update[],
+  generation: number,
+  now: Instant,
+): Condition[] {
+  const conditions = withConditions(before.conditions ?? [], updates, generation, now);
+  return withSummary(conditions, regionSummary(conditions), generation, now);
 }
 
 function withoutQuorum({ view: _view, quorum: _quorum, ...status }: RegionHealthStatus): RegionHealthStatus {
@@ -105,7 +118,7 @@ export function invalidStatus(
     verdict: 'Unknown',
     verdictSince: sinceOf(before, 'Unknown', now),
     message,
-    conditions: withConditions(before.conditions ?? [], updates, generation, now),
+    conditions: conditionsAfter(before, updates, generation, now),
   });
 }
 

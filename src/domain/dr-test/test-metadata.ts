@@ -1,5 +1,7 @@
 /** Decides which labels and annotations the namespaces and objects of a DR test take from the source. Pure. */
+
 import type { KubeObject } from '../../api/object.ts';
+import { INSTANCE_LABEL, isTrackingKey } from '../gitops/tracking.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 
@@ -23,21 +25,6 @@ export function testNamespaceMetadata(
   };
 }
 
-/** The labels and annotations by which Argo CD, Flux, Fleet, kapp and `kubectl apply --prune` find their objects. */
-const TRACKING_PREFIXES: readonly string[] = [
-  'applyset.kubernetes.io/',
-  'argocd.argoproj.io/',
-  'helm.toolkit.fluxcd.io/',
-  'kapp.k14s.io/',
-  'kustomize.toolkit.fluxcd.io/',
-  'objectset.rio.cattle.io/',
-];
-
-const isTracking = (key: string): boolean => TRACKING_PREFIXES.some((prefix) => key.startsWith(prefix));
-
-/** Argo CD can track by this label too. It must stay, because operators and Services select by it. */
-const INSTANCE_LABEL = 'app.kubernetes.io/instance';
-
 const IGNORED_BY_ARGO_CD: StringMap = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
   'argocd.argoproj.io/sync-options': 'Prune=false',
@@ -47,10 +34,11 @@ const IGNORED_BY_ARGO_CD: StringMap = {
 export function untracked(object: KubeObject): KubeObject {
   const { labels, annotations, ...metadata } = object.metadata;
   // A Service may select a Pod by any of its labels.
-  const keptLabels = only((key) => object.kind === 'Pod' || !isTracking(key), labels);
-  const isStillTracked = Object.keys(keptLabels).some((key) => key === INSTANCE_LABEL || isTracking(key));
+  const keptLabels = only((key) => object.kind === 'Pod' || !isTrackingKey(key), labels);
+  // The instance label must stay, because operators and Services select by it.
+  const isStillTracked = Object.keys(keptLabels).some((key) => key === INSTANCE_LABEL || isTrackingKey(key));
   const keptAnnotations = {
-    ...only((key) => !isTracking(key), annotations),
+    ...only((key) => !isTrackingKey(key), annotations),
     ...(isStillTracked && IGNORED_BY_ARGO_CD),
   };
   return {

@@ -94,4 +94,4 @@ const INERT_KINDS: ReadonlySet<string> = new Set([
   'ServiceAccount',
 ]);
 
-const isInert = (object: KubeObject): boolean => INERT_KINDS.has(kindOf(object));
+export const isInert = (object: KubeObject): boolean => INERT_KINDS.has(kindOf(object));

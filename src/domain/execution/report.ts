@@ -3,6 +3,7 @@
  * that could not be replicated, restored or fenced.
  */
 
+import { objectKey } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { PvcState, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -194,7 +195,7 @@ const span = (from: Instant, to: Instant): Millis => millis(Math.max(0, Math.rou
 
 function lastOutcome(steps: readonly StepStatus[]): Instant | undefined {
   const moments = steps
-    .filter((step) => step.kind !== 'Report' && step.finishedAt !== undefined)
+    .filter((step) => step.kind !== 'Report' && step.kind !== 'Resume' && step.finishedAt !== undefined)
     .map((step) => fromRfc3339(step.finishedAt ?? ''))
     .filter((moment) => moment !== undefined);
   return moments.toSorted((a, b) => a - b).at(-1);
@@ -236,8 +237,11 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
   warnings.push(...pointWarnings.slice(0, MAX_LISTED));
   if (pointWarnings.length > MAX_LISTED)
     warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);
+  const recorded = new Set(manifest.finishedJobs?.map((job) => objectKey(job)));
   for (const reason of UNEXPECTED) {
-    const keys = manifest.leftOut.filter((left) => left.reason === reason).map((left) => left.key);
+    const keys = manifest.leftOut
+      .filter((left) => left.reason === reason && !recorded.has(left.key))
+      .map((left) => left.key);
     if (keys.length > 0) {
       warnings.push(
         `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`,

@@ -57,7 +57,7 @@ export function withRollback(steps: Steps, now: Instant): Steps {
     message: 'skipped because the execution is rolling back',
   } as const;
   return [
-    ...steps.map((step) => (isOpen(step) ? { ...step, ...aborted } : step)),
+    ...steps.map((step) => (isOpen(step) && step.kind !== 'Resume' ? { ...step, ...aborted } : step)),
     ...(hasBegun(steps, 'Open') ? [pendingStep('Withdraw')] : []),
     ...(hasBegun(steps, 'Close') ? [pendingStep('Reopen')] : []),
   ];

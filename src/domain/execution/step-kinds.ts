@@ -20,10 +20,10 @@ interface StepFacts {
   readonly isInevitable?: true;
 }
 
-/** Returns the listed dependencies and the `open` step, because nothing can start in a fenced region. */
+/** Returns the listed dependencies and the steps that make the target region ready for a restore. */
 const listedNeeds: StepFacts['needs'] = ({ needs }, candidates) => {
   const names = new Set(needs);
-  return candidates.filter(({ id, kind }) => names.has(id) || kind === 'Open');
+  return candidates.filter(({ id, kind }) => names.has(id) || kind === 'Open' || kind === 'Suspend');
 };
 
 const after =
@@ -36,19 +36,25 @@ const STEP_TIMEOUT = { limit: 'step', limitField: 'failover.stepTimeout' } as co
 
 export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   Prepare: { ...STEP_TIMEOUT, id: 'prepare', doing: 'preparing', needs: () => [] },
-  Close: { ...STEP_TIMEOUT, id: 'close', doing: 'fencing the source region', needs: after('Prepare') },
+  Suspend: { ...STEP_TIMEOUT, id: 'suspend', doing: 'suspending deployers', needs: after('Prepare') },
+  Close: {
+    ...STEP_TIMEOUT,
+    id: 'close',
+    doing: 'fencing the source region',
+    needs: after('Prepare', 'Suspend'),
+  },
   Capture: { ...STEP_TIMEOUT, id: 'capture', doing: 'taking the final capture', needs: after('Close') },
   Clear: {
     ...STEP_TIMEOUT,
     id: 'clear',
     doing: 'clearing leftover objects',
-    needs: after('Prepare', 'Capture'),
+    needs: after('Prepare', 'Suspend', 'Capture'),
   },
   Open: {
     ...STEP_TIMEOUT,
     id: 'open',
     doing: 'unfencing the target region',
-    needs: after('Capture', 'Clear'),
+    needs: after('Suspend', 'Capture', 'Clear'),
   },
   Withdraw: {
     ...STEP_TIMEOUT,
@@ -89,6 +95,13 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     id: 'cleanup',
     doing: 'cleaning up the DR test',
     needs: (_, candidates) => candidates.filter(({ kind }) => kind !== 'Cleanup' && kind !== 'Report'),
+    isInevitable: true,
+  },
+  Resume: {
+    ...STEP_TIMEOUT,
+    id: 'resume',
+    doing: 'resuming deployers',
+    needs: (_, candidates) => candidates.filter(({ kind }) => kind !== 'Resume' && kind !== 'Report'),
     isInevitable: true,
   },
   Report: {

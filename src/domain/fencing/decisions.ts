@@ -57,7 +57,10 @@ function reasonForDoubt(
   const { region: active } = placement.active;
   if (placement.closedAt !== undefined) return 'its fence was removed outside Antipode';
   // Either an administrator chose the placement, or a rollback cannot unfence until this region is fenced.
-  if (placement.execution === undefined || isObservedFenced(observations.get(active), active))
+  if (
+    (placement.execution === undefined && placement.standby !== true) ||
+    isObservedFenced(observations.get(active), active)
+  )
     return undefined;
   if (dnsRegions.includes(left)) return 'DNS records still point to it';
   if (failed.includes(active)) return `${active} is Failed`;

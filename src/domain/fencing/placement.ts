@@ -1,6 +1,6 @@
 /** Computes where an application runs, from its ended executions or an administrator's decision. Pure. */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import type { Departure, Placement } from '../../api/v1alpha1/placement.ts';
+import { type Departure, MAX_REMEMBERED_MOVES, type Placement } from '../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../execution/ended.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
 import { hasBegun, isCommitted } from '../execution/rollback.ts';
@@ -91,7 +91,7 @@ export function requestedPlacement(
   const epoch = Number(digits ?? 0);
   const last = newestOf(known.filter((placement) => placement?.left !== undefined));
   if (last?.left === undefined || epoch <= (newestOf(known)?.epoch ?? 0)) return undefined;
-  const { execution: _by, closedAt: _at, reversed, ...kept } = last;
+  const { execution: _by, closedAt: _at, standby: _standby, reversed, ...kept } = last;
   const direction = reversed?.away === region ? { reversed } : {};
   if (isOpenIn(last, region)) return { ...kept, epoch, state: 'Whole', ...direction };
   if (last.left.region !== region) return undefined;
@@ -104,4 +104,9 @@ export function requestedPlacement(
     ...(last.earlier && { earlier: last.earlier }),
     ...direction,
   };
+}
+/** Merges lists of execution names, keeping the newest. The later lists decide the order. */
+export function mergedMoves(lists: readonly (readonly string[] | undefined)[]): string[] | undefined {
+  const newestFirst = new Set(lists.flatMap((names) => names ?? []).toReversed());
+  return newestFirst.size === 0 ? undefined : [...newestFirst].slice(0, MAX_REMEMBERED_MOVES).toReversed();
 }

@@ -80,7 +80,7 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
   if (isGenerated(object, kind)) return 'GeneratedByController';
-  if (isCompleted(object, kind)) return 'Completed';
+  if (isFinished(object)) return 'Completed';
   return VOLUME_KINDS.has(kind) ? 'CopiedSeparately' : undefined;
 }
 
@@ -229,8 +229,9 @@ const FINISH_SIGNALS: ReadonlyMap<string, readonly FinishSignal[]> = new Map(
   runOnceKinds.flatMap(({ kinds, ends }) => kinds.map((kind) => [kind, ends] as const)),
 );
 
-const isCompleted = (object: KubeObject, kind: string): boolean =>
-  FINISH_SIGNALS.get(kind)?.some((signal) => hasFinished(object, signal)) ?? false;
+/** Whether this is a Job, or another object that runs once, that has completed or failed. */
+export const isFinished = (object: KubeObject): boolean =>
+  FINISH_SIGNALS.get(kindOf(object))?.some((signal) => hasFinished(object, signal)) ?? false;
 
 function hasFinished(object: KubeObject, signal: FinishSignal): boolean {
   if ('condition' in signal) {

@@ -49,7 +49,7 @@ export function select(
   return { included, leftOut, notChosen };
 }
 
-const hasLabels = ({ metadata }: KubeObject, { labelSelector }: Resources): boolean =>
+export const hasLabels = ({ metadata }: KubeObject, { labelSelector }: Resources): boolean =>
   labelSelector === undefined || matches(labelSelector, metadata.labels ?? {});
 
 /** Returns a predicate for the selected kinds. Without `includeKinds`, every kind is selected. */

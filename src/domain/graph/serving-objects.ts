@@ -4,11 +4,15 @@
  * - routes to known Services, and the EndpointSlices and workloads behind those Services
  * - bindings that grant permissions to known objects, and roles aggregated into known roles
  * - webhooks and aggregated APIs that known objects back
+ * - the records of the Helm releases that installed known workloads
  *
  * A capture lists the candidates (serving-kinds.ts) and passes them in.
  */
+
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
+import { helmReleasesOf } from '../gitops/helm-releases.ts';
+import { describeTracker, helmReleaseOf, isHelmRecord } from '../gitops/tracking.ts';
 import { isSuppliedByCluster } from './cluster-supplied.ts';
 import { groupBy } from './group-by.ts';
 import { aggregationSelectors } from './infer/access.ts';
@@ -69,6 +73,8 @@ interface KnownIndex {
   readonly places: ReadonlyMap<string, string>;
   /** Known StatefulSets by the names of their PVCs without the ordinal, such as `shop/data-db`. */
   readonly claimants: ReadonlyMap<string, KubeObject>;
+  /** One known object for each Helm release, by `describeTracker`. */
+  readonly releases: ReadonlyMap<string, string>;
 }
 
 function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined): KnownIndex {
@@ -87,6 +93,7 @@ function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined
     places,
     claimants: new Map(known.flatMap((set) => pvcPrefixes(set).map((prefix) => [prefix, set]))),
     keys: new Set(known.map((object) => objectKey(object))),
+    releases: helmReleasesOf(known),
     accounts,
     versions,
     services: groupBy(known.filter(hasSelector), selectorKey),
@@ -99,6 +106,9 @@ type Reason = Omit<Served, 'object'>;
 function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefined {
   const kind = kindOf(object);
   if (WEBHOOK_KINDS.includes(kind)) return backedByKnown(object, index);
+  const release = isHelmRecord(object) ? helmReleaseOf(object) : undefined;
+  if (release !== undefined)
+    return servedBy(index, index.releases.get(describeTracker(release)), 'helm-release', 'metadata.labels');
   switch (kind) {
     case 'ClusterRole.rbac.authorization.k8s.io':
       return partOfRole(object, index);

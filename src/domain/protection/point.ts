@@ -2,7 +2,10 @@
  * The schema of a recovery point's manifest: the captured objects, the capture time, the restore order and the digests
  * used for verification. It is stored as `antipode/points/<name>.json`, next to (never inside) Velero's own prefix.
  */
+
 import { z } from 'zod';
+import { textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import { consistency, METHOD_NAMES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { rootDirectory } from '../mover/task.ts';
 
@@ -125,6 +128,11 @@ const pointVolume = z.object({
 });
 export type PointVolume = z.infer<typeof pointVolume>;
 
+/** A finished Job in its normal form, with its final status. */
+const finishedJob = z.custom<KubeObject>(
+  (value) => textAt(value, 'kind') === 'Job' && textAt(value, 'metadata', 'name') !== undefined,
+);
+
 export const pointManifest = z.object({
   formatVersion: z.union([z.literal(1), z.literal(POINT_FORMAT)]),
   name: z.string(),
@@ -145,6 +153,11 @@ export const pointManifest = z.object({
   /** Set if the readiness baseline is known, because the objects were observed while the region was Healthy. */
   isStandingKnown: z.literal(true).optional(),
   leftOut: z.array(z.object({ key: z.string(), reason: z.string() })),
+  /**
+   * Jobs of `leftOut` that are restored as finished. They are not in the archive, so that no other reader of it runs
+   * them again. Absent if there are none, and in points of earlier releases.
+   */
+  finishedJobs: z.array(finishedJob).optional(),
   /** The number of objects that were not selected; `leftOut` lists the first thousand. Absent if all were. */
   notChosen: z.int().optional(),
   /** Selected namespaces that the source does not have; absent when it has all. */

@@ -3,7 +3,7 @@
  * unfenced, so workloads are stopped, PVCs with old data are retired, and objects that were deleted in the meantime
  * are deleted here too. Only objects with the scenario's label are changed.
  */
-import { parseRefKey } from '../../api/object.ts';
+import { objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { podTemplatesOf } from '../../domain/graph/pod-template.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
@@ -43,7 +43,8 @@ export function clearingFor(
   const { objects, leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
   const incoming = keysIn(objects, namespaces);
   const unselected = leftOut.filter(({ reason }) => reason !== 'Completed' && reason !== 'BeingDeleted');
-  const existing = new Set([...incoming, ...unselected.map(({ key }) => key)]);
+  const finished = (point.manifest.finishedJobs ?? []).map((job) => objectKey(job));
+  const existing = new Set([...incoming, ...finished, ...unselected.map(({ key }) => key)]);
   const isAllListed = notChosen <= leftOut.filter(({ reason }) => reason === 'NotChosen').length;
   // An object that was replicated only as a dependency may be shared with other applications.
   const own = isAllListed ? (departed?.objects ?? []).filter(({ why }) => why === undefined) : [];

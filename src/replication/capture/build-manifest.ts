@@ -19,6 +19,7 @@ import type { SourceObject } from '../source/source.ts';
 import type { VolumeData } from '../volumes/choose/choose.ts';
 import { baselineFields, type ScenarioBaselines } from './baselines.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
+import { finishedJobsOf } from './finished-jobs.ts';
 import { archivedBytes } from './measure-objects.ts';
 
 export interface DraftParts {
@@ -76,6 +77,7 @@ export function draftOf({
     })),
     ...(baselines.isKnown ? { isStandingKnown: true } : {}),
     ...leftOutOf(collection),
+    ...finishedJobsOf(collection, spec.resources),
     ...(missingNamespaces.length === 0 ? {} : { missingNamespaces: [...missingNamespaces] }),
     ...(dangling.length === 0 ? {} : { dangling: dangling.map(danglingEdge) }),
     ...orderOf(graph),

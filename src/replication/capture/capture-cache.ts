@@ -91,6 +91,7 @@ function contentKey(content: Content): string {
     content.sourceRegion,
     [missingNamespaces, dangling, units, edges, longestPath, lacks, warnings],
     [volumes, content.volumesWithoutData],
+    content.finishedJobs,
   ]);
 }
 

@@ -1,13 +1,20 @@
 /** Builds the warnings about objects that a capture could not read or did not look for. Pure. */
+
 import { refKey } from '../../api/object.ts';
+import { missingReleaseWarnings } from '../../domain/gitops/helm-releases.ts';
 import { failedApiWarnings } from '../source/failed-apis.ts';
 import type { View } from '../source/view.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
-import type { ForbiddenRead } from './dependencies.ts';
+import { type ForbiddenRead, objectsOf } from './dependencies.ts';
 
 /** @param region the name of the source region */
 export function readerWarnings(
-  { kinds, unknownNameWarnings, forbidden }: Pick<Collection, 'kinds' | 'unknownNameWarnings' | 'forbidden'>,
+  {
+    kinds,
+    unknownNameWarnings,
+    forbidden,
+    included,
+  }: Pick<Collection, 'included' | 'kinds' | 'unknownNameWarnings' | 'forbidden'>,
   { servicesWithoutBackend }: DependencyDetails,
   { unwatched }: Pick<View, 'unwatched'>,
   region: string,
@@ -16,6 +23,7 @@ export function readerWarnings(
     ...unknownNameWarnings,
     ...forbiddenReadWarnings(forbidden, region),
     ...servicesWithoutBackend.map(describeServiceWithoutBackend),
+    ...missingReleaseWarnings(objectsOf(included)),
     ...failedApiWarnings(kinds),
     ...unwatched.map(describeUnwatched),
   ];

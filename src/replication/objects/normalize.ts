@@ -8,6 +8,7 @@ import {
   DESIRED_DIGEST_ANNOTATION,
   RECOVERY_POINT_ANNOTATION,
   SCENARIO_LABEL,
+  SOURCE_UID_ANNOTATION,
   UNFENCED_ANNOTATION,
 } from '../../api/ownership.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts';
@@ -33,6 +34,7 @@ const STATE_ANNOTATIONS: readonly string[] = [
   'endpoints.kubernetes.io/last-change-trigger-time',
   RECOVERY_POINT_ANNOTATION,
   DESIRED_DIGEST_ANNOTATION,
+  SOURCE_UID_ANNOTATION,
   UNFENCED_ANNOTATION,
   DATA_ANNOTATION,
   NOT_MOVED_ANNOTATION,

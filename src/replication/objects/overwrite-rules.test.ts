@@ -29,8 +29,8 @@ test('an object that Antipode owns is updated', () => {
   expect(decide(make('ConfigMap', 'web'), existing, shop)).toEqual({ kind: 'update', existing });
 });
 
-test('an object of another owner or scenario is foreign, even if it is identical', () => {
-  const captured = make('ConfigMap', 'web', { data: { a: '1' } });
+test('a Service of another owner or scenario is foreign, even if it is identical', () => {
+  const captured = make('Service', 'web', { spec: { ports: [{ port: 80 }] } });
   expect(decide(captured, captured, shop)).toEqual({ kind: 'foreign', owner: { kind: 'user' } });
   expect(decide(captured, ours(captured, 'dr.other'), shop)).toEqual({
     kind: 'foreign',
@@ -265,7 +265,7 @@ test('a written object records its scenario, its recovery point and its owners i
       name: 'db',
       namespace: 'shop',
       labels: { 'antipode.dev/scenario': 'dr.shop' },
-      annotations: { 'antipode.dev/recovery-point': 'dr-shop-1' },
+      annotations: { 'antipode.dev/recovery-point': 'dr-shop-1', 'antipode.dev/source-uid': 'x' },
       ownerReferences: [{ ...owner, uid: 'target-uid' }],
     },
     data: { p: 'eA==' },

@@ -6,10 +6,13 @@
 
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
+import type { Adoption } from '../../domain/gitops/adoption.ts';
+import { describeTracker, hasSameTracker, trackerOf } from '../../domain/gitops/tracking.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/graph/pod-template.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
+import type { RestoringScenario, ScenarioIdentity } from '../scenario.ts';
+import { type AdoptionContext, isOwnPvc, type Reuse, reuseOf } from './adoption-rules.ts';
 import { canonicalJson } from './digest.ts';
 import { controllersOf, isBare } from './field-managers.ts';
 import { checkShared, differenceOf, isNamespacePolicy, type SharedRequirements } from './shared-objects.ts';
@@ -18,6 +21,8 @@ export type Decision =
   | { readonly kind: 'create' }
   /** Antipode already owns the object. Its fields are force-applied, and other managers' fields are kept. */
   | { readonly kind: 'update'; readonly existing: KubeObject }
+  /** The object is the application's own, but a deployer or user created it. It is labelled and overwritten. */
+  | { readonly kind: 'adopt'; readonly existing: KubeObject }
   /** Antipode does not own the object but can use it unchanged. `note` reports differences that may matter. */
   | { readonly kind: 'accept'; readonly existing: KubeObject; readonly note?: string }
   /** The cluster created the object. The source's fields are added, but never by force. */
@@ -30,10 +35,14 @@ export type Decision =
 export type ForeignOwner =
   | { readonly kind: 'scenario'; readonly name: string }
   | { readonly kind: 'controller'; readonly name: string }
+  /** `adopt` is the value of `spec.gitOps.adopt` that would make the object the application's own. */
+  | { readonly kind: 'deployer'; readonly name: string; readonly adopt: Adoption['policy'] }
+  /** A PVC that is the application's own, but that cannot be replaced without a fence. */
+  | { readonly kind: 'unfenced' }
   | { readonly kind: 'user' };
 
 /** Optional context beyond the two objects themselves. */
-export interface OwnershipContext {
+export interface OwnershipContext extends AdoptionContext {
   /** The captured object's field managers; undefined if the point does not record them. */
   readonly makers?: readonly string[] | undefined;
   /** The owner chain of the existing object. */
@@ -42,8 +51,7 @@ export interface OwnershipContext {
   readonly named?: readonly KubeObject[];
   /** Objects of the same kind and name in the target's other namespaces. */
   readonly sameNameObjects?: readonly KubeObject[];
-  /** Whether no other application runs in the target namespace, so it was prepared for this one. */
-  readonly isPrepared?: boolean;
+
   /** What the point requires of a shared, cluster-scoped object. */
   readonly needs?: SharedRequirements;
 }
@@ -55,7 +63,7 @@ export interface OwnershipContext {
 export function decide(
   captured: KubeObject,
   existing: KubeObject | undefined,
-  scenario: ScenarioIdentity,
+  scenario: RestoringScenario,
   context: OwnershipContext = {},
 ): Decision {
   if (existing === undefined) return { kind: 'create' };
@@ -69,10 +77,36 @@ export function decide(
   if (isDefaultServiceAccount(captured)) return { kind: 'complement', existing };
   if (isClusterCreated(captured)) return { kind: 'accept', existing };
   if (captured.metadata.namespace === undefined) return decideShared(captured, existing, context);
+  return decideNamespaced(captured, existing, scenario, context);
+}
+
+function decideNamespaced(
+  captured: KubeObject,
+  existing: KubeObject,
+  scenario: RestoringScenario,
+  context: OwnershipContext,
+): Decision {
+  const { adoption } = scenario;
+  const reuse = (): Reuse | undefined => reuseOf(captured, existing, adoption, context);
+  // An operator's PVC must get the point's data too, so it is not left to that operator.
+  if (existing.kind === 'PersistentVolumeClaim' && reuse() === 'adopt') return { kind: 'adopt', existing };
   const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context, captured));
   if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));
-  if (isNamespacePolicy(captured)) return decideShared(captured, existing, context);
-  return { kind: 'foreign', owner: foreignOwnerOf(existing, context) };
+  const shared = isNamespacePolicy(captured) ? decideShared(captured, existing, context) : undefined;
+  if (shared?.kind === 'accept') return shared;
+  const how = reuse();
+  if (how === 'adopt') return { kind: 'adopt', existing };
+  if (how === 'accept') return accepted(existing, differenceOf(captured, existing));
+  const needsFence =
+    existing.kind === 'PersistentVolumeClaim' &&
+    adoption !== undefined &&
+    isOwnPvc(captured, existing, adoption, context);
+  return (
+    shared ?? {
+      kind: 'foreign',
+      owner: needsFence ? { kind: 'unfenced' } : foreignOwnerOf(captured, existing, context),
+    }
+  );
 }
 
 const accepted = (existing: KubeObject, note: string | undefined): Decision =>
@@ -161,14 +195,25 @@ function decideShared(captured: KubeObject, existing: KubeObject, context: Owner
   const use = checkShared(captured, existing, context.needs);
   return use.kind === 'fits'
     ? accepted(existing, use.note)
-    : { kind: 'foreign', owner: foreignOwnerOf(existing, context), why: use.why };
+    : { kind: 'foreign', owner: foreignOwnerOf(captured, existing, context), why: use.why };
 }
 
-function foreignOwnerOf(existing: KubeObject, { owners = [] }: OwnershipContext): ForeignOwner {
+function foreignOwnerOf(
+  captured: KubeObject,
+  existing: KubeObject,
+  { owners = [] }: OwnershipContext,
+): ForeignOwner {
   const scenario = existing.metadata.labels?.[SCENARIO_LABEL];
   if (scenario !== undefined) return { kind: 'scenario', name: scenario };
   const [owner] = owners;
   if (owner !== undefined) return { kind: 'controller', name: `${owner.kind} ${owner.metadata.name}` };
+  const tracker = trackerOf(existing);
+  if (tracker !== undefined && existing.metadata.namespace !== undefined)
+    return {
+      kind: 'deployer',
+      name: describeTracker(tracker),
+      adopt: hasSameTracker(captured, existing) ? 'Tracked' : 'All',
+    };
   const [controller] = controllersOf(existing);
   return controller ? { kind: 'controller', name: controller } : { kind: 'user' };
 }

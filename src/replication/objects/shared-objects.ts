@@ -100,8 +100,12 @@ export function differenceOf(captured: KubeObject, existing: KubeObject): string
 const usedUnchangedNote = (differs: string): string =>
   `already exists and is used unchanged; it differs in ${differs}`;
 
+/** Returns the fields in which two objects differ, apart from their metadata. */
+export const contentDifferences = (captured: KubeObject, existing: KubeObject): readonly string[] =>
+  differingFields(comparableContent(captured), comparableContent(existing));
+
 function differingText(captured: KubeObject, existing: KubeObject): string | undefined {
-  const fields = differingFields(comparableContent(captured), comparableContent(existing));
+  const fields = contentDifferences(captured, existing);
   return fields.length === 0 ? undefined : firstFew(fields, MAX_LISTED_FIELDS);
 }
 

@@ -9,7 +9,11 @@ import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts'
 import { namespacesOf } from '../../domain/dr-test/namespace-names.ts';
 import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
-import { type NamespaceMetadata, testNamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
+import {
+  type NamespaceMetadata,
+  testNamespaceMetadata,
+  untracked,
+} from '../../domain/dr-test/test-metadata.ts';
 import { type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
@@ -73,7 +77,16 @@ export function drTestPoint(
       testNamespaceMetadata(point.object(`Namespace/${from}`), drTest.copyFromNamespace),
     ]),
   );
-  return { ...moved, captured: point.manifest, object, objectDigest: digestOf, omitted, testNamespaces };
+  const manifest = { ...moved.manifest, finishedJobs: moved.manifest.finishedJobs?.map(untracked) };
+  return {
+    ...moved,
+    manifest,
+    captured: point.manifest,
+    object,
+    objectDigest: digestOf,
+    omitted,
+    testNamespaces,
+  };
 }
 
 /** Returns the point to restore: isolated for a DR test, otherwise just transformed. @throws InvalidTransformsError */

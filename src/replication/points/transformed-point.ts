@@ -66,13 +66,26 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
   }
   const object = (key: string): KubeObject | undefined => (failures.has(key) ? undefined : objects.get(key));
   return {
-    manifest: transformManifest(point.manifest, (key) => renamedKey(key, to), replaced),
+    manifest: withTransformedJobs(
+      transformManifest(point.manifest, (key) => renamedKey(key, to), replaced),
+      compiled,
+    ),
     captured: point.manifest,
     digest: point.digest,
     object,
     failures,
     warnings,
     objectDigest: (key) => digestOf(object(key)),
+  };
+}
+
+/** A Job on which a transform fails stays in `leftOut` only, so the report lists it as not restored. */
+function withTransformedJobs(manifest: PointManifest, compiled: CompiledTransforms): PointManifest {
+  if (manifest.finishedJobs === undefined) return manifest;
+  const outcomes = [...transformObjects(manifest.finishedJobs, compiled).outcomes.values()];
+  return {
+    ...manifest,
+    finishedJobs: outcomes.flatMap((outcome) => (outcome.kind === 'transformed' ? [outcome.object] : [])),
   };
 }
 

@@ -209,14 +209,22 @@ export function foreign(key: string, cluster: string, { owner, why }: ForeignDec
     return blocker('foreign', key, cause, why.remedy);
   }
   const cause = `it already exists in ${cluster} and ${describeOwner(owner)}; it is left untouched`;
-  return blocker(
-    'foreign',
-    key,
-    cause,
-    owner.kind === 'user'
-      ? `${RELOCATE_REMEDY}, or delete the existing object if it is not needed`
-      : RELOCATE_REMEDY,
-  );
+  return blocker('foreign', key, cause, remedyFor(owner, cluster));
+}
+
+function remedyFor(owner: ForeignOwner, cluster: string): string {
+  switch (owner.kind) {
+    case 'user':
+      return `${RELOCATE_REMEDY}, or delete the existing object if it is not needed`;
+    case 'deployer':
+      return `if it is this application's standby, set spec.gitOps.adopt: ${owner.adopt}; otherwise ${RELOCATE_REMEDY}`;
+    case 'unfenced':
+      return `install the chart in ${cluster} with bothWays=true, so that Antipode can replace it and retain its volume, or remove it from that region's manifests`;
+    case 'controller':
+    case 'scenario':
+      break;
+  }
+  return RELOCATE_REMEDY;
 }
 
 type ForeignDecision = Pick<Extract<Decision, { kind: 'foreign' }>, 'owner' | 'why'>;
@@ -230,6 +238,10 @@ function describeOwner(owner: ForeignOwner): string {
       return `belongs to the scenario ${owner.name}`;
     case 'controller':
       return `was not created by Antipode, but by ${owner.name}`;
+    case 'deployer':
+      return `was not created by Antipode, but by the ${owner.name}`;
+    case 'unfenced':
+      return 'may have data of its own';
     case 'user':
       break;
   }

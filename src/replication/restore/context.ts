@@ -4,7 +4,7 @@ import type { ResourceType } from '../../kube/cluster.ts';
 import type { Log } from '../../kube/log.ts';
 import type { RestoreOptions } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
+import type { RestoringScenario } from '../scenario.ts';
 import type { PvcPreparer } from '../volumes/place/prepare-pvcs.ts';
 import type { Session } from './sessions.ts';
 
@@ -13,7 +13,7 @@ export interface RestoreContext
   extends Pick<Session, 'target' | 'recreating'>,
     Partial<Pick<Session, 'operatorTimers'>> {
   readonly point: OpenPoint;
-  readonly scenario: ScenarioIdentity;
+  readonly scenario: RestoringScenario;
   readonly options: RestoreOptions;
   readonly log: Log;
   /** Assigns data and volumes to PVCs. If absent, PVCs are written as captured. */

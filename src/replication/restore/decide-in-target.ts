@@ -1,26 +1,31 @@
 /**
  * Gathers the context for an ownership decision (objects/overwrite-rules.ts) from the target: the existing object's owners, and
  * whether a platform created the same object in other namespaces. Restores, preflights and dry runs all use it, so
- * they agree. Only existing controller-created objects that Antipode does not own cost extra requests.
+ * they agree. Only existing objects that Antipode does not own cost extra requests.
  */
+
 import { textAt } from '../../api/fields.ts';
-import { type KubeObject, parseRefKey } from '../../api/object.ts';
-import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
+import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
+import { isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { mayAdopt } from '../../domain/gitops/adoption.ts';
+import { parsePvcName, pvcPrefixes } from '../../domain/graph/infer/storage.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import { storageClassOf } from '../../domain/graph/storage-class.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { STATEFUL_SETS } from '../../kube/resource-types.ts';
 import type { OpenPoint } from '../engine.ts';
+import { reuseOf } from '../objects/adoption-rules.ts';
 import { controllersOf } from '../objects/field-managers.ts';
 import { type Decision, decide, type OwnershipContext } from '../objects/overwrite-rules.ts';
 import type { SharedRequirements } from '../objects/shared-objects.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
+import type { RestoringScenario } from '../scenario.ts';
 import { isUsedByOthers, ownerChainOf } from './owner-chain.ts';
 
 export interface DecisionContext {
   readonly cluster: Cluster;
   readonly point: OpenPoint;
-  readonly scenario: ScenarioIdentity;
+  readonly scenario: RestoringScenario;
 }
 
 /** `type` is the resource type of `captured` in the target. @throws KubeError */
@@ -37,7 +42,48 @@ export async function decideInTarget(
     return decide(captured, existing, scenario, { needs: requirementsOf(captured, point) });
   const makers = point.manifest.objects.find((entry) => entry.key === key)?.makers;
   const known = await ownershipContext(context, { captured, existing, type }, signal);
-  return decide(captured, existing, scenario, { ...known, makers });
+  const facts = {
+    ...known,
+    makers,
+    owners: (known.owners ?? []).map((owner) => asAdopted(context, owner)),
+    named: (known.named ?? []).map((named) => asAdopted(context, named)),
+  };
+  const decision = decide(captured, existing, scenario, facts);
+  if (scenario.adoption === undefined) return decision;
+  if (existing.kind === 'PersistentVolumeClaim') {
+    const creators = [...facts.owners, ...(await statefulSetsOf(context, existing, signal))];
+    const hasOwnCreator = creators.some((creator) => isOurs(creator, scenario));
+    return decide(captured, existing, scenario, { ...facts, hasOwnCreator });
+  }
+  const needsUsage =
+    decision.kind === 'foreign' &&
+    reuseOf(captured, existing, scenario.adoption, { isPrepared: true }) !== undefined;
+  if (!needsUsage) return decision;
+  const isPrepared = !(await isUsedByOthers(context.cluster, captured.metadata.namespace, scenario, signal));
+  return decide(captured, existing, scenario, { ...facts, isPrepared });
+}
+
+/** Gives an object the label that the restore will give it, so that what it has created counts as the application's. */
+function asAdopted({ point, scenario }: DecisionContext, live: KubeObject): KubeObject {
+  const captured = point.object(objectKey(live));
+  const { adoption } = scenario;
+  if (captured === undefined || adoption === undefined || !mayAdopt(captured, live, adoption)) return live;
+  const labels = { ...live.metadata.labels, [SCENARIO_LABEL]: scenarioLabel(scenario) };
+  return { ...live, metadata: { ...live.metadata, labels } };
+}
+
+/** Returns the live StatefulSets of the point whose templates give a PVC its name. @throws KubeError */
+async function statefulSetsOf(
+  context: DecisionContext,
+  pvc: KubeObject,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const { cluster, point } = context;
+  const sets = point.manifest.objects
+    .flatMap(({ key }) => (key.startsWith('StatefulSet.apps/') ? (point.object(key) ?? []) : []))
+    .filter((set) => pvcPrefixes(set).includes(parsePvcName(pvc).place));
+  const live = await Promise.all(sets.map(({ metadata }) => cluster.get(STATEFUL_SETS, metadata, signal)));
+  return live.flatMap((set) => (set === undefined ? [] : [asAdopted(context, set)]));
 }
 
 export interface RestoreCandidate {

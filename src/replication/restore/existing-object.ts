@@ -2,8 +2,8 @@
  * Restores an object that already exists in the active region. A selective restore leaves it unchanged unless it was
  * requested by name. In that case its content is reverted to the recovery point, and nothing else is modified.
  */
-import { isDeepStrictEqual } from 'node:util';
-import { type Fields, isFields } from '../../api/fields.ts';
+
+import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
@@ -11,9 +11,9 @@ import type { PointManifest } from '../../domain/protection/point.ts';
 import { traitsOf } from '../../domain/volumes/methods.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { normalize } from '../objects/normalize.ts';
 import { dataElsewhere, pvcAlreadyExists, type RestoreBlocker, unchangeable } from './blockers.ts';
 import type { DesiredObject, RestoreContext } from './context.ts';
+import { contentOf, mergePatchTo } from './replacement-patch.ts';
 
 /** @param isNamed whether the object was requested by name. @throws KubeError */
 export async function restoreExisting(
@@ -54,27 +54,6 @@ export function isLeftover(
   if (options.returnsTo?.includes(namespace) !== true || deletionTimestamp !== undefined) return false;
   if (annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name) return false;
   return isOurs(labels?.[SCENARIO_LABEL] === undefined ? captured : existing, scenario);
-}
-
-/** Returns the user-specified content. Owners, finalizers and state annotations are specific to the region. */
-function contentOf(object: KubeObject): KubeObject {
-  const { metadata, ...content } = normalize(object);
-  const { name, labels = {}, annotations = {} } = metadata;
-  return { ...content, metadata: { name, labels, annotations } };
-}
-
-/** Returns the JSON merge patch (RFC 7396) that turns `from` into `to`; undefined if they are equal. */
-export function mergePatchTo(to: object, from: object): Fields | undefined {
-  const before = new Map(Object.entries(from));
-  const gone = [...before.keys()].filter((name) => !(name in to)).map((name) => [name, null] as const);
-  const changed = Object.entries(to).flatMap(([name, value]: [string, unknown]) => {
-    const had = before.get(name);
-    if (isDeepStrictEqual(had, value)) return [];
-    const change = isFields(value) && isFields(had) ? mergePatchTo(value, had) : value;
-    return [[name, change] as const];
-  });
-  const changes = [...gone, ...changed];
-  return changes.length === 0 ? undefined : Object.fromEntries(changes);
 }
 
 /** Explains why a recreated PVC would be empty even though the point has its data. */

@@ -15,7 +15,7 @@ import { completeNamespace } from './existing-namespace.ts';
 import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
 import { checkPrunedFields } from './pruned-fields.ts';
 import { awaitOperator } from './wait-for-operators.ts';
-import { complement, create, update } from './write.ts';
+import { complement, create, takeOver, update } from './write.ts';
 
 /** The maximum number of attempts when the object appears between the lookup and the create. */
 const MAX_ATTEMPTS = 3;
@@ -93,7 +93,7 @@ async function reconcileObject(
     if (unreadable !== undefined) return unreadable;
   }
   if (existing !== undefined && isLeftover(replay, captured, existing))
-    return restoreExisting(replay, desired, existing, existing.kind !== 'PersistentVolumeClaim', signal);
+    return takeOver(replay, desired, existing, signal);
   const decision = await decideInTarget(
     { cluster, point, scenario },
     key,
@@ -105,6 +105,8 @@ async function reconcileObject(
       return (await awaitOperator(replay, key, captured, signal)) ?? createIn(replay, desired, signal);
     case 'update':
       return update(replay, desired, decision.existing, signal);
+    case 'adopt':
+      return takeOver(replay, desired, decision.existing, signal);
     case 'complement':
       return complement(replay, desired, decision.existing, signal);
     case 'accept':

@@ -3,7 +3,12 @@
  * references to the uids in the target.
  */
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
-import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import {
+  RECOVERY_POINT_ANNOTATION,
+  SCENARIO_LABEL,
+  SOURCE_UID_ANNOTATION,
+  scenarioLabel,
+} from '../../api/ownership.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { normalize } from '../objects/normalize.ts';
@@ -32,16 +37,19 @@ export function prepare(
   const { ownerReferences: _, ...metadata } = plain.metadata;
   const ownerReferences: OwnerReference[] = [];
   const lostOwners: OwnerReference[] = [];
-  for (const { owner, uid } of owners) {
-    if (uid === undefined) lostOwners.push(owner);
-    else ownerReferences.push({ ...owner, uid });
+  for (const resolved of owners) {
+    if (resolved.uid === undefined) lostOwners.push(resolved.owner);
+    else ownerReferences.push({ ...resolved.owner, uid: resolved.uid });
   }
+  const { uid } = captured.metadata;
+  const { annotations } =
+    uid === undefined ? metadata : annotatedWith(metadata.annotations, SOURCE_UID_ANNOTATION, uid);
   const object = {
     ...plain,
     metadata: {
       ...metadata,
       labels: { ...metadata.labels, [SCENARIO_LABEL]: scenarioLabel(scenario) },
-      ...annotatedWith(metadata.annotations, RECOVERY_POINT_ANNOTATION, point.name),
+      ...annotatedWith(annotations, RECOVERY_POINT_ANNOTATION, point.name),
       ...(ownerReferences.length === 0 ? {} : { ownerReferences }),
     },
   };

@@ -3,9 +3,11 @@
  * The timeout depends on whether the operator shows any activity, so that a missing operator cannot keep the
  * application down.
  */
+
 import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../../domain/operator-managed.ts';
+import { isUnsealable } from '../../domain/secret-providers.ts';
 import { seconds } from '../../domain/time.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { fieldManagersOf, isUserManager } from '../objects/field-managers.ts';
@@ -34,7 +36,7 @@ export async function awaitOperator(
   const { cluster } = target;
   const type = await cluster.typeFor(owner, signal);
   const live = type && (await cluster.get(type, owner, signal));
-  if (live === undefined) return undefined;
+  if (live === undefined || isUnsealable(live)) return undefined;
   const timeout = isOperated(live, point.object(ownerKey))
     ? ACTIVE_OPERATOR_TIMEOUT
     : OPERATOR_STATUS_TIMEOUT;

@@ -1,13 +1,14 @@
 /**
- * The three ways to write an object to the target: create, update and complement.
+ * The ways to write an object to the target: create, update, take over and complement.
  *
  * A missing object is created by POST, not by server-side apply. Apply has no create-only mode, so it would silently
  * take over an object that was created since the lookup. A POST returns AlreadyExists instead, and ownership is
  * decided again. An owned object is force-applied with its uid as a precondition, so that a replacement with the same
  * name is rejected.
  */
+
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
-import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
@@ -20,6 +21,8 @@ import type { DesiredObject, RestoreContext } from './context.ts';
 import { addressNote, nodePortNote, withFreePorts } from './node-ports.ts';
 import { type Prepared, prepare, withDataNotes } from './prepare.ts';
 import { deleteForRecreate } from './recreate.ts';
+import { takeOverPatch } from './replacement-patch.ts';
+import { skipMissedRuns } from './run-once.ts';
 import type { Target } from './target.ts';
 
 /** @throws KubeError with code AlreadyExists if the object has appeared since the lookup */
@@ -54,12 +57,57 @@ export async function update(
   }
   await ownByApply(replay.target, desired.type, existing, signal, desired.captured);
   const object = withDataNotes(withLiveReplicas(plan.object, existing), existing);
-  try {
-    const options = { fieldManager: FIELD_MANAGER, force: true };
-    const changed = await withFreePorts(boundTo(object, existing), (candidate) =>
-      cluster.apply(candidate, options, signal),
+  const apply = (candidate: KubeObject): Promise<KubeObject> =>
+    cluster.apply(boundTo(candidate, existing), { fieldManager: FIELD_MANAGER, force: true }, signal);
+  return overwrite({ replay, desired, existing, plan }, () => withFreePorts(object, apply), signal);
+}
+
+/**
+ * Gives an object the point's content although others manage its fields: a leftover from the application's last run
+ * in this region, or a deployer's copy. A PVC is only labelled, because the `clear` step replaces those that get data.
+ * @throws KubeError
+ */
+export async function takeOver(
+  replay: RestoreContext,
+  desired: DesiredObject,
+  existing: KubeObject,
+  signal: AbortSignal,
+): Promise<ApplyOutcome> {
+  const { target, scenario } = replay;
+  const patch = (body: object): Promise<KubeObject> =>
+    target.cluster.mergePatch(desired.type, existing.metadata, body, signal);
+  if (existing.kind === 'PersistentVolumeClaim') {
+    const metadata = { uid: existing.metadata.uid, labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) } };
+    const object = isOurs(existing, scenario) ? existing : await patch({ metadata });
+    target.owners.learn(object);
+    return { kind: 'applied', object };
+  }
+  const plan = await prepared(replay, desired, existing, signal);
+  const write = async (): Promise<KubeObject> => {
+    const patched = await withFreePorts(plan.object, (candidate) =>
+      patch(takeOverPatch(candidate, existing)),
     );
-    return applied(replay, desired, changed, plan);
+    return withOwners(target, desired.type, patched, plan.object, signal);
+  };
+  return overwrite({ replay, desired, existing, plan }, write, signal);
+}
+
+interface Overwriting {
+  readonly replay: RestoreContext;
+  readonly desired: DesiredObject;
+  readonly existing: KubeObject;
+  readonly plan: Prepared & Partial<PreparedPvc>;
+}
+
+/** Runs a write to an existing object, and recreates the object if allowed and necessary. @throws KubeError */
+async function overwrite(
+  { replay, desired, existing, plan }: Overwriting,
+  write: () => Promise<KubeObject>,
+  signal: AbortSignal,
+): Promise<ApplyOutcome> {
+  await skipMissedRuns(replay.target.cluster, existing, plan.object, signal);
+  try {
+    return await applied(replay, desired, await write(), plan);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.unchangeable.length === 0) throw error;
     const fields = error.unchangeable;

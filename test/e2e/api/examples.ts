@@ -29,10 +29,11 @@ export async function documentedExamples(): Promise<readonly Example[]> {
 
 /**
  * Returns every manifest in examples/, so that a mistyped API group is not skipped.
+ * The manifests for Flux and Argo CD are applied by the tests in test/e2e/gitops instead.
  * @throws YAMLException if a file is not valid YAML
  */
 export async function exampleFiles(): Promise<readonly Example[]> {
-  const files = await filesIn('examples', '.yaml');
+  const files = (await filesIn('examples', '.yaml')).filter((file) => !/\/(flux|argo-cd)\//.test(file));
   const examples = await Promise.all(files.map(async (file) => parseExamples(file, await read(file))));
   return examples.flat();
 }

@@ -107,6 +107,8 @@ export const placement: Whole<Placement> = {
   left: side('eu-west'),
   closedAt: time,
   settled: true,
+  standby: true,
+  movedBy: ['go'],
 };
 export const attemptedPlacement: Whole<AttemptedPlacement> = {
   epoch: 6,
@@ -123,5 +125,6 @@ export const move: Whole<MovePlan> = {
   planned: true,
   closable: true,
   returns: true,
+  fenced: true,
   unsettledSince: time,
 };

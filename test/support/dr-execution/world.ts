@@ -11,6 +11,7 @@ import { onAbort } from '../../../src/kube/deadline.ts';
 import type { ApplyOutcome } from '../../../src/replication/apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../../src/replication/engine.ts';
 import type { KeptPoint } from '../../../src/replication/kept-points.ts';
+import type { Store } from '../../../src/store/store.ts';
 import { manifestOf } from '../execution/manifest.ts';
 import { partialEngine } from '../partial-engine.ts';
 import { partialCluster } from '../region.ts';
@@ -116,6 +117,19 @@ export function clockOf(step = 0): Clock {
 }
 
 const ignore = (): void => undefined;
+/** A store without reports of earlier executions. */
+const EMPTY_STORE: Store = {
+  location: 'file:///points',
+  list: async () => [],
+  get: unexpected,
+  getRange: unexpected,
+  put: unexpected,
+  putStream: unexpected,
+  create: unexpected,
+  copy: unexpected,
+  remove: unexpected,
+};
+
 export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => ({
   objective: untouchable,
   accessPolicy: OPEN_TO_ALL,
@@ -123,7 +137,7 @@ export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => (
   engine: () => engineOf({}),
   storePlace: ({ replication: { store } }) =>
     store.s3 === undefined ? { filesystem: store.filesystem ?? { path: '/points' } } : { s3: store.s3 },
-  store: unexpected,
+  store: () => EMPTY_STORE,
   announcer: { announce: unexpected },
   authority: { ask: unexpected, claims: unexpected },
   resolveHost: unexpected,

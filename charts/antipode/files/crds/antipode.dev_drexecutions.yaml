@@ -1034,6 +1034,9 @@ spec:
                         returns:
                           description: The application ran in the target region before, so its leftover objects are replaced.
                           type: boolean
+                        fenced:
+                          description: The target region was fenced for this application, so the objects there are the application's own.
+                          type: boolean
                         departure:
                           description: The recovery point with which the application left a region. It identifies the objects that remain there.
                           type: object
@@ -1610,6 +1613,8 @@ spec:
                           - Report
                           - Withdraw
                           - Reopen
+                          - Suspend
+                          - Resume
                       phase:
                         description: Step phase.
                         type: string
@@ -1911,3 +1916,5 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+              default:
+                observedGeneration: -1

@@ -77,6 +77,9 @@ spec:
             - rule: size(self.spec.resources.namespaces) > 0 || self.spec.suspend
               message: name at least one namespace
               fieldPath: .spec.resources.namespaces
+            - rule: '!has(self.spec.gitOps) || !has(self.spec.gitOps.fenceStandby) || !self.spec.gitOps.fenceStandby || self.spec.replication.standby != ''Warm'''
+              message: 'a fenced region holds no warm standby: remove gitOps.fenceStandby or replication.standby'
+              fieldPath: .spec.gitOps.fenceStandby
             - rule: size(self.metadata.name) <= 52
               message: 'metadata.name must be 52 characters or shorter: execution and recovery point names are derived from it'
           properties:
@@ -1649,6 +1652,23 @@ spec:
                       description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                       default: false
                       type: boolean
+                gitOps:
+                  description: Settings for applications that Flux, Argo CD or Helm deploy to both regions.
+                  type: object
+                  properties:
+                    adopt:
+                      description: 'Which existing objects in the target region are the application''s own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.'
+                      type: string
+                      enum:
+                        - Identical
+                        - Tracked
+                        - All
+                    suspend:
+                      description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
+                      type: boolean
+                    fenceStandby:
+                      description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
+                      type: boolean
                 notify:
                   description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.
                   type: array
@@ -2215,6 +2235,19 @@ spec:
                     settled:
                       description: The previous region's unreplicated changes have been recorded.
                       type: boolean
+                    standby:
+                      description: The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.
+                      type: boolean
+                    movedBy:
+                      description: Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
                     reversed:
                       description: Present while replication is reversed.
                       type: object
@@ -3713,6 +3746,23 @@ spec:
                         withoutIsolation:
                           description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                           type: boolean
+                    gitOps:
+                      description: Settings for applications that Flux, Argo CD or Helm deploy to both regions.
+                      type: object
+                      properties:
+                        adopt:
+                          description: 'Which existing objects in the target region are the application''s own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.'
+                          type: string
+                          enum:
+                            - Identical
+                            - Tracked
+                            - All
+                        suspend:
+                          description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
+                          type: boolean
+                        fenceStandby:
+                          description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
+                          type: boolean
                     notify:
                       description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.
                       type: array
@@ -4653,6 +4703,7 @@ spec:
                               - StoreInSourceRegion
                               - Unplannable
                               - RecoveryRefuses
+                              - DeployerInterferes
                               - RecoveryTooSmall
                               - RTOTooShort
                               - RPOTooShort
@@ -4827,3 +4878,5 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+              default:
+                observedGeneration: -1

@@ -11,7 +11,7 @@ export const drExecutionReasons = {
   OneExecutionAtATime: 'Another execution is running for the scenario. Nothing was changed.',
   AlreadyFailedOver:
     'The application already runs in the recovery region, and restoring over it would lose changes. Nothing was changed.',
-  AlreadyRun: 'A DRExecution with this name has already moved the scenario. Nothing was changed.',
+  AlreadyRun: 'A DRExecution with this name has already run for the scenario. Nothing was changed.',
   RunsElsewhere:
     'The application is not active in the region that this execution would leave. Nothing was changed.',
   NotClosable: 'A Switchover or Failback requires permission to fence both regions. Nothing was changed.',

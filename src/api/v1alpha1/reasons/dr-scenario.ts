@@ -1,6 +1,10 @@
 /** Reasons on DRScenario conditions and Events; docs/reference/reasons.md is generated from this. */
 
 export const drScenarioReasons = {
+  // Ready, Reconciling and Stalled. They also use the reasons of the condition that they summarise.
+  Protected: 'The spec is in effect, and the phase is Protected.',
+  Progressing: 'Antipode is validating the spec, taking the first recovery point or moving the application.',
+  AtRisk: 'The phase is AtRisk although the newest recovery point meets the RPO.',
   // Accepted
   SpecAccepted: 'The spec is valid and in effect.',
   InvalidSpec: 'A spec field is invalid. The last accepted spec stays in effect.',
@@ -60,6 +64,8 @@ export const drScenarioReasons = {
   RTOTooShort: 'The measured recovery time exceeds the RTO. The message names the slowest steps.',
   RecoveryRefuses:
     'The recovery cluster would reject an object or is missing a dependency. The message names it and the fix.',
+  DeployerInterferes:
+    'Flux or Argo CD in the recovery cluster would undo a failover. The message gives the setting that prevents it.',
   RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
   CapacityUnknown:
     'The dry run passed, but the recovery cluster has no nodes. Only a DR test shows whether its autoscaler adds enough.',

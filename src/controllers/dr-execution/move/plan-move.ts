@@ -7,7 +7,9 @@ import { MAX_EARLIER_REGIONS } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
 import { membersOf, selectsAll, sideOf } from '../../../domain/fencing/pod-membership.ts';
+import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
+import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import type { AdmissionWorld } from '../gather-admission.ts';
 
@@ -46,8 +48,19 @@ export function planMove(
     (unfinished === undefined
       ? unfenced.some(({ region }) => region === target)
       : unfinished.plan.pointDigest !== point.digest);
+  // A deployer may have created PVCs in the target. Only a fence keeps it from recreating them while they are replaced.
+  const adoptsPvcs =
+    closable === true &&
+    placement?.active.region !== target &&
+    adoptionPolicyOf(spec) !== 'Identical' &&
+    point.manifest.volumes?.some(isCopied) === true;
   const clears =
-    !resumes && (left !== undefined || isFencedOut || isAbandoned || (isPlanned && unfinished !== undefined));
+    !resumes &&
+    (left !== undefined ||
+      isFencedOut ||
+      isAbandoned ||
+      adoptsPvcs ||
+      (isPlanned && unfinished !== undefined));
   const { departure } = (resumes ? earlier : left) ?? {};
   const { namespaces } = spec.resources;
   const { retiredRegions = [] } = spec.failover;
@@ -67,6 +80,7 @@ export function planMove(
     ...(isPlanned && { planned: true }),
     ...(fenceOf(spec.source.region)?.closable === true && { closable: true }),
     ...((clears || resumes) && { returns: true }),
+    ...((resumes ? earlier.fenced : left) && { fenced: true }),
     ...(departure && { departure }),
     ...(reversed && { reversed }),
   };

@@ -1,11 +1,22 @@
 /** The clear step. It removes the leftovers of the application's earlier run from a region that is still fenced. */
+
 import { parseRefKey } from '../../../api/object.ts';
 import { counted } from '../../../domain/counted.ts';
+import { isServiceOrWorkload } from '../../../domain/execution/conflicts.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { clearingFor, clear as clearRegion } from '../../../fencing/divergence/clear-leftovers.ts';
+import {
+  type Clearing,
+  clearingFor,
+  clear as clearRegion,
+} from '../../../fencing/divergence/clear-leftovers.ts';
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
-import { liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
+import { adopt, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
+import { stopStrayWorkloads } from '../../../fencing/divergence/stray-workloads.ts';
 import { fenceRegion } from '../../../fencing/fence.ts';
+import { MAX_FENCING_REQUESTS } from '../../../fencing/requests.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
+import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
@@ -13,13 +24,49 @@ import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unappl
 export const clear = fenceStep({
   side: 'to',
   stage: 'before',
-  work: async (fence, context, signal) => {
-    const fenced = await fenceRegion(fence, fence.placement, fence.side, signal);
-    return fenced.kind === 'done'
-      ? inRegion(context, signal, (restoring) => clearLeftovers(fence, restoring, signal))
-      : fenced;
-  },
+  work: (fence, context, signal) =>
+    inRegion(context, signal, async (restoring) => {
+      const inUse = await namespacesInUse(restoring, signal);
+      const side = { ...fence.side, namespaces: fence.side.namespaces.filter((name) => !inUse.has(name)) };
+      if (side.namespaces.length === 0)
+        return {
+          kind: 'done',
+          message: `nothing is cleared in ${side.region}, because another application runs there`,
+        };
+      const fenced = await fenceRegion(fence, fence.placement, side, signal);
+      return fenced.kind === 'done' ? clearLeftovers({ ...fence, side }, restoring, signal) : fenced;
+    }),
 });
+
+/** In a region that was not fenced before, a conflicting workload is another application's, and must keep running. */
+async function namespacesInUse(
+  { world: { plan, steps }, engine, point, identity, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
+  const hasConflicts = steps.some(({ kind, phase }) => kind === 'Restore' && phase !== 'Pending');
+  if (plan.move?.fenced === true || !hasConflicts) return new Set();
+  const conflicts = (await engine.preflight(point, identity, target, signal)).flatMap((outcome) =>
+    outcome.kind === 'foreign' ? (point.object(outcome.key) ?? []) : [],
+  );
+  return new Set(conflicts.filter(isServiceOrWorkload).flatMap(({ metadata }) => metadata.namespace ?? []));
+}
+
+/** Labels the objects that a deployer has created and that are to be stopped or replaced. @throws KubeError */
+async function adoptDeployed(
+  fence: FenceContext,
+  { replaced, stopped, removed }: Clearing,
+  { point, identity, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const context = { cluster: target, point, scenario: identity };
+  const live = await liveObjects(target, [...replaced, ...stopped, ...removed], signal);
+  const keys = await inParallel(live, MAX_FENCING_REQUESTS, async ({ key, type, object: existing }) => {
+    const captured = point.object(key);
+    const decision = captured && (await decideInTarget(context, key, { captured, existing, type }, signal));
+    return decision?.kind === 'adopt' ? [key] : [];
+  });
+  await adopt(fence, keys.flat(), signal);
+}
 
 /** @throws KubeError */
 async function clearLeftovers(
@@ -31,6 +78,7 @@ async function clearLeftovers(
   const { namespaces } = fence.side;
   const clearing = clearingFor(point, cache.returning?.departed, namespaces);
   const until = keptUntil(world.acceptedSpec, deps.clock.now());
+  await adoptDeployed(fence, clearing, context, signal);
   const awaited = await clearRegion(fence, clearing, { point: point.manifest.name, until }, signal);
   if (awaited.length > 0) return { kind: 'waiting', message: joinMessages(awaited) };
   // Restore the PVCs now. Once the region is unfenced, a controller would recreate a missing PVC empty.
@@ -52,7 +100,13 @@ async function clearLeftovers(
   if (transient.length > 0)
     return { kind: 'blocked', message: joinMessages(transient.map(describeUnapplied)) };
   const stale = await liveObjects(target, clearing.stale, signal);
+  // Like the PVCs, finished Jobs must exist before the region is unfenced, or a deployer would run them.
+  const existing = liveNamespaces.map(({ object }) => object.metadata.name);
   const notes = [
+    ...(fence.move.fenced === true
+      ? await stopStrayWorkloads(fence, fence.side, point.manifest, signal)
+      : []),
+    ...(await restoreFinishedJobs({ cluster: target, point, scenario: identity }, existing, signal)),
     ...stale.map(
       ({ key }) =>
         `${key} keeps its old data in ${target.name} because the recovery point has no data for it`,

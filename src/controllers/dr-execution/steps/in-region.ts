@@ -1,22 +1,24 @@
 /** Provides the cluster and the transformed recovery point to the steps that act on the recovery region. */
+
 import { drTestIdentity } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { RestoreOptions } from '../../../replication/apply-outcome.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
-import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import type { RestoringScenario } from '../../../replication/scenario.ts';
 import type { Cache } from '../deps.ts';
-import type { RunningWorld } from '../gather.ts';
+import type { ActWorld, RunningWorld } from '../gather.ts';
 import { engineFor, openPoint } from '../open-point.ts';
 import type { PassReader } from '../pass-reader.ts';
 import type { StepContext } from './step.ts';
 
 export interface RestoreContext extends StepContext {
   readonly engine: Engine;
-  readonly identity: ScenarioIdentity;
+  readonly identity: RestoringScenario;
   readonly target: Cluster;
   /** The cached reader for the target. */
   readonly reader: PassReader;
@@ -60,10 +62,16 @@ export async function inRegion(
   });
 }
 
-const identityOf = ({ execution, plan }: RunningWorld): ScenarioIdentity =>
-  plan.drill === undefined
-    ? { namespace: execution.namespace, name: execution.spec.scenario, uid: plan.scenarioUid }
-    : drTestIdentity(plan.drill.id);
+function identityOf({
+  execution,
+  plan: { drill, move, scenarioUid },
+  acceptedSpec,
+}: ActWorld): RestoringScenario {
+  if (drill !== undefined) return drTestIdentity(drill.id);
+  const adoption =
+    move && adoptionOf(acceptedSpec, { replacesPvcs: move.returns === true, fenced: move.fenced && move.to });
+  return { namespace: execution.namespace, name: execution.spec.scenario, uid: scenarioUid, adoption };
+}
 
 /** Compiles the rules once per process. @throws InvalidRulesError if another operator version froze the plan */
 function rulesOf({ readiness = [] }: RunningWorld['plan'], cache: Cache): readonly CompiledReadiness[] {

@@ -9,6 +9,7 @@ import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
+import { deployerFindings } from '../../../gitops/find-deployers.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
 import { StoreError } from '../../../store/store.ts';
 import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-capacity.ts';
@@ -38,7 +39,8 @@ export async function checkMovePreflight(
       message: `dry run in ${target.name}: ${progress.done} of ${progress.total} objects`,
     };
   const capacity = await checkRecoveryCapacity(point, progress, target, signal);
-  const problems = [...progress.findings.filter(blocksMove(context)), ...capacity.findings].map(
+  const deployers = await deployerFindings(point, world.acceptedSpec, target, signal);
+  const problems = [...progress.findings.filter(blocksMove(context)), ...deployers, ...capacity.findings].map(
     describeFinding,
   );
   if (problems.length === 0) return undefined;

@@ -6,6 +6,7 @@ import { type DrTestSandbox, isolate } from '../../../dr-test/isolate.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
+import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { getOne } from '../../../replication/volumes/kinds.ts';
 import type { RestoreContext } from './in-region.ts';
 import { describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
@@ -32,9 +33,14 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
     };
   const isolationNote =
     sandbox.probeImage === undefined ? 'their isolation was not checked' : 'their isolation is verified';
-  const notes = isDrTestPoint(point)
-    ? await describeMissingClasses([...point.omitted.keys()], target, signal)
-    : [];
+  const notes = [
+    ...(isDrTestPoint(point) ? await describeMissingClasses([...point.omitted.keys()], target, signal) : []),
+    ...(await restoreFinishedJobs(
+      { cluster: target, point, scenario: identity },
+      [...sandbox.namespaces.keys()],
+      signal,
+    )),
+  ];
   return {
     kind: 'done',
     message: `${sandbox.namespaces.size} namespaces are ready, and ${isolationNote}`,

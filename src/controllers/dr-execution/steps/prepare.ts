@@ -11,11 +11,14 @@ import {
 } from '../../../domain/execution/conflicts.ts';
 import { isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { minutes, toRfc3339 } from '../../../domain/time.ts';
+import { deployerFindings } from '../../../gitops/find-deployers.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkMovePreflight } from './move-preflight.ts';
 import { prepareDrTest } from './prepare-dr-test.ts';
+import { recordOverwritten } from './record-overwritten.ts';
 import type { StepActions } from './step.ts';
 import { stopEarlierCopies } from './stop-earlier-copies.ts';
 import { describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
@@ -40,7 +43,17 @@ async function prepareRegion(context: RestoreContext, signal: AbortSignal): Prom
   if (result.kind !== 'done') return result;
   const isChecked = context.world.plan.move?.planned === true && result.conflicts === undefined;
   const obstacle = isChecked ? await checkMovePreflight(context, signal) : undefined;
-  return obstacle ?? { ...result, notes: [...notes, ...(result.notes ?? [])] };
+  if (obstacle !== undefined) return obstacle;
+  const { point, world, target } = context;
+  const deployers =
+    world.plan.move === undefined || isChecked
+      ? []
+      : await deployerFindings(point, world.acceptedSpec, target, signal);
+  const overwritten = await recordOverwritten(context, result.conflicts, signal);
+  return {
+    ...result,
+    notes: [...deployers.map(describeFinding), ...notes, ...overwritten, ...(result.notes ?? [])],
+  };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The restore step. It applies one unit to the recovery cluster and waits until the unit is ready. */
+
 import { at } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
@@ -7,10 +8,12 @@ import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
+import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import { isParked, unpark } from '../../../fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
+import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import type { Cache } from '../deps.ts';
 import { afterRestore } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
@@ -64,9 +67,13 @@ async function applyUnit(
     { target: context.reader.cluster, rules: context.rules, manifest: point.manifest },
     signal,
   );
-  const notes = applied.flatMap(({ object, note }) =>
-    note === undefined ? [] : [`${objectKey(object)}: ${note}`],
+  const namespaces = applied.flatMap(({ object }) =>
+    object.kind === 'Namespace' ? [object.metadata.name] : [],
   );
+  const notes = [
+    ...applied.flatMap(({ object, note }) => (note === undefined ? [] : [`${objectKey(object)}: ${note}`])),
+    ...(await restoreFinishedJobs({ cluster: target, point, scenario: identity }, namespaces, signal)),
+  ];
   const states = await withVolumeData(
     started.map((object, index) =>
       evaluateObject(
@@ -81,6 +88,7 @@ async function applyUnit(
   );
   const observation = conclude(unit, states, cache);
   if (observation.kind === 'failed') return observation;
+  if (observation.kind === 'done') notes.push(...(observation.notes ?? []));
   const withNotes = notes.length === 0 ? {} : { notes };
   return {
     kind: observation.kind === 'waiting' ? 'applied' : 'done',
@@ -172,6 +180,8 @@ interface ObjectState {
   readonly state: Readiness;
   /** Shown after the name of an object that matches its readiness baseline but not its spec. */
   readonly remark?: string;
+  /** Whether the remark also belongs in the report. */
+  readonly needsAttention?: true;
 }
 
 function evaluateObject(
@@ -184,6 +194,13 @@ function evaluateObject(
   const { state, remark } = compareWithBaseline(stood, readinessOf(object, readiness), object);
   if (state.kind === 'progressing' && hasNoRunningOperator(object, age, point))
     return { key, state: { kind: 'ready' }, remark: NO_OPERATOR_REMARK };
+  if (state.kind !== 'ready' && mayUseCopiedSecrets(object, age, point))
+    return {
+      key,
+      state: { kind: 'ready' },
+      remark: `is not ready (${state.message}), so the application uses the Secrets from the recovery point`,
+      needsAttention: true,
+    };
   const remarks = [remark, ran?.note].filter((text) => text !== undefined);
   return { key, state, ...(remarks.length === 0 ? {} : { remark: remarks.join('; ') }) };
 }
@@ -205,7 +222,14 @@ function conclude(
   );
   if (unready.length === 0) {
     const remarks = states.flatMap(({ key, remark }) => (remark === undefined ? [] : [`${key} ${remark}`]));
-    return { kind: 'done', message: remarks.length === 0 ? 'ready' : joinMessages(remarks) };
+    const notes = states.flatMap(({ key, remark, needsAttention }) =>
+      needsAttention ? [`${key} ${remark}`] : [],
+    );
+    return {
+      kind: 'done',
+      message: remarks.length === 0 ? 'ready' : joinMessages(remarks),
+      ...(notes.length > 0 && { notes }),
+    };
   }
   const permanent = unready.filter(({ state }) => state.kind === 'failed');
   const shown = (permanent.length > 0 ? permanent : unready).map(

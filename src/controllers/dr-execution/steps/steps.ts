@@ -4,6 +4,7 @@ import { capture } from './capture.ts';
 import { check } from './check.ts';
 import { cleanup } from './cleanup.ts';
 import { clear } from './clear.ts';
+import { resume, suspend } from './deployers.ts';
 import { dns } from './dns.ts';
 import { close, open, reopen, withdraw } from './fencing.ts';
 import { prepare } from './prepare.ts';
@@ -13,6 +14,8 @@ import type { StepActions } from './step.ts';
 
 export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Prepare: prepare,
+  Suspend: suspend,
+  Resume: resume,
   Close: close,
   Capture: capture,
   Clear: clear,

@@ -3,6 +3,7 @@
  * takes a few seconds. The check repeats when the captured content or the spec changes, and every ten minutes. If it
  * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
  */
+
 import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
@@ -10,6 +11,7 @@ import type { RegionNames } from '../../../domain/feasibility/missing-dependenci
 import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { between, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import { deployerFindings } from '../../../gitops/find-deployers.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
@@ -28,6 +30,8 @@ export interface FeasibilityCache {
   /** The newest point that the result applies to. */
   readonly point: string;
   readonly generation: number;
+  /** Whether the recovery region was fenced, which decides whose its objects are. */
+  readonly isFenced?: boolean;
   /** Identifies the point's content. Most points differ from the previous one only in their timestamp. */
   readonly fingerprint: string | undefined;
   /** Undefined when the point could not be read. */
@@ -89,14 +93,21 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
   const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);
   if (cache === undefined || age === undefined) return true;
   if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
-  if (cache.generation !== request.generation) return true;
+  if (!hasSameRules(cache, request)) return true;
   const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
   return age >= (isSame ? REFRESH_INTERVAL : MIN_INTERVAL);
 }
 
+const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
+
+const hasSameRules = (
+  { generation, isFenced = false }: FeasibilityCache,
+  request: FeasibilityRequest,
+): boolean => generation === request.generation && isFenced === isFencedIn(request);
+
 /** A started check is finished even if a newer point exists, or a busy source would never get a result. */
-const checkInProgress = ({ generation }: FeasibilityRequest, cache: FeasibilityCache | undefined) =>
-  cache?.generation === generation ? cache.inProgress : undefined;
+const checkInProgress = (request: FeasibilityRequest, cache: FeasibilityCache | undefined) =>
+  cache !== undefined && hasSameRules(cache, request) ? cache.inProgress : undefined;
 
 /**
  * Opens the point to check. This is outside the pass deadline, which is meant for the recovery cluster, because the
@@ -130,12 +141,13 @@ async function runPass(
   const engine = deps.engine(spec);
   const before = checkInProgress(request, cache);
   const fingerprint = fingerprintOf(opened.captured);
-  if (cache !== undefined && isResultCurrent(cache, generation, fingerprint, deps.clock.tick()))
+  if (cache !== undefined && isResultCurrent(cache, request, fingerprint, deps.clock.tick()))
     return { ...cache, point: request.point };
   const { units, edges } = opened.manifest;
   const target = connect(request, deps);
   const current = {
     generation,
+    isFenced: isFencedIn(request),
     point: opened.manifest.name,
     fingerprint,
     graph: { units, edges },
@@ -171,6 +183,7 @@ async function runPass(
     findings: [
       ...transformFindings(opened),
       ...withUnits(rehearsal.findings, checkable, region),
+      ...(await deployerFindings(checkable, spec, target.cluster, signal)),
       ...capacity.findings,
     ],
   };
@@ -191,13 +204,13 @@ function transformFindings({ failures }: TransformedPoint): readonly Finding[] {
 /** A point whose capture this process did not observe may still have the content that was already checked. */
 function isResultCurrent(
   cache: FeasibilityCache,
-  generation: number,
+  request: FeasibilityRequest,
   fingerprint: string,
   now: Tick,
 ): boolean {
   const { checkedAt, answer: last } = cache;
   const isFresh = checkedAt !== undefined && between(checkedAt, now) < REFRESH_INTERVAL;
-  const isSame = cache.generation === generation && cache.fingerprint === fingerprint;
+  const isSame = hasSameRules(cache, request) && cache.fingerprint === fingerprint;
   return isFresh && isSame && last.kind === 'rehearsed';
 }
 

@@ -2,17 +2,18 @@
 
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
-import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import type { RestoringScenario } from '../../../replication/scenario.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
-import { isAwaitingFence } from '../fencing/view.ts';
+import { isAwaitingFence, isPreviousRegion } from '../fencing/view.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 
 /** The recovery point and spec to check. Rebuilt on every reconcile of the scenario. */
 export interface FeasibilityRequest {
-  readonly scenario: ScenarioIdentity;
+  readonly scenario: RestoringScenario;
   /** Refers to the store that holds the point. */
   readonly spec: DRScenarioSpec;
   readonly generation: number;
@@ -42,8 +43,11 @@ export function feasibilityRequestOf(
   const { region } = effectiveSpec.recovery;
   const recovery = inputs.regions.get(region);
   const isDown = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
+  const fenced = isPreviousRegion(status, region) ? status.placement?.left : undefined;
+  const replacesPvcs =
+    status.gates?.some((gate) => gate.region === region && gate.closable === true) === true;
   return {
-    scenario: identityOf(inputs),
+    scenario: { ...identityOf(inputs), adoption: adoptionOf(effectiveSpec, { replacesPvcs, fenced }) },
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,
     generation: acceptedGeneration ?? 0,

@@ -1,15 +1,19 @@
 /** The stages after a move: reversing replication, and settling the previous region once it is fenced. */
 
+import type { KubeObject } from '../../../api/object.ts';
 import { isOurs, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import { type DivergenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement } from '../../../api/v1alpha1/placement.ts';
 import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
+import { describeTracker, trackerOf } from '../../../domain/gitops/tracking.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { fromRfc3339 } from '../../../domain/time.ts';
 import { removeExpired } from '../../../fencing/divergence/divergence.ts';
 import { releaseVolumes } from '../../../fencing/divergence/kept-volumes.ts';
 import { keysIn, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import type { FenceTarget } from '../../../fencing/fence.ts';
+import { resumeDeployers } from '../../../gitops/suspend.ts';
 import { describeError } from '../../../kube/log.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { openDeparture } from '../../departure-point.ts';
@@ -29,6 +33,7 @@ export async function settlePlacement(
   const [inActive, inPrevious] = [observations.get(active.region), left && observations.get(left.region)];
   if (left === undefined || inPrevious === undefined || inActive === undefined || settled === true)
     return { placement };
+  if (spec.gitOps?.suspend === true) await resumeDeployers(inPrevious.place, 'ApplicationLeaves', signal);
   const region = { scenario, spec, placement, left, place: inPrevious.place, active: inActive.place.cluster };
   return {
     placement: { ...placement, settled: true },
@@ -75,7 +80,16 @@ async function preexistingObjects(
   const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), place.cluster, deps, signal);
   const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
   const isOlder = (time = '') => (fromRfc3339(time) ?? 0) < (fromRfc3339(startedAt) ?? 0);
+  // A deployer may be a release ahead of the recovery point. What it has added belongs to the application too.
+  const trackers = new Set(
+    restored?.manifest.objects.flatMap(({ key }) => trackerNames(restored.object(key))),
+  );
+  const isDeployed = (object: KubeObject): boolean =>
+    object.metadata.labels?.[SCENARIO_LABEL] === undefined &&
+    (active.members === undefined ||
+      (adoptionPolicyOf(spec) !== 'Identical' && trackerNames(object).some((name) => trackers.has(name))));
   const strangers = (await liveObjects(place.cluster, others, signal))
+    .filter(({ object }) => !isDeployed(object))
     .filter(({ object }) => !isOurs(object, scenario))
     .filter(
       ({ object: { metadata } }) =>
@@ -86,6 +100,11 @@ async function preexistingObjects(
   throw new InvalidRulesError(
     `the scenario's namespaces in ${active.region} contain more than ${MAX_MEMBERS} objects that do not belong to it. Select its own objects with spec.resources.labelSelector`,
   );
+}
+
+function trackerNames(object: KubeObject | undefined): readonly string[] {
+  const tracker = object && trackerOf(object);
+  return tracker === undefined ? [] : [describeTracker(tracker)];
 }
 
 /** Removes the data kept for `failover.keepDivergence` once it expires. A failure is logged and retried in an hour. */

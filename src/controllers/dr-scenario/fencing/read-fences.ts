@@ -2,7 +2,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
-import { newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
+import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
 import { type Clock, seconds } from '../../../domain/time.ts';
 import { type FenceTarget, readFence } from '../../../fencing/fence.ts';
 import type { FencePermissionCheck } from '../../../fencing/rbac.ts';
@@ -91,4 +91,14 @@ export function newestPlacement(
     ...ended,
   ]);
   return requestedPlacement(request.requestedRegion, [known, request.targetPlacement, ...gates]) ?? known;
+}
+/** Records the earlier moves in the placement, and so in the fences, where they outlive the scenario and its cluster. */
+export function withMoveHistory(
+  placement: Placement,
+  request: FencingRequest,
+  observations: ReadonlyMap<string, FenceObservation>,
+): Placement {
+  const inFences = [...observations.values()].map(({ gate }) => gate?.movedBy);
+  const movedBy = mergedMoves([...inFences, placement.movedBy, request.movedBy]);
+  return movedBy === undefined ? placement : { ...placement, movedBy };
 }

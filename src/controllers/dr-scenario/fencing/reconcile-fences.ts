@@ -22,9 +22,16 @@ import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { reverseIfDue, settlePlacement } from './after-fencing.ts';
-import { type FencingDeps, newestPlacement, type ObservedFence, readFences } from './read-fences.ts';
+import {
+  type FencingDeps,
+  newestPlacement,
+  type ObservedFence,
+  readFences,
+  withMoveHistory,
+} from './read-fences.ts';
 import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
 import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
+import { liftStandbyFence, withStandbyFence } from './standby-fence.ts';
 
 type Facts = Omit<FencingFacts, 'observations'> & {
   readonly observations: ReadonlyMap<string, ObservedFence>;
@@ -62,9 +69,19 @@ export async function reconcileFences(
         `${active} was fenced by an execution whose result is unknown to this operator`,
       ),
     });
-  if (placement === undefined) return toResult({ placement, condition: undefined });
-  const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
   try {
+    if (placement !== undefined && (await liftStandbyFence(request, placement, observations, signal))) {
+      const lifted = toResult({ placement: undefined, condition: undefined });
+      return {
+        ...lifted,
+        gates: lifted.gates.map(({ region, closable }) => ({ region, closable })),
+        liftedEpoch: placement.epoch,
+      };
+    }
+    placement = await withStandbyFence(request, placement, observations, deps, signal);
+    if (placement === undefined) return toResult({ placement, condition: undefined });
+    const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
+    placement = withMoveHistory(placement, request, observations);
     placement = await withCurrentMembers(request, placement, deps, signal);
     placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));

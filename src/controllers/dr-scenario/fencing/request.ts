@@ -8,6 +8,7 @@ import { fenceAccessProblem } from '../../../domain/access.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
@@ -32,7 +33,9 @@ export interface FencingRequest {
   readonly targetPlacement: Placement | undefined;
   /** The active region that an administrator set by annotation. */
   readonly requestedRegion: string | undefined;
-  /** The newest recovery point of the active region. Set only if the fence lists its members, which may have changed. */
+  /** The executions that the status lists as having moved the application. */
+  readonly movedBy?: readonly string[] | undefined;
+  /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
   readonly point?: string | undefined;
 }
 
@@ -52,6 +55,8 @@ export interface FencingResult {
   /** The run ended with an error, which `fence` describes. */
   readonly hasFailed?: boolean;
   readonly divergence?: DivergenceStatus | undefined;
+  /** The epoch of a standby placement whose fences this run has removed. */
+  readonly liftedEpoch?: number;
 }
 
 /** @returns undefined without a spec, or while a move is running and controls the fences itself */
@@ -67,7 +72,9 @@ export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undef
   const { namespaces } = spec.resources;
   const { retiredRegions = [] } = spec.failover;
   const { attemptedPlacement, recoveryPoint } = parsed.status;
-  const isReplicated = effectiveSpec(parsed.status)?.source.region === placement?.active.region;
+  const activeRegion = placement?.active.region ?? parsed.status.activeRegion;
+  const isReplicated = effectiveSpec(parsed.status)?.source.region === activeRegion;
+  const needsObjects = placement?.left?.members !== undefined || needsStandbyFence(spec, placement);
   const sides = [
     ...[...(placement?.earlier ?? []), ...(placement?.left === undefined ? [] : [placement.left])].filter(
       ({ region }) => !retiredRegions.includes(region),
@@ -92,7 +99,8 @@ export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undef
       ...executions.filter(({ status }) => status.plan?.scenarioUid === metadata.uid).map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
-    point: isReplicated && placement?.left?.members !== undefined ? recoveryPoint?.name : undefined,
+    movedBy: parsed.status.movedBy,
+    point: isReplicated && needsObjects ? recoveryPoint?.name : undefined,
     requestedRegion: metadata.annotations?.[RUNS_IN_ANNOTATION],
   };
 }

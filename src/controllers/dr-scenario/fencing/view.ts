@@ -1,10 +1,10 @@
 /** Updates a scenario's state with what its executions and the fence reconciler found since the last status. Pure. */
 
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type FenceStatus, MAX_REMEMBERED_MOVES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import { type FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { findCondition } from '../../../domain/conditions.ts';
-import { newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
+import { mergedMoves, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { withoutVerification } from '../../recovery-point/known-points.ts';
@@ -27,7 +27,7 @@ export function fencingView(
   request: FencingRequest | undefined,
   result: FencingResult | undefined,
 ): FencingView {
-  const before = inputs.parsed.status;
+  const before = withoutLiftedPlacement(inputs.parsed.status, result);
   const placement = newestOf([
     result?.placement,
     placementAfter(before.placement, inputs.executions, inputs.object.metadata.uid),
@@ -70,6 +70,18 @@ export function fencingView(
     status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
   };
   return { inputs: { ...inputs, parsed, points }, hasReversed: true, conditions };
+}
+
+function withoutLiftedPlacement(
+  status: DRScenarioStatus,
+  result: FencingResult | undefined,
+): DRScenarioStatus {
+  if (result?.liftedEpoch === undefined || result.liftedEpoch !== status.placement?.epoch) return status;
+  return {
+    ...status,
+    placement: undefined,
+    conditions: status.conditions?.filter(({ type }) => type !== 'Fenced'),
+  };
 }
 
 /** Whether any fence object exists. Fences must be reconciled before the scenario can be deleted. */
@@ -176,13 +188,12 @@ function closableCondition(
 
 /** Records the executions that moved the application. Without fences it never moves back, so none are recorded. */
 function movedBy({ executions }: ScenarioInputs, status: DRScenarioStatus): DRScenarioStatus['movedBy'] {
-  const { movedBy: names = [], placement } = status;
+  const { placement } = status;
   const last = executions.find(
     ({ name, status: { phase } }) => name === placement?.execution && phase === 'Succeeded',
   );
-  return last === undefined || !hasFences(status) || names.includes(last.name)
-    ? status.movedBy
-    : [...names, last.name].slice(-MAX_REMEMBERED_MOVES);
+  const moved = last === undefined || !hasFences(status) ? [] : [last.name];
+  return mergedMoves([placement?.movedBy, status.movedBy, moved]);
 }
 
 /** Whether the application has left this region and its objects there are fenced, or about to be. */

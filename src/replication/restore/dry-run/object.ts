@@ -7,11 +7,14 @@ import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { ACTIVATION_FIELDS } from '../../../domain/gitops/adoption.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
 import type { Decision } from '../../objects/overwrite-rules.ts';
+import { contentDifferences } from '../../objects/shared-objects.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { asBound } from '../../volumes/place/pre-bind.ts';
 import { VolumePreflight } from '../../volumes/place/volume-preflight.ts';
@@ -135,6 +138,8 @@ export class ObjectDryRunner {
     const decision = await decideInTarget(context, key, found, signal);
     const { name: cluster } = this.#cluster;
     switch (decision.kind) {
+      case 'adopt':
+        return this.#adopt(key, captured, decision.existing, signal);
       case 'create':
       case 'update': {
         const isNew = decision.kind === 'create';
@@ -170,6 +175,25 @@ export class ObjectDryRunner {
       kind: 'obstacle',
       obstacle: beingDeleted(key, 'an object with this name', decision.existing, cluster),
     };
+  }
+
+  /** A PVC is replaced, not updated, so it needs no dry run. @throws KubeError */
+  async #adopt(
+    key: string,
+    captured: KubeObject,
+    existing: KubeObject,
+    signal: AbortSignal,
+  ): Promise<DryRunAnswer> {
+    if (captured.kind === 'PersistentVolumeClaim') return { kind: 'accepted', newAs: undefined };
+    const owners = await this.#target.owners.of(captured, signal);
+    const { object } = prepare(captured, owners, this.#scenario, this.#point.manifest);
+    const answer = await this.#dryRun(key, object, { force: true, newAs: undefined }, signal);
+    const fields = contentDifferences(captured, existing).filter(
+      (field) => !ACTIVATION_FIELDS.includes(field),
+    );
+    return answer.kind !== 'accepted' || fields.length === 0
+      ? answer
+      : { ...answer, note: `is adopted, and gets the source's ${firstFew(fields, 5)}` };
   }
 
   /** @throws KubeError */

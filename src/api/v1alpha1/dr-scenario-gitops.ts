@@ -1,0 +1,25 @@
+/** `spec.gitOps` of a DRScenario: how to treat what deployment tools have put into the target region. */
+import { z } from 'zod';
+
+export const gitOps = z
+  .object({
+    adopt: z
+      .enum(['Identical', 'Tracked', 'All'])
+      .optional()
+      .describe(
+        "Which existing objects in the target region are the application's own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.",
+      ),
+    suspend: z
+      .boolean()
+      .optional()
+      .describe(
+        "Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.",
+      ),
+    fenceStandby: z
+      .boolean()
+      .optional()
+      .describe(
+        'Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.',
+      ),
+  })
+  .describe('Settings for applications that Flux, Argo CD or Helm deploy to both regions.');

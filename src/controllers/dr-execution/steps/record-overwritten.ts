@@ -1,0 +1,97 @@
+/** Saves the objects that a move is about to overwrite or stop in its target region, unless a recovery point has them. */
+
+import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
+import { counted } from '../../../domain/counted.ts';
+
+import type { Conflicts } from '../../../domain/execution/conflicts.ts';
+import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
+import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import {
+  type Change,
+  changesSince,
+  describeChange,
+  divergenceFile,
+} from '../../../fencing/divergence/divergence.ts';
+import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
+import { surveyRegion } from '../../settle-left-region.ts';
+import type { RestoreContext } from './in-region.ts';
+
+/**
+ * The divergence that was recorded when the region was fenced does not cover them: deployers and users go on changing
+ * a fenced region. An error becomes a note, because it must not keep the application down.
+ * @returns notes for the prepare step
+ */
+export async function recordOverwritten(
+  context: RestoreContext,
+  conflicts: Conflicts | undefined,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { world, identity, target, deps } = context;
+  const { move, store } = world.plan;
+  const overwrites = move?.fenced === true || adoptionPolicyOf(world.acceptedSpec) !== 'Identical';
+  // For an unsettled region, the prepare step has just recorded every change.
+  if (move === undefined || !overwrites || move.unsettledSince !== undefined) return [];
+  try {
+    const changes = await overwrittenChanges(context, move, conflicts, signal);
+    if (changes.length === 0) return [];
+    const until = keptUntil(world.acceptedSpec, deps.clock.now());
+    const file = divergenceFile(identity, move.epoch - 1, until);
+    const since = world.execution.status.startedAt;
+    const content = { region: target.name, since, overlapMillis: 0, keptUntil: until, claims: [], changes };
+    // A repeated step must not replace the record, because the objects may have been overwritten since.
+    await deps
+      .store(inStoreOf(world.acceptedSpec, store))
+      .create(file, Buffer.from(JSON.stringify(content, undefined, 2)), signal);
+    return [
+      `${counted(changes.length, 'object')} in ${target.name} differed from the recovery point and can be found in the store, in ${file}: ${firstFew(changes.map(describeChange), 5, '; ')}`,
+    ];
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!(error instanceof KubeError || error instanceof StoreError || error instanceof InvalidRulesError))
+      throw error;
+    return [`the objects that are overwritten in ${target.name} were not saved first: ${error.message}`];
+  }
+}
+
+/** @throws KubeError, InvalidRulesError */
+async function overwrittenChanges(
+  { world: { acceptedSpec }, identity, target, point, cache, deps }: RestoreContext,
+  { to, fenced }: MovePlan,
+  conflicts: Conflicts | undefined,
+  signal: AbortSignal,
+): Promise<readonly Change[]> {
+  const resources = { ...acceptedSpec.resources, namespaces: to.namespaces };
+  const { objects, leftOut } = await surveyRegion(
+    identity,
+    { ...acceptedSpec, resources },
+    target,
+    deps,
+    signal,
+  );
+  const departed = new Map(cache.returning?.departed.objects.map(({ key, digest }) => [key, digest]));
+  const untouched = new Set(blockedKeys(point, conflicts));
+  const changed = objects.filter(({ key, digest }) => departed.get(key) !== digest && !untouched.has(key));
+  const changes = await changesSince(
+    point,
+    { objects: changed, leftOut },
+    { cluster: target, namespaces: to.namespaces },
+    signal,
+  );
+  return changes.filter(({ change, fields = [], object }) =>
+    change === 'Changed'
+      ? fields.some((field) => !ACTIVATION_FIELDS.includes(field) && !field.startsWith('metadata.'))
+      : object !== undefined && fenced === true && podTemplatesOf(object).length > 0 && belongsTo(to)(object),
+  );
+}
+
+const blockedKeys = ({ manifest }: OpenPoint, conflicts: Conflicts | undefined): readonly string[] =>
+  manifest.units.flatMap(({ id, objects }) =>
+    conflicts?.failed.has(id) || conflicts?.held.has(id) ? objects : [],
+  );

@@ -1,0 +1,61 @@
+/** Sets up and removes the fence that `spec.gitOps.fenceStandby` asks for. */
+
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { nextEpoch } from '../../../domain/fencing/epochs.ts';
+import {
+  isStandbyFenceObsolete,
+  needsStandbyFence,
+  standbyPlacement,
+} from '../../../domain/fencing/standby-fence.ts';
+import { toRfc3339 } from '../../../domain/time.ts';
+import { removeFence } from '../../../fencing/fence.ts';
+import type { FencingDeps, ObservedFence } from './read-fences.ts';
+import type { FencingRequest } from './request.ts';
+
+type Observations = ReadonlyMap<string, ObservedFence>;
+
+/**
+ * Waits for a recovery point and for both regions' fences, because they show that the application runs in the source.
+ * @throws StoreError
+ */
+export async function withStandbyFence(
+  { spec, point, targetPlacement }: FencingRequest,
+  placement: Placement | undefined,
+  observations: Observations,
+  deps: Pick<FencingDeps, 'engine' | 'clock'>,
+  signal: AbortSignal,
+): Promise<Placement | undefined> {
+  const gates = [...observations.values()].map(({ gate }) => gate);
+  const isUndecided = [targetPlacement, ...gates].some(
+    (other) => (other?.epoch ?? 0) > (placement?.epoch ?? 0),
+  );
+  const isObserved = observations.has(spec.source.region) && observations.has(spec.recovery.region);
+  if (!needsStandbyFence(spec, placement) || point === undefined || !isObserved || isUndecided)
+    return placement;
+  const manifest = await deps.engine(spec).manifest(point, signal);
+  if (manifest?.sourceRegion !== spec.source.region) return placement;
+  const start = { epoch: nextEpoch([placement]), startedAt: toRfc3339(deps.clock.now()) };
+  return standbyPlacement(spec, placement, manifest.objects, start);
+}
+
+/** @returns whether the fences of an obsolete standby placement are gone. @throws KubeError */
+export async function liftStandbyFence(
+  { spec }: FencingRequest,
+  placement: Placement,
+  observations: Observations,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { active, left = active, epoch } = placement;
+  const [inActive, inStandby] = [observations.get(active.region), observations.get(left.region)];
+  const isMoved = [...observations.values()].some(({ gate }) => (gate?.epoch ?? 0) > epoch);
+  if (
+    !isStandbyFenceObsolete(spec, placement) ||
+    inActive === undefined ||
+    inStandby === undefined ||
+    isMoved
+  )
+    return false;
+  for (const { place, gate } of [inStandby, inActive])
+    if (gate !== undefined) await removeFence(place, signal);
+  return true;
+}

@@ -1,0 +1,58 @@
+/** The placement that keeps the recovery region fenced before any move, for `spec.gitOps.fenceStandby`. Pure. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { MAX_EARLIER_REGIONS, type Placement } from '../../api/v1alpha1/placement.ts';
+import { namespaceMapper } from '../namespace-mapping.ts';
+import { membersOf, selectsAll, sideOf, withNewMembers } from './pod-membership.ts';
+import { unfencedSides } from './unfenced-regions.ts';
+
+/** Whether the application runs in its source region, and the recovery region is not fenced for its current namespaces. */
+export function needsStandbyFence(spec: DRScenarioSpec, placement: Placement | undefined): boolean {
+  if (spec.gitOps?.fenceStandby !== true) return false;
+  if (placement === undefined) return true;
+  const { state, active, left, standby } = placement;
+  if (state !== 'Whole' || active.region !== spec.source.region) return false;
+  if (left?.region !== spec.recovery.region) return true;
+  return (
+    standby === true &&
+    !isDeepStrictEqual(left.namespaces, spec.resources.namespaces.map(namespaceMapper(spec)))
+  );
+}
+
+/** @param objects the objects of the newest recovery point */
+export function standbyPlacement(
+  spec: DRScenarioSpec,
+  before: Placement | undefined,
+  objects: readonly { readonly key: string }[],
+  { epoch, startedAt }: Pick<Placement, 'epoch' | 'startedAt'>,
+): Placement {
+  const { source, recovery, resources } = spec;
+  const isWhole = selectsAll(resources);
+  const active = sideOf(
+    source.region,
+    resources.namespaces,
+    isWhole ? undefined : membersOf(objects, resources.namespaces),
+  );
+  const standby = sideOf(
+    recovery.region,
+    resources.namespaces.map(namespaceMapper(spec)),
+    isWhole ? undefined : [],
+  );
+  const earlier = unfencedSides(before, undefined)
+    .filter(({ region }) => region !== source.region && region !== recovery.region)
+    .slice(-MAX_EARLIER_REGIONS);
+  return {
+    epoch,
+    state: 'Whole',
+    startedAt,
+    standby: true,
+    active,
+    left: withNewMembers(standby, active, objects),
+    ...(earlier.length > 0 && { earlier }),
+  };
+}
+
+/** Whether the fence exists only because of a setting that has been removed. */
+export const isStandbyFenceObsolete = (spec: DRScenarioSpec, { standby, earlier }: Placement): boolean =>
+  standby === true && spec.gitOps?.fenceStandby !== true && earlier === undefined;

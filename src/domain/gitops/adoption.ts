@@ -1,0 +1,47 @@
+/** Decides which existing objects in a target region are the application's own although Antipode did not create them. Pure. */
+
+import type { KubeObject } from '../../api/object.ts';
+import { SCENARIO_LABEL } from '../../api/ownership.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { Side } from '../../api/v1alpha1/placement.ts';
+import { type LabelSelector, matches } from '../graph/labels.ts';
+import { hasSameTracker } from './tracking.ts';
+
+export interface Adoption {
+  readonly policy: 'Identical' | 'Tracked' | 'All';
+  /** Whether the move replaces PVCs, which needs a fence. Their volumes are retained. */
+  readonly replacesPvcs: boolean;
+  /** Set if the region is fenced for this application. */
+  readonly fenced?: Pick<Side, 'namespaces' | 'members'> | undefined;
+  readonly selector?: LabelSelector | undefined;
+}
+
+export const adoptionPolicyOf = ({ gitOps }: Pick<DRScenarioSpec, 'gitOps'>): Adoption['policy'] =>
+  gitOps?.adopt ?? (gitOps?.fenceStandby === true ? 'Tracked' : 'Identical');
+
+export const adoptionOf = (
+  spec: DRScenarioSpec,
+  target: Pick<Adoption, 'replacesPvcs' | 'fenced'>,
+): Adoption => ({
+  policy: adoptionPolicyOf(spec),
+  selector: spec.resources.labelSelector,
+  ...target,
+});
+
+export const isInFence = ({ metadata }: KubeObject, { fenced }: Adoption): boolean =>
+  fenced?.namespaces.includes(metadata.namespace ?? '') === true;
+
+/** Whether `existing` may be overwritten whatever its content. Objects of controllers and other scenarios never may. */
+export function mayAdopt(captured: KubeObject, existing: KubeObject, adoption: Adoption): boolean {
+  const { namespace, labels = {}, ownerReferences = [] } = existing.metadata;
+  if (namespace === undefined || labels[SCENARIO_LABEL] !== undefined) return false;
+  if (ownerReferences.some(({ controller }) => controller === true)) return false;
+  const { policy, fenced, selector } = adoption;
+  if (policy === 'All') return true;
+  if (!isInFence(existing, adoption)) return policy === 'Tracked' && hasSameTracker(captured, existing);
+  const isSelected = fenced?.members === undefined || (selector !== undefined && matches(selector, labels));
+  return isSelected || hasSameTracker(captured, existing);
+}
+
+/** The fields with which a standby's manifests keep a workload from running. */
+export const ACTIVATION_FIELDS: readonly string[] = ['spec.replicas', 'spec.suspend'];

@@ -1,0 +1,101 @@
+import { expect, test } from 'vitest';
+import type { Fields } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { deploys, interferenceWith } from './deployers.ts';
+import { describeTracker, trackerOf } from './tracking.ts';
+
+const web = (replicas: number, metadata: Fields = {}): KubeObject => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { namespace: 'shop', name: 'web', labels: { tier: 'front' }, ...metadata },
+  spec: { replicas },
+});
+const setBy = (manager: string) => ({
+  managedFields: [{ manager, fieldsV1: { 'f:spec': { 'f:replicas': {} } } }],
+});
+const deployer = (kind: string, spec: Fields, status: Fields = {}): KubeObject => ({
+  apiVersion: 'example.com/v1',
+  kind,
+  metadata: { namespace: 'system', name: 'shop' },
+  spec,
+  status,
+});
+const ignoring = (target?: Fields) => ({ ignore: [{ paths: ['/spec/replicas'], target }] });
+const ARGO_RULE = {
+  ignoreDifferences: [{ group: 'apps', kind: 'Deployment', jsonPointers: ['/spec/replicas'] }],
+};
+
+test.each<[string, string, Fields, boolean]>([
+  ['without rules', 'Kustomization', {}, true],
+  ['that ignores replicas', 'Kustomization', ignoring(), false],
+  [
+    'that ignores them for several kinds',
+    'Kustomization',
+    ignoring({ kind: '(StatefulSet|Deployment)', name: 'w.*' }),
+    false,
+  ],
+  ['that ignores them by label', 'Kustomization', ignoring({ labelSelector: 'tier=front' }), false],
+  ['that ignores them for another kind', 'Kustomization', ignoring({ kind: 'StatefulSet' }), true],
+  ['that ignores them for another label', 'Kustomization', ignoring({ labelSelector: 'tier=back' }), true],
+  ['without drift correction', 'HelmRelease', {}, false],
+  ['with drift correction', 'HelmRelease', { driftDetection: { mode: 'enabled' } }, true],
+  ['that ignores the drift', 'HelmRelease', { driftDetection: { mode: 'enabled', ...ignoring() } }, false],
+  ['that is synced manually', 'Application', {}, false],
+  ['that only hides the difference', 'Application', { ...ARGO_RULE, syncPolicy: { automated: {} } }, true],
+  [
+    'that respects it',
+    'Application',
+    { ...ARGO_RULE, syncPolicy: { automated: {}, syncOptions: ['RespectIgnoreDifferences=true'] } },
+    false,
+  ],
+])('zero replicas in Git, and a deployer %s', (_, kind, spec, isUndone) => {
+  const pair = { captured: web(2), existing: web(0, setBy('kustomize-controller')) };
+  expect(interferenceWith(deployer(kind, spec), pair) !== undefined).toBe(isUndone);
+});
+
+test('a workload that a user has scaled to zero is not stopped again', () => {
+  expect(
+    interferenceWith(deployer('Kustomization', {}), { captured: web(2), existing: web(0, setBy('kubectl')) }),
+  ).toBeUndefined();
+});
+
+test.each<[string, KubeObject, boolean]>([
+  [
+    'a Kustomization that lists it',
+    deployer('Kustomization', {}, { inventory: { entries: [{ id: 'shop_web_apps_Deployment' }] } }),
+    true,
+  ],
+  [
+    "another team's Kustomization",
+    deployer('Kustomization', {}, { inventory: { entries: [{ id: 'bank_web_apps_Deployment' }] } }),
+    false,
+  ],
+  ['a HelmRelease for its namespace', deployer('HelmRelease', { targetNamespace: 'shop' }), true],
+  [
+    'an Application for another cluster',
+    deployer('Application', { destination: { name: 'west', namespace: 'shop' } }),
+    false,
+  ],
+])('whether %s deploys an object', (_, candidate, expected) => {
+  expect(deploys(candidate, web(1))).toBe(expected);
+});
+
+test.each<[Fields, string | undefined]>([
+  [
+    { annotations: { 'argocd.argoproj.io/tracking-id': 'team_shop:apps/Deployment:shop/web' } },
+    'Argo CD Application team/shop',
+  ],
+  [
+    { labels: { 'app.kubernetes.io/instance': 'shop' }, ...setBy('argocd-controller') },
+    'Argo CD Application shop',
+  ],
+  [{ labels: { 'app.kubernetes.io/instance': 'shop' } }, undefined],
+  [{ annotations: { 'argocd.argoproj.io/tracking-id': 'a,metadata.name=b' } }, undefined],
+  [
+    { annotations: { 'meta.helm.sh/release-name': 'a', 'meta.helm.sh/release-namespace': 'shop' } },
+    'Helm release shop/a',
+  ],
+])('the tracker of %j', (metadata, expected) => {
+  const tracker = trackerOf(web(1, metadata));
+  expect(tracker && describeTracker(tracker)).toBe(expected);
+});

@@ -1,0 +1,175 @@
+/**
+ * What Flux and Argo CD do to restored objects, and how they are suspended. A deployer is the Kustomization,
+ * HelmRelease or Application that keeps objects in line with Git. Pure.
+ */
+
+import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
+import { type KubeObject, refOf } from '../../api/object.ts';
+import { matchesWildcard } from '../wildcard.ts';
+
+export const DEPLOYER_GROUPS = {
+  Kustomization: 'kustomize.toolkit.fluxcd.io',
+  HelmRelease: 'helm.toolkit.fluxcd.io',
+  Application: 'argoproj.io',
+} as const;
+
+/** An object of the recovery point, and its namesake in the target region. */
+export interface Deployed {
+  readonly captured: KubeObject;
+  readonly existing: KubeObject | undefined;
+}
+
+const SKIP_RECONCILE = 'argocd.argoproj.io/skip-reconcile';
+
+export const isSuspended = (deployer: KubeObject): boolean =>
+  deployer.kind === 'Application'
+    ? deployer.metadata.annotations?.[SKIP_RECONCILE] === 'true'
+    : at(deployer, 'spec', 'suspend') === true;
+
+/** Returns the parts of a merge patch that suspend or resume a deployer. */
+export const suspension = (
+  { kind }: KubeObject,
+  isOn: boolean,
+): { readonly annotations?: Fields; readonly spec?: Fields } =>
+  kind === 'Application'
+    ? { annotations: { [SKIP_RECONCILE]: isOn ? 'true' : null } }
+    : { spec: { suspend: isOn ? true : null } };
+
+export const resumeCommand = ({ kind, metadata: { namespace, name } }: KubeObject): string =>
+  kind === 'Application'
+    ? `kubectl -n ${namespace} annotate applications.argoproj.io ${name} ${SKIP_RECONCILE}-`
+    : `flux -n ${namespace} resume ${kind.toLowerCase()} ${name}`;
+
+/**
+ * Whether the deployer itself says that it deploys this object into its own cluster. A tracking label is not enough,
+ * because a tenant could put the name of another team's deployer there.
+ */
+export function deploys(deployer: KubeObject, object: KubeObject): boolean {
+  const { group, kind, namespace, name } = refOf(object);
+  if (deployer.kind === 'Application') {
+    const { server, name: cluster, namespace: destination } = fieldsAt(deployer, 'spec', 'destination') ?? {};
+    const isLocal = server === 'https://kubernetes.default.svc' || cluster === 'in-cluster';
+    return isLocal && (destination === namespace || isInApplication(deployer, object));
+  }
+  if (at(deployer, 'spec', 'kubeConfig') !== undefined) return false;
+  if (deployer.kind === 'HelmRelease')
+    return (textAt(deployer, 'spec', 'targetNamespace') ?? deployer.metadata.namespace) === namespace;
+  const id = [namespace, name, group, kind].join('_');
+  return arrayAt(deployer, 'status', 'inventory', 'entries').some((entry) => textAt(entry, 'id') === id);
+}
+
+const isInApplication = (application: KubeObject, { kind, metadata }: KubeObject): boolean =>
+  arrayAt(application, 'status', 'resources').some(
+    (entry) =>
+      textAt(entry, 'kind') === kind &&
+      textAt(entry, 'namespace') === metadata.namespace &&
+      textAt(entry, 'name') === metadata.name,
+  );
+
+export interface Interference {
+  /** Completes "the Flux Kustomization flux-system/shop would …". */
+  readonly effect: string;
+  /** The setting of the deployer that prevents it. */
+  readonly setting: string;
+}
+
+/** Returns how the deployer, while it is not suspended, would undo the restore of an object. */
+export function interferenceWith(
+  deployer: KubeObject,
+  { captured, existing }: Deployed,
+): Interference | undefined {
+  if (existing === undefined) return isPruned(deployer, captured) ? PRUNES : undefined;
+  const field = stoppingField(captured, existing);
+  if (field === undefined) return undefined;
+  const setting = missingIgnoreRule(deployer, existing, `/spec/${field}`);
+  return setting === undefined
+    ? undefined
+    : { effect: `stop it again, because Git sets spec.${field}`, setting };
+}
+
+const PRUNES: Interference = {
+  effect: 'prune it, because it is not in its manifests',
+  setting: 'set spec.syncPolicy.automated.prune: false',
+};
+
+const isAutomated = (application: KubeObject): boolean => {
+  const automated = fieldsAt(application, 'spec', 'syncPolicy', 'automated');
+  return automated !== undefined && automated['enabled'] !== false;
+};
+
+/** Flux prunes only what it has applied itself. Argo CD prunes whatever has its tracking mark and no owner. */
+const isPruned = (deployer: KubeObject, object: KubeObject): boolean =>
+  isAutomated(deployer) &&
+  at(deployer, 'spec', 'syncPolicy', 'automated', 'prune') === true &&
+  !isInApplication(deployer, object) &&
+  object.metadata.ownerReferences === undefined &&
+  object.metadata.annotations?.['argocd.argoproj.io/sync-options']?.includes('Prune=false') !== true;
+
+const DEPLOYER_MANAGER = /^(kustomize-controller|helm-controller|argocd)/;
+
+/** Returns the field with which a deployer keeps a workload stopped that the restore starts. */
+function stoppingField(captured: KubeObject, existing: KubeObject): string | undefined {
+  const isStopped = (object: KubeObject, field: string): boolean =>
+    at(object, 'spec', field) === (field === 'replicas' ? 0 : true);
+  const isFromGit = (field: string): boolean =>
+    arrayAt(existing, 'metadata', 'managedFields').some(
+      (entry) =>
+        DEPLOYER_MANAGER.test(textAt(entry, 'manager') ?? '') &&
+        at(entry, 'fieldsV1', 'f:spec', `f:${field}`) !== undefined,
+    );
+  return ['replicas', 'suspend'].find(
+    (field) => isStopped(existing, field) && !isStopped(captured, field) && isFromGit(field),
+  );
+}
+
+/** @returns undefined if the deployer leaves the field at this JSON pointer alone */
+function missingIgnoreRule(deployer: KubeObject, object: KubeObject, pointer: string): string | undefined {
+  const { group, kind } = refOf(object);
+  if (deployer.kind === 'Application') {
+    const isIgnored =
+      arrayAt(deployer, 'spec', 'syncPolicy', 'syncOptions').includes('RespectIgnoreDifferences=true') &&
+      arrayAt(deployer, 'spec', 'ignoreDifferences').some(
+        (rule) => arrayAt(rule, 'jsonPointers').includes(pointer) && isTarget(rule, object),
+      );
+    return isIgnored || !isAutomated(deployer)
+      ? undefined
+      : `add { group: ${group}, kind: ${kind}, jsonPointers: [${pointer}] } to its spec.ignoreDifferences and RespectIgnoreDifferences=true to its spec.syncPolicy.syncOptions`;
+  }
+  const isRelease = deployer.kind === 'HelmRelease';
+  const correctsDrift = isRelease
+    ? at(deployer, 'spec', 'driftDetection', 'mode') === 'enabled'
+    : !isExemptFromFlux(object);
+  const path = isRelease ? ['spec', 'driftDetection', 'ignore'] : ['spec', 'ignore'];
+  const isIgnored = arrayAt(deployer, ...path).some(
+    (rule) => arrayAt(rule, 'paths').includes(pointer) && isTarget(at(rule, 'target'), object),
+  );
+  return isIgnored || !correctsDrift
+    ? undefined
+    : `add { paths: [${pointer}], target: { kind: ${kind} } } to its ${path.join('.')}`;
+}
+
+function isExemptFromFlux({ metadata }: KubeObject): boolean {
+  const marks = { ...metadata.labels, ...metadata.annotations };
+  const valueOf = (name: string) => marks[`${DEPLOYER_GROUPS.Kustomization}/${name}`]?.toLowerCase();
+  return (
+    valueOf('reconcile') === 'disabled' || valueOf('ssa') === 'ifnotpresent' || valueOf('ssa') === 'ignore'
+  );
+}
+
+/** Understands alternatives, wildcards and `key=value` selectors. A rule with anything else counts as not matching. */
+function isTarget(target: unknown, object: KubeObject): boolean {
+  const ref = refOf(object);
+  const isNamed = (['group', 'kind', 'namespace', 'name'] as const).every((field) =>
+    (textAt(target, field) ?? '*')
+      .replaceAll(/[()^$]/g, '')
+      .split('|')
+      .some((pattern) => matchesWildcard(pattern.replaceAll('.*', '*'), ref[field] ?? '')),
+  );
+  const isSelected = (selector: string, marks: Readonly<Record<string, string>> = {}): boolean =>
+    (textAt(target, selector)?.split(',') ?? []).every((term) => {
+      const [key = '', value] = term.trim().split(/==?/);
+      return value !== undefined && marks[key] === value;
+    });
+  const { labels, annotations } = object.metadata;
+  return isNamed && isSelected('labelSelector', labels) && isSelected('annotationSelector', annotations);
+}

@@ -1,0 +1,75 @@
+/**
+ * Stops the workloads in a fenced region that are not in the incoming recovery point. They were added after the last
+ * point or while the region was fenced, and would start as soon as it is unfenced. Nothing is deleted.
+ */
+
+import { groupOf, type KubeObject, objectKey, refKey, refOf } from '../../api/object.ts';
+import { isOurs, PARKED_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
+import type { Side } from '../../api/v1alpha1/placement.ts';
+import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { isCustom } from '../../domain/graph/kinds.ts';
+import { isFinished } from '../../domain/graph/omitted-objects.ts';
+import type { PointManifest } from '../../domain/protection/point.ts';
+import { planStop } from '../../domain/standby/stop-patch.ts';
+import { CRON_JOBS, DEPLOYMENTS, JOBS, POD_CONTROLLERS, POD_TEMPLATES } from '../../kube/resource-types.ts';
+import type { FenceTarget } from '../fence.ts';
+import { listIn } from '../requests.ts';
+import { controllerOf, isParked, podIn } from '../stop-pods.ts';
+
+const WORKLOAD_TYPES = [DEPLOYMENTS, ...POD_CONTROLLERS, CRON_JOBS, JOBS, POD_TEMPLATES];
+
+/** Idempotent. @param manifest with this region's names. @returns a note for each workload. @throws KubeError */
+export async function stopStrayWorkloads(
+  { cluster, scenario, assertLeading }: FenceTarget,
+  side: Side,
+  manifest: PointManifest,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const known = new Set([...manifest.objects, ...manifest.leftOut].map(({ key }) => key));
+  const notes: string[] = [];
+  for (const type of WORKLOAD_TYPES) {
+    const objects = await listIn(cluster, type, side, signal);
+    const ofOthers = (object: KubeObject): boolean =>
+      object.metadata.labels?.[SCENARIO_LABEL] !== undefined && !isOurs(object, scenario);
+    for (const object of objects.filter(
+      (candidate) => isStray(candidate, side, known) && !ofOthers(candidate),
+    )) {
+      const owner = controllerOf(object);
+      if (owner !== undefined) {
+        notes.push(
+          `${objectKey(object)} will start, because its ${owner.kind} ${owner.name} exists only in ${side.region}: delete that if it should not run`,
+        );
+        continue;
+      }
+      assertLeading();
+      const stopping = planStop(object);
+      if (stopping.kind === 'patch') await cluster.mergePatch(type, object.metadata, stopping.patch, signal);
+      // Without this mark, unfencing does not start it again.
+      if (isParked(object))
+        await cluster.mergePatch(
+          type,
+          object.metadata,
+          { metadata: { annotations: { [PARKED_ANNOTATION]: null } } },
+          signal,
+        );
+      notes.push(
+        `${objectKey(object)} is not in the recovery point, so it was stopped in ${side.region}: start or delete it there`,
+      );
+    }
+  }
+  return notes;
+}
+
+function isStray(object: KubeObject, side: Side, known: ReadonlySet<string>): boolean {
+  if (known.has(objectKey(object)) || isFinished(object)) return false;
+  if (object.kind === 'PodTemplate') return isParked(object) && isStray(podIn(object), side, known);
+  const owner = controllerOf(object);
+  if (owner === undefined) return belongsTo(side)(object);
+  // Built-in controllers are stopped themselves.
+  const group = groupOf(owner.apiVersion);
+  return (
+    isCustom(group) &&
+    belongsTo(side)(object) &&
+    !known.has(refKey({ ...refOf(object), group, kind: owner.kind, name: owner.name }))
+  );
+}

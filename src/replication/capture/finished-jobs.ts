@@ -1,0 +1,48 @@
+/** Selects the finished Jobs that a recovery point records. Pure. */
+
+import { fieldsAt, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { hasLabels, type Resources } from '../../domain/graph/select.ts';
+import { compareText } from '../../domain/graph/sorting.ts';
+import type { PointManifest } from '../../domain/protection/point.ts';
+import { normalize } from '../objects/normalize.ts';
+import type { Collection } from './collect.ts';
+
+/** A namespace can collect thousands of finished Jobs. Those that a deployer would apply again are the newest. */
+const MAX_FINISHED_JOBS = 100;
+
+const STATUS_FIELDS: readonly string[] = [
+  'startTime',
+  'completionTime',
+  'succeeded',
+  'failed',
+  'completedIndexes',
+  'failedIndexes',
+  'conditions',
+];
+
+/** Jobs with an owner or a generated name are skipped, because nothing applies them again. */
+export function finishedJobsOf(
+  { leftOut, listed }: Pick<Collection, 'leftOut' | 'listed'>,
+  resources: Resources,
+): Pick<PointManifest, 'finishedJobs'> {
+  const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
+  const finishedJobs = leftOut
+    .flatMap(({ key, reason }) =>
+      reason === 'Completed' && key.startsWith('Job.batch/') ? (listed.get(key)?.object ?? []) : [],
+    )
+    .filter(
+      (job) =>
+        job.metadata.ownerReferences === undefined && textAt(job, 'metadata', 'generateName') === undefined,
+    )
+    .filter((job) => hasLabels(job, resources))
+    .toSorted((a, b) => compareText(createdAt(b), createdAt(a)))
+    .slice(0, MAX_FINISHED_JOBS)
+    .map((job) => {
+      const status = Object.entries(fieldsAt(job, 'status') ?? {}).filter(([field]) =>
+        STATUS_FIELDS.includes(field),
+      );
+      return { ...normalize(job), status: Object.fromEntries(status) };
+    });
+  return finishedJobs.length === 0 ? {} : { finishedJobs };
+}

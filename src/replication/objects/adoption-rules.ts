@@ -1,0 +1,68 @@
+/** The rules that let a restore use a namespaced object that would otherwise be a conflict. Pure. */
+
+import type { KubeObject } from '../../api/object.ts';
+import { SCENARIO_LABEL, SOURCE_UID_ANNOTATION } from '../../api/ownership.ts';
+import { isInert } from '../../domain/execution/conflicts.ts';
+import { type Adoption, isInFence, mayAdopt } from '../../domain/gitops/adoption.ts';
+import { isStandby } from '../../domain/standby/annotation.ts';
+import { contentDifferences } from './shared-objects.ts';
+
+export interface AdoptionContext {
+  /** Whether no other application runs in the namespace. */
+  readonly isPrepared?: boolean;
+  /** For a PVC: whether the StatefulSet or custom resource that created it is the application's own. */
+  readonly hasOwnCreator?: boolean;
+}
+
+/** `adopt` overwrites and labels the object, `accept` uses it unchanged. */
+export type Reuse = 'adopt' | 'accept';
+
+/** @returns undefined if the object is a conflict */
+export function reuseOf(
+  captured: KubeObject,
+  existing: KubeObject,
+  adoption: Adoption | undefined,
+  context: AdoptionContext,
+): Reuse | undefined {
+  if (existing.kind === 'PersistentVolumeClaim')
+    return adoption?.replacesPvcs === true && isOwnPvc(captured, existing, adoption, context)
+      ? 'adopt'
+      : undefined;
+  if (existing.metadata.labels?.[SCENARIO_LABEL] !== undefined)
+    return reuseOfShared(captured, existing, adoption);
+  if (adoption === undefined) return undefined;
+  if (mayAdopt(captured, existing, adoption)) return 'adopt';
+  if (contentDifferences(captured, existing).length > 0) return undefined;
+  if (isInFence(existing, adoption)) return 'adopt';
+  // An identical Service or workload may still belong to a staging copy that has its own data.
+  return isInert(existing) ? 'accept' : context.isPrepared === true ? 'adopt' : undefined;
+}
+
+/** Equal specs say nothing about the data, so they never make a PVC the application's own. */
+export const isOwnPvc = (
+  captured: KubeObject,
+  existing: KubeObject,
+  adoption: Adoption,
+  { hasOwnCreator }: AdoptionContext,
+): boolean =>
+  existing.metadata.labels?.[SCENARIO_LABEL] === undefined &&
+  (mayAdopt(captured, existing, adoption) ||
+    (hasOwnCreator === true && (adoption.policy !== 'Identical' || isInFence(existing, adoption))));
+
+/** Another scenario has restored the object. It is shared if it is a copy of the same object. */
+function reuseOfShared(
+  captured: KubeObject,
+  existing: KubeObject,
+  adoption: Adoption | undefined,
+): Reuse | undefined {
+  const { uid } = captured.metadata;
+  const isSame =
+    (uid !== undefined && existing.metadata.annotations?.[SOURCE_UID_ANNOTATION] === uid) ||
+    // The original in a fenced region has the label of whichever scenario left first.
+    (existing.metadata.uid !== undefined &&
+      captured.metadata.annotations?.[SOURCE_UID_ANNOTATION] === existing.metadata.uid) ||
+    (isInert(existing) && contentDifferences(captured, existing).length === 0);
+  if (!isSame) return undefined;
+  // The other scenario's standby is inactive, and that scenario may remove it.
+  return adoption !== undefined && isStandby(existing) ? 'adopt' : 'accept';
+}

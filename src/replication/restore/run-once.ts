@@ -1,0 +1,113 @@
+/** Keeps Jobs and CronJob runs that have finished in the source from running again in the target. */
+
+import { at, fieldsAt, numberAt } from '../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { FIELD_MANAGER, isOurs, PARKED_ANNOTATION } from '../../api/ownership.ts';
+import { mayAdopt } from '../../domain/gitops/adoption.ts';
+import { kindOf } from '../../domain/graph/kinds.ts';
+import { isFinished } from '../../domain/graph/omitted-objects.ts';
+import { toRfc3339 } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { JOBS } from '../../kube/resource-types.ts';
+import type { DecisionContext } from './decide-in-target.ts';
+import { prepare } from './prepare.ts';
+
+const PARALLEL = 4;
+const STATUS_OPTIONS = { fieldManager: FIELD_MANAGER, force: true, subresource: 'status' } as const;
+
+const withStatus = (
+  { apiVersion, kind, metadata: { namespace = '', name } }: KubeObject,
+  status: unknown,
+): KubeObject => ({
+  apiVersion,
+  kind,
+  metadata: { namespace, name },
+  status,
+});
+
+/**
+ * Kubernetes makes up for the last run that a CronJob missed while it was suspended, but that run was the source's.
+ * Like a newly created CronJob, a resumed one therefore starts with its next scheduled time.
+ * @throws KubeError
+ */
+export async function skipMissedRuns(
+  cluster: Cluster,
+  existing: KubeObject,
+  wanted: KubeObject,
+  signal: AbortSignal,
+): Promise<void> {
+  const isResumed = at(existing, 'spec', 'suspend') === true && at(wanted, 'spec', 'suspend') !== true;
+  if (kindOf(existing) !== 'CronJob.batch' || !isResumed) return;
+  const now = await cluster.time(signal);
+  if (now === undefined)
+    throw new KubeError(
+      'Malformed',
+      `${cluster.name} does not report its time, so the missed runs of ${objectKey(existing)} cannot be skipped`,
+      { cluster: cluster.name },
+    );
+  await cluster.apply(withStatus(existing, { lastScheduleTime: toRfc3339(now) }), STATUS_OPTIONS, signal);
+}
+
+/**
+ * Creates the point's finished Jobs with their final status, so that a deployer does not run them again and Pods
+ * that wait for them can start. Idempotent.
+ * @returns a note for each Job that the target refuses. That never blocks a recovery.
+ * @throws KubeError if the target is unavailable
+ */
+export async function restoreFinishedJobs(
+  { cluster, point, scenario }: DecisionContext,
+  namespaces: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const jobs = (point.manifest.finishedJobs ?? []).filter(({ metadata }) =>
+    namespaces.includes(metadata.namespace ?? ''),
+  );
+  const notes = await inParallel(jobs, PARALLEL, async (job) => {
+    const problem = await restoreFinished({ cluster, point, scenario }, job, signal).catch(
+      (error: unknown) => {
+        if (!(error instanceof KubeError) || !REFUSALS.has(error.code)) throw error;
+        return error.message;
+      },
+    );
+    return problem === undefined
+      ? []
+      : [`${objectKey(job)} has finished in the source, but may run again in ${cluster.name}: ${problem}`];
+  });
+  return notes.flat();
+}
+
+/** `Unavailable` is how the API server reports an admission webhook that has no backend yet. */
+const REFUSALS: ReadonlySet<KubeErrorCode> = new Set(['Forbidden', 'Invalid', 'NotFound', 'Unavailable']);
+
+/** @returns why the Job was left unfinished. @throws KubeError */
+async function restoreFinished(
+  { cluster, point, scenario }: DecisionContext,
+  job: KubeObject,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const existing = await cluster.get(JOBS, job.metadata, signal);
+  const setSuspended = (suspend: boolean): Promise<KubeObject> =>
+    cluster.mergePatch(
+      JOBS,
+      job.metadata,
+      { metadata: { annotations: { [PARKED_ANNOTATION]: null } }, spec: { suspend } },
+      signal,
+    );
+  if (existing === undefined) {
+    const { object } = prepare(job, [], scenario, point.manifest);
+    await cluster.create({ ...object, spec: { ...fieldsAt(object, 'spec'), suspend: true } }, signal);
+  } else {
+    if (isFinished(existing)) return undefined;
+    const isOwn =
+      isOurs(existing, scenario) ||
+      (scenario.adoption !== undefined && mayAdopt(job, existing, scenario.adoption));
+    if (!isOwn || (numberAt(existing, 'status', 'active') ?? 0) > 0)
+      return 'an unfinished Job with this name exists there';
+    await setSuspended(true);
+  }
+  await cluster.apply(withStatus(job, job['status']), STATUS_OPTIONS, signal);
+  await setSuspended(false);
+  return undefined;
+}
