@@ -91,6 +91,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await antipode?.remove();
+  await recoveryNodes(lab, 'uncordon');
   await lab.recovery.kubectl(['delete', 'crd', CRD]);
   await removeFromRegions(lab, [...NAMES, 'argocd']);
 });
@@ -128,9 +129,8 @@ test('a rollback resumes the Application', async () => {
   const app = await protect(name, spec, { ignoreDifferences: [] });
   await recoveryNodes(lab, 'cordon');
 
-  const status = await app
-    .execute('rolled-back', { kind: 'Switchover', skipPreflight: true })
-    .finally(() => recoveryNodes(lab, 'uncordon'));
+  const status = await app.execute('rolled-back', { kind: 'Switchover', skipPreflight: true });
+  await recoveryNodes(lab, 'uncordon');
 
   expect(conditionIn(status, 'Stalled')?.reason).toBe('RolledBack');
   expect(status.steps?.find(({ id }) => id === 'suspend')?.message).toContain(name);

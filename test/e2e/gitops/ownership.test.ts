@@ -77,7 +77,7 @@ afterAll(async () => {
     await cluster.kubectl(['delete', 'crd', SEALED_SECRETS, '--ignore-not-found']);
 });
 
-test.concurrent('a standby that differs is adopted only on request, and its volume is retained', async () => {
+test('a standby that differs is adopted only on request, and its volume is retained', async () => {
   const app = smallApp(lab, antipode, 'opt-in');
   const [source, standby] = [
     await runDatabase('source', 'opt-in', 'shop'),
@@ -107,7 +107,7 @@ test.concurrent('a standby that differs is adopted only on request, and its volu
   ]);
 });
 
-test.concurrent("another deployer's copy keeps its Pod and its volume", async () => {
+test("another deployer's copy keeps its Pod and its volume", async () => {
   const app = smallApp(lab, antipode, 'staging');
   await runDatabase('source', 'staging', 'production');
   const { path } = await runDatabase('recovery', 'staging', 'staging');
@@ -121,7 +121,7 @@ test.concurrent("another deployer's copy keeps its Pod and its volume", async ()
   expect(await csi.recovery.volumePath('staging', 'data-db-0')).toBe(path);
 });
 
-test.concurrent('two scenarios share a Secret there and back, although it changes in between', async () => {
+test('two scenarios share a Secret there and back, although it changes in between', async () => {
   const registry = (value: string) => aSecret({ namespace: 'arcade', name: 'registry' }, value);
   const apps = ['tickets', 'scores'].map((name) => smallApp(lab, antipode, name));
   await apply(lab.source, [aNamespace('arcade'), registry('old')]);
@@ -145,7 +145,7 @@ test.concurrent('two scenarios share a Secret there and back, although it change
   await expect.poll(() => appsIn(lab.source, 'arcade'), POLLING).toEqual(['scores', 'tickets']);
 });
 
-test.concurrent('after a failback exactly what ran away runs, and the rest is kept', async () => {
+test('after a failback exactly what ran away runs, and the rest is kept', async () => {
   const app = smallApp(lab, antipode, 'strays');
   await app.protect();
   expect((await app.execute('strays-away', { kind: 'Switchover' })).phase).toBe('Succeeded');
@@ -177,7 +177,7 @@ test.concurrent('after a failback exactly what ran away runs, and the rest is ke
   expect(kept).toContain('Deployment.apps/strays/stray');
 });
 
-test.concurrent('the standby fence stops running Pods, and ends with its setting', async () => {
+test('the standby fence stops running Pods, and ends with its setting', async () => {
   const app = smallApp(lab, antipode, 'lifted');
   await app.deploy(lab.recovery);
   await app.expectApps(lab.recovery, ['web']);
@@ -195,7 +195,7 @@ test.concurrent('the standby fence stops running Pods, and ends with its setting
   await expect.poll(() => appsIn(lab.recovery, 'lifted'), POLLING).toContain('free');
 });
 
-test.concurrent('a Helm release that is selected by label can be upgraded after a move', async () => {
+test('a Helm release that is selected by label can be upgraded after a move', async () => {
   const helm = (await addOnPrograms(['helm']))('helm');
   const chart = fileURLToPath(new URL('./chart', import.meta.url));
   const run = ({ kubeconfig }: LabCluster, ...args: string[]) =>
@@ -222,7 +222,7 @@ test.concurrent('a Helm release that is selected by label can be upgraded after 
   ).toBe('web:2');
 });
 
-test.concurrent('a SealedSecret that the recovery region cannot decrypt does not block the application', async () => {
+test('a SealedSecret that the recovery region cannot decrypt does not block the application', async () => {
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   const type = { apiVersion: 'bitnami.com/v1alpha1', kind: 'SealedSecret' };
   const key = { namespace: 'locksmith', name: 'password' };

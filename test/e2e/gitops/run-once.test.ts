@@ -23,7 +23,7 @@ afterAll(async () => {
   await removeFromRegions(lab, ['tailor', 'tailor-dr', 'payroll', 'ferry']);
 });
 
-test.concurrent('a finished Job arrives finished, under its new namespace, and Git does not run it again', async () => {
+test('a finished Job arrives finished, under its new namespace, and Git does not run it again', async () => {
   const app = smallApp(lab, antipode, 'tailor');
   const transforms = [{ name: 'rename', namespaces: [{ from: 'tailor', to: 'tailor-dr' }] }];
   await app.protect({ replication: { transforms } }, [aJob('tailor', 'migrate')]);
@@ -42,7 +42,7 @@ test.concurrent('a finished Job arrives finished, under its new namespace, and G
   expect(report?.warnings.join()).not.toContain('migrate');
 });
 
-test.concurrent('a CronJob in a warm standby does not make up for the run of the source', async () => {
+test('a CronJob in a warm standby does not make up for the run of the source', async () => {
   const app = smallApp(lab, antipode, 'payroll');
   const { metadata, spec } = aJob('payroll', 'pay');
   const cronJob = {
@@ -81,7 +81,7 @@ async function reapply(app: SmallApp, executions: readonly string[]) {
   await app.untilProtectedIn(lab.source);
 }
 
-test.concurrent('executions from Git are refused by their reports, or by the fences if the store is new', async () => {
+test('executions from Git are refused by their reports, or by the fences if the store is new', async () => {
   const app = smallApp(lab, antipode, 'ferry');
   const executions = {
     away: { kind: 'Switchover' },

@@ -15,7 +15,7 @@ export const example = (path: string): unknown =>
 export function aWorkload(
   namespace: string,
   name: string,
-  { image = name, replicas = 1, metadata = {} as Fields, pod = {} as Fields } = {},
+  { image = name, replicas = 1, metadata = {}, pod = {} } = {},
 ): Fields {
   const template = { metadata: { labels: { app: name } }, spec: { containers: [{ name, image }], ...pod } };
   return {
