@@ -17,13 +17,13 @@ const toolLine = (name: string): RegExp => new RegExp(`^(tool |\\t)${name.replac
 
 const isOurs = (path: string): boolean => path.startsWith('.');
 
-/** What the module file names for the Go module that the program is from; a replacement counts too. */
+/** The versions of the program's Go module, including replacements. kubectl 1.x is the module version 0.x. */
 function versionsOf(module: BinaryModule, text: string): readonly string[] {
   return [...text.matchAll(/(\S+) v(\S+)/g)]
     .filter(([, path = '']) =>
       isOurs(module.package) ? path.endsWith(`/${module.executable}`) : module.package.startsWith(path),
     )
-    .map(([, , version = '']) => version);
+    .map(([, path, version = '']) => (path === 'k8s.io/kubectl' ? version.replace(/^0\./, '1.') : version));
 }
 
 test('every program comes from exactly one module, in the order in which they are needed', () => {

@@ -14,6 +14,15 @@ import { type Engine, PointDamagedError } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import { StoreError } from '../../store/store.ts';
 
+const RECONCILING = [
+  { type: 'Ready', status: 'Unknown' },
+  { type: 'Reconciling', status: 'True' },
+];
+const STALLED = [
+  { type: 'Ready', status: 'False' },
+  { type: 'Stalled', status: 'True' },
+];
+
 let operator: Driven | undefined;
 afterEach(() => operator?.stop());
 
@@ -68,7 +77,7 @@ describe('a recovery point that takes longer to read than a pass may last', () =
     expect(await execution.during(seconds(10))).toMatchObject({
       phase: 'Pending',
       message: 'reading recovery point point-1',
-      conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'ReadingRecoveryPoint' }],
+      conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'ReadingRecoveryPoint' }, ...RECONCILING],
     });
     expect(await execution.during(minutes(3))).toMatchObject({ phase: 'Succeeded' });
     expect(calls.opens).toBe(1);
@@ -219,7 +228,7 @@ describe('the stored points of a recreated scenario', () => {
 
     expect(await restoring(automatic)).toMatchObject({
       phase: 'Pending',
-      conditions: [{ reason: 'NoVerifiedRecoveryPoint' }],
+      conditions: [{ reason: 'NoVerifiedRecoveryPoint' }, ...RECONCILING],
       message: expect.stringMatching(/only unverified ones.*spec\.recoveryPoint/),
     });
   });
@@ -266,7 +275,7 @@ describe('a user', () => {
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Pending',
       message: 'waiting for approval to restore point-1 in eu-north: kubectl dr approve failover-1 -n dr',
-      conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'WaitsForApproval' }],
+      conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'WaitsForApproval' }, ...RECONCILING],
     });
     more.control = { approved: true };
     expect(await operator.during(minutes(1))).toMatchObject({ phase: 'Succeeded' });
@@ -288,7 +297,7 @@ describe('a user', () => {
     operator = driven({ acceptedSpec: withoutDns, more: cancelled, deps });
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Refused',
-      conditions: [{ reason: 'Cancelled' }],
+      conditions: [{ reason: 'Cancelled' }, ...STALLED],
     });
     await operator.stop();
 
@@ -313,7 +322,10 @@ describe('an automatic failover', () => {
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Pending',
       message: expect.stringContaining('the recovery region eu-north is Unreachable'),
-      conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'RecoveryRegionUnhealthy' }],
+      conditions: [
+        { type: 'Admitted', status: 'Unknown', reason: 'RecoveryRegionUnhealthy' },
+        ...RECONCILING,
+      ],
     });
     operator.verdicts.set('eu-north', 'Healthy');
     expect(await operator.during(minutes(1))).toMatchObject({ phase: 'Succeeded' });
@@ -334,7 +346,7 @@ describe('an automatic failover', () => {
     const damaged = {
       phase: 'Pending',
       message: 'recovery point point-1: it is not there; no other verified recovery point is intact',
-      conditions: [{ reason: 'RecoveryPointDamaged' }],
+      conditions: [{ reason: 'RecoveryPointDamaged' }, ...RECONCILING],
     };
     expect(await operator.during(seconds(20))).toMatchObject(damaged);
     const { length } = operator.writes;
@@ -436,6 +448,7 @@ describe('a published DNS record that cannot be switched', () => {
       conditions: [
         { type: 'Admitted', status: 'True', message: warning },
         { type: 'Complete', message: 'restoring recovery point point-1 in eu-north' },
+        ...RECONCILING,
       ],
     });
     expect(operator.writes.at(-1)).toMatchObject({
