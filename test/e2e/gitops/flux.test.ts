@@ -12,6 +12,7 @@ import { type GitServer, startGitServer } from '../../../hack/harness/git-server
 import { readRows } from '../../../hack/harness/writer.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
+import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { getLab } from '../lab.ts';
 import { addRows } from '../moves/database.ts';
 import { removeFromRegions } from '../moves/support.ts';
