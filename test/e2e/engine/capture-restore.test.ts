@@ -294,9 +294,21 @@ describe('restored into another cluster', () => {
     expect(result.kind === 'verified' && result.changedSince).toBeGreaterThan(0);
   });
 
-  test('another scenario sees the objects as foreign, except for the namespace', async () => {
-    const other = { ...scenario, name: 'other' };
-    const blockers = await engine.preflight(point, other, target, signal);
+  test('another scenario shares the objects if it has captured the same ones', async () => {
+    expect(await engine.preflight(point, { ...scenario, name: 'other' }, target, signal)).toEqual([]);
+  });
+
+  test('a scenario of another source sees the objects as foreign, except for the namespace', async () => {
+    const object = (key: string) => {
+      const captured = point.object(key);
+      return captured && { ...captured, metadata: { ...captured.metadata, uid: 'from-another-cluster' } };
+    };
+    const blockers = await engine.preflight(
+      { ...point, object },
+      { ...scenario, name: 'other' },
+      target,
+      signal,
+    );
     expect(blockers.map((outcome) => outcome.kind)).toContain('foreign');
     expect(JSON.stringify(blockers)).toContain(`belongs to the scenario dr.${scenario.name}`);
     expect(JSON.stringify(blockers)).not.toContain(`"key":"Namespace/${namespace}"`);

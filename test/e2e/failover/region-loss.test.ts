@@ -9,6 +9,7 @@ import { freePort } from '../../../hack/harness/ports.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
@@ -196,13 +197,18 @@ describe('the recovered application', () => {
     for (const [key, { data, type }] of secrets) expect(after.get(key), key).toMatchObject({ data, type });
   });
 
-  it('has every object except generated ones and completed Jobs', () => {
+  it('has every object except generated ones, and the completed Job without running it again', () => {
     const missing = [...before.keys()].filter(
       (key) =>
         !after.has(key) &&
         !/^(Pod|ReplicaSet|ControllerRevision|EndpointSlice|Endpoints|PersistentVolume)\//.test(key),
     );
-    expect(missing).toEqual([`Job/${shop.namespaces[0]}/migrate`]);
+    expect(missing).toEqual([]);
+    const job = `Job/${shop.namespaces[0]}/migrate`;
+    expect(after.get(job)?.['status']).toMatchObject({
+      succeeded: 1,
+      completionTime: textAt(before.get(job), 'status', 'completionTime'),
+    });
   });
 
   it('has no orphaned ReplicaSet and exactly the Pods that its workloads specify', async () => {
