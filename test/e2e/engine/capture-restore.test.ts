@@ -300,8 +300,8 @@ describe('restored into another cluster', () => {
 
   test('a scenario of another source sees the objects as foreign, except for the namespace', async () => {
     const object = (key: string) => {
-      const captured = point.object(key);
-      return captured && { ...captured, metadata: { ...captured.metadata, uid: 'from-another-cluster' } };
+      const found = point.object(key);
+      return found && { ...found, metadata: { ...found.metadata, uid: 'from-another-cluster' } };
     };
     const blockers = await engine.preflight(
       { ...point, object },
