@@ -7,7 +7,7 @@ export const gitOps = z
       .enum(['Identical', 'Tracked', 'All'])
       .optional()
       .describe(
-        "Which existing objects in the target region are the application's own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.",
+        "Which existing objects in the scenario's namespaces of the target region are the application's own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.",
       ),
     suspend: z
       .boolean()

@@ -5,10 +5,13 @@ import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { type LabelSelector, matches } from '../graph/labels.ts';
+import { namespaceMapper } from '../namespace-mapping.ts';
 import { hasSameTracker } from './tracking.ts';
 
 export interface Adoption {
   readonly policy: 'Identical' | 'Tracked' | 'All';
+  /** The scenario's namespaces in the region. Dependencies in other namespaces serve other applications too. */
+  readonly namespaces: readonly string[];
   /** Whether the move replaces PVCs, which needs a fence. Their volumes are retained. */
   readonly replacesPvcs: boolean;
   /** Set if the region is fenced for this application. */
@@ -24,6 +27,7 @@ export const adoptionOf = (
   target: Pick<Adoption, 'replacesPvcs' | 'fenced'>,
 ): Adoption => ({
   policy: adoptionPolicyOf(spec),
+  namespaces: spec.resources.namespaces.map(namespaceMapper(spec)),
   selector: spec.resources.labelSelector,
   ...target,
 });
@@ -33,8 +37,8 @@ export const isInFence = ({ metadata }: KubeObject, { fenced }: Adoption): boole
 
 /** Whether `existing` may be overwritten whatever its content. Objects of controllers and other scenarios never may. */
 export function mayAdopt(captured: KubeObject, existing: KubeObject, adoption: Adoption): boolean {
-  const { namespace, labels = {}, ownerReferences = [] } = existing.metadata;
-  if (namespace === undefined || labels[SCENARIO_LABEL] !== undefined) return false;
+  const { namespace = '', labels = {}, ownerReferences = [] } = existing.metadata;
+  if (!adoption.namespaces.includes(namespace) || labels[SCENARIO_LABEL] !== undefined) return false;
   if (ownerReferences.some(({ controller }) => controller === true)) return false;
   const { policy, fenced, selector } = adoption;
   if (policy === 'All') return true;

@@ -42,6 +42,13 @@ test.each<[string, KubeObject, Partial<Adoption>, OwnershipContext, string]>([
     {},
     'foreign',
   ],
+  [
+    'a dependency in another namespace, with All',
+    make('Deployment', 'old'),
+    { policy: 'All', namespaces: ['other'] },
+    {},
+    'foreign',
+  ],
   ['any Deployment, with All', make('Deployment', 'old'), { policy: 'All' }, {}, 'adopt'],
   ["a controller's Deployment, with All", make('Deployment', 'old', OWNED), { policy: 'All' }, {}, 'foreign'],
   [
@@ -107,7 +114,7 @@ test.each<[string, KubeObject, Partial<Adoption>, OwnershipContext, string]>([
   ],
 ])('%s', (_, existing, changes, context, expected) => {
   const captured = make(existing.kind, 'new', { uid: 'uid-1', ...flux('shop') });
-  const adoption: Adoption = { policy: 'Identical', replacesPvcs: false, ...changes };
+  const adoption: Adoption = { policy: 'Identical', namespaces: ['shop'], replacesPvcs: false, ...changes };
   expect(
     decide(captured, existing, { namespace: 'dr', name: 'shop', uid: '1', adoption }, context).kind,
   ).toBe(expected);
