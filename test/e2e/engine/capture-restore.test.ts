@@ -294,8 +294,10 @@ describe('restored into another cluster', () => {
     expect(result.kind === 'verified' && result.changedSince).toBeGreaterThan(0);
   });
 
-  test('another scenario shares the objects if it has captured the same ones', async () => {
-    expect(await engine.preflight(point, { ...scenario, name: 'other' }, target, signal)).toEqual([]);
+  test('another scenario that has captured the same objects shares all but the PVC', async () => {
+    expect(await engine.preflight(point, { ...scenario, name: 'other' }, target, signal)).toMatchObject([
+      { kind: 'foreign', key: `PersistentVolumeClaim/${namespace}/data-db-0` },
+    ]);
   });
 
   test('a scenario of another source sees the objects as foreign, except for the namespace', async () => {
