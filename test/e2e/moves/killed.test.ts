@@ -23,7 +23,7 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import { ADMISSION_POLICIES, PODS, PVCS } from '../../../src/kube/resource-types.ts';
 import { connect } from '../connect.ts';
 import { getLab } from '../lab.ts';
-import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
+import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
 import { aDatabase, addRows } from './database.ts';
 import { driveWithKills, type Surroundings } from './killed-reconciler.ts';
 import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
@@ -102,6 +102,12 @@ async function executeWithKills(name: string, spec: Fields, { cancelWhen, sparin
   };
 }
 
+/** A planned move needs `DNSReady`, and the operator that would update it is about to be killed. */
+async function untilMovableFrom(active: LabCluster): Promise<void> {
+  await scenario.untilProtectedIn(active);
+  await scenario.until('DNS is ready', (status) => conditionIn(status, 'DNSReady')?.status === 'True');
+}
+
 async function expectOnlyIn(active: LabCluster): Promise<void> {
   const isHome = active === lab.source;
   await expect.poll(() => appsIn(active, APP), POLLING).toEqual(['db']);
@@ -109,7 +115,7 @@ async function expectOnlyIn(active: LabCluster): Promise<void> {
   await expect
     .poll(() => scenario.kubectl('get', 'drx', '-o', 'jsonpath={.items[*].metadata.finalizers}'), POLLING)
     .toBe('');
-  await scenario.untilProtectedIn(active);
+  await untilMovableFrom(active);
   expect(await appsIn(isHome ? lab.recovery : lab.source, APP)).toEqual([]);
   expect(await readRows(await volumeIn(active))).toMatchObject({ rows, corrupt: [] });
   await expect.poll(() => askAuthority(lab.dns.server, HOSTNAME), POLLING).toEqual([isHome ? AT_HOME : AWAY]);
@@ -145,7 +151,7 @@ beforeAll(async () => {
     aNamespace(KEY.namespace),
     aScenario(lab, { ...KEY, namespaces: [APP], spec: { objectives: { rpo: '1h', rto: '10m' }, dns } }),
   ]);
-  await scenario.untilProtectedIn(lab.source);
+  await untilMovableFrom(lab.source);
 }, ADD_ON_TIMEOUT_MS);
 
 afterAll(async () => {
