@@ -4,7 +4,7 @@
  * conflict with it. If no operator runs there, those copies are all that is left of the application. Pure.
  */
 import { arrayAt, fieldsAt } from '../api/fields.ts';
-import { groupOf, type KubeObject, objectKey, refKey } from '../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../api/object.ts';
 import { isCustom, kindOf } from './graph/kinds.ts';
 import type { PointManifest } from './protection/point.ts';
 import { type Millis, seconds } from './time.ts';
@@ -22,8 +22,8 @@ const SEALED_SECRET = 'SealedSecret';
 
 /** @returns the key of the custom resource in the point that the object is created from, or undefined if there is none */
 export function owningCustomResource(object: KubeObject, point: Pick<Point, 'object'>): string | undefined {
-  const { namespace, ownerReferences = [] } = object.metadata;
-  const owner = ownerReferences.find(({ controller }) => controller === true);
+  const { namespace } = object.metadata;
+  const owner = controllerOf(object);
   if (owner === undefined || !isCustom(groupOf(owner.apiVersion))) return undefined;
   if (STATEFUL_KINDS.has(kindOf(object)) && owner.kind !== SEALED_SECRET) return undefined;
   const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };

@@ -4,7 +4,7 @@
  */
 
 import { at, fieldsAt, numberAt, textAt } from '../api/fields.ts';
-import type { KubeObject } from '../api/object.ts';
+import { controllerOf, type KubeObject } from '../api/object.ts';
 import { boundedName, PARKED_ANNOTATION, UNFENCED_ANNOTATION } from '../api/ownership.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { counted } from '../domain/counted.ts';
@@ -69,9 +69,6 @@ export async function terminatePods(
     await removeExactly(cluster, PODS, pod, signal);
   });
 }
-
-export const controllerOf = ({ metadata }: KubeObject) =>
-  metadata.ownerReferences?.find(({ controller }) => controller === true);
 
 function suspend(cluster: Cluster, { metadata }: KubeObject, isSuspended: boolean, signal: AbortSignal) {
   const annotations = { [PARKED_ANNOTATION]: isSuspended ? metadata.name : null };

@@ -1,6 +1,6 @@
 /** Decides which existing objects in a target region are the application's own although Antipode did not create them. Pure. */
 
-import type { KubeObject } from '../../api/object.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
@@ -37,9 +37,9 @@ export const isInFence = ({ metadata }: KubeObject, { fenced }: Adoption): boole
 
 /** Whether `existing` may be overwritten whatever its content. Objects of controllers and other scenarios never may. */
 export function mayAdopt(captured: KubeObject, existing: KubeObject, adoption: Adoption): boolean {
-  const { namespace = '', labels = {}, ownerReferences = [] } = existing.metadata;
+  const { namespace = '', labels = {} } = existing.metadata;
   if (!adoption.namespaces.includes(namespace) || labels[SCENARIO_LABEL] !== undefined) return false;
-  if (ownerReferences.some(({ controller }) => controller === true)) return false;
+  if (controllerOf(existing) !== undefined) return false;
   const { policy, fenced, selector } = adoption;
   if (policy === 'All') return true;
   if (!isInFence(existing, adoption)) return policy === 'Tracked' && hasSameTracker(captured, existing);

@@ -3,7 +3,7 @@
  * a copy would do harm: duplicate Pods, a migration that runs twice, a new snapshot of an empty volume.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import { groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
 import { FENCE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
@@ -220,7 +220,7 @@ const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
 
 function isGenerated(object: KubeObject, kind: string): boolean {
   const ownerKinds = GENERATED.get(kind);
-  const controller = object.metadata.ownerReferences?.find((owner) => owner.controller === true);
+  const controller = controllerOf(object);
   if (ownerKinds === undefined || controller === undefined) return false;
   return ownerKinds === 'any' || ownerKinds.has(kindName(groupOf(controller.apiVersion), controller.kind));
 }

@@ -3,7 +3,7 @@
  * point or while the region was fenced, and would start as soon as it is unfenced. Nothing is deleted.
  */
 
-import { groupOf, type KubeObject, objectKey, refKey, refOf } from '../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, refKey, refOf } from '../../api/object.ts';
 import { isOurs, PARKED_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { belongsTo } from '../../domain/fencing/pod-membership.ts';
@@ -14,7 +14,7 @@ import { planStop } from '../../domain/standby/stop-patch.ts';
 import { CRON_JOBS, DEPLOYMENTS, JOBS, POD_CONTROLLERS, POD_TEMPLATES } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
 import { listIn } from '../requests.ts';
-import { controllerOf, isParked, podIn } from '../stop-pods.ts';
+import { isParked, podIn } from '../stop-pods.ts';
 
 const WORKLOAD_TYPES = [DEPLOYMENTS, ...POD_CONTROLLERS, CRON_JOBS, JOBS, POD_TEMPLATES];
 
@@ -26,13 +26,14 @@ export async function stopStrayWorkloads(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const known = new Set([...manifest.objects, ...manifest.leftOut].map(({ key }) => key));
+  const isMember = belongsTo(side);
+  const ofOthers = (object: KubeObject): boolean =>
+    object.metadata.labels?.[SCENARIO_LABEL] !== undefined && !isOurs(object, scenario);
   const notes: string[] = [];
   for (const type of WORKLOAD_TYPES) {
     const objects = await listIn(cluster, type, side, signal);
-    const ofOthers = (object: KubeObject): boolean =>
-      object.metadata.labels?.[SCENARIO_LABEL] !== undefined && !isOurs(object, scenario);
     for (const object of objects.filter(
-      (candidate) => isStray(candidate, side, known) && !ofOthers(candidate),
+      (candidate) => isStray(candidate, isMember, known) && !ofOthers(candidate),
     )) {
       const owner = controllerOf(object);
       if (owner !== undefined) {
@@ -44,7 +45,7 @@ export async function stopStrayWorkloads(
       assertLeading();
       const stopping = planStop(object);
       if (stopping.kind === 'patch') await cluster.mergePatch(type, object.metadata, stopping.patch, signal);
-      // Without this mark, unfencing does not start it again.
+      // Unfencing restarts objects that have this annotation, so remove it.
       if (isParked(object))
         await cluster.mergePatch(
           type,
@@ -60,16 +61,20 @@ export async function stopStrayWorkloads(
   return notes;
 }
 
-function isStray(object: KubeObject, side: Side, known: ReadonlySet<string>): boolean {
+function isStray(
+  object: KubeObject,
+  isMember: (object: KubeObject) => boolean,
+  known: ReadonlySet<string>,
+): boolean {
   if (known.has(objectKey(object)) || isFinished(object)) return false;
-  if (object.kind === 'PodTemplate') return isParked(object) && isStray(podIn(object), side, known);
+  if (object.kind === 'PodTemplate') return isParked(object) && isStray(podIn(object), isMember, known);
   const owner = controllerOf(object);
-  if (owner === undefined) return belongsTo(side)(object);
+  if (owner === undefined) return isMember(object);
   // Built-in controllers are stopped themselves.
   const group = groupOf(owner.apiVersion);
   return (
     isCustom(group) &&
-    belongsTo(side)(object) &&
+    isMember(object) &&
     !known.has(refKey({ ...refOf(object), group, kind: owner.kind, name: owner.name }))
   );
 }

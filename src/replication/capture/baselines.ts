@@ -3,7 +3,7 @@
  * and decides when unchanged objects must be evaluated again.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
@@ -95,10 +95,7 @@ function revisionsByOwner(
   const revisions = [...listed].flatMap(([key, { object }]) =>
     key.startsWith('ReplicaSet.apps/') || key.startsWith('ControllerRevision.apps/') ? [object] : [],
   );
-  return groupBy(
-    revisions,
-    ({ metadata }) => metadata.ownerReferences?.find((owner) => owner.controller)?.uid ?? '',
-  );
+  return groupBy(revisions, (revision) => controllerOf(revision)?.uid ?? '');
 }
 
 /** Returns EndpointSlices by the `namespace/name` of their Service. */

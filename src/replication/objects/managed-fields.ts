@@ -4,13 +4,12 @@
  * controller-owned objects, which their controller writes again.
  */
 import { arrayAt, type Fields, isFields, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
 
 /** Returns the compact in-memory form of an object. */
 export function compactObject(object: KubeObject): KubeObject {
   if (!('managedFields' in object.metadata)) return object;
-  const hasController =
-    object.metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
+  const hasController = controllerOf(object) !== undefined;
   const managedFields = entriesOf(object)
     .filter((entry) => entry['subresource'] !== 'status')
     .map((entry) => (hasController ? nameOnly(entry) : packed(entry)));

@@ -1,4 +1,4 @@
-/** Builds the merge patches that give an existing object the content of a captured one, whoever manages its fields. Pure. */
+/** Builds the merge patches that give an existing object the content of a captured one, regardless of field ownership. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fieldsAt, isFields } from '../../api/fields.ts';

@@ -4,7 +4,7 @@
  * data that it finds, and otherwise generates new ones. This runs after the other rules, because it needs their
  * edges to know what the operator's workloads use.
  */
-import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, refKey } from '../../../api/object.ts';
 import { type Inventory, perInventory } from '../inventory.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import type { ObjectEdge } from '../types.ts';
@@ -57,7 +57,7 @@ const isState = (object: KubeObject): boolean => STATE_KINDS.has(kindOf(object))
 
 /** Returns the key of the topmost custom resource in an object's chain of controlling owners. */
 function managingResourceOf(object: KubeObject, inventory: Inventory): string | undefined {
-  const controller = controllerOf(object, inventory);
+  const controller = controllerKey(object, inventory);
   return controller === undefined ? undefined : topmostCustomResource(controller, inventory);
 }
 
@@ -74,7 +74,7 @@ function topmostCustomResource(last: string, inventory: Inventory): string | und
     known.set(next, undefined);
     chain.push(next);
     const object = inventory.objects.get(next);
-    next = object === undefined ? undefined : controllerOf(object, inventory);
+    next = object === undefined ? undefined : controllerKey(object, inventory);
   }
   let first = next === undefined ? undefined : known.get(next);
   for (const key of chain.toReversed()) {
@@ -86,11 +86,11 @@ function topmostCustomResource(last: string, inventory: Inventory): string | und
 }
 
 /** Returns the key of an object's controlling owner, if that owner is among the objects. */
-function controllerOf({ metadata }: KubeObject, inventory: Inventory): string | undefined {
-  const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
+function controllerKey(object: KubeObject, inventory: Inventory): string | undefined {
+  const owner = controllerOf(object);
   if (owner === undefined) return undefined;
   const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-  const { namespace } = metadata;
+  const { namespace } = object.metadata;
   const namespacedRef = namespace === undefined ? ref : { ...ref, namespace };
   const key = [refKey(namespacedRef), refKey(ref)].find((candidate) => inventory.objects.has(candidate));
   return key?.startsWith(`${SEALED_SECRET_KIND}/`) ? undefined : key;
