@@ -5,6 +5,12 @@ context=$(mktemp -d "$LAB/base.XXXX")
 trap 'rm -rf --one-file-system "$context"' EXIT
 files=$HERE/without-registry/images
 
+# Some builds of Node, such as conda-forge's, load libraries from ../lib. Both images that run Node need them.
+node_program=$(command node -p process.execPath)
+mkdir "$context/lib"
+ldd "$node_program" | awk -v own="${node_program%/*}/../lib/" 'index($3, own) == 1 { print $3 }' |
+  xargs -r cp -L -t "$context/lib"
+
 debian() {
   local root=$context/debian
   debootstrap --variant=minbase --include=ca-certificates bookworm "$root" >"$LAB/log/debootstrap.log"
@@ -15,12 +21,12 @@ debian() {
   rm -rf --one-file-system "$root"
 }
 node() {
-  cp "$(command node -p process.execPath)" "$context/node"
+  cp "$node_program" "$context/node"
   cp -rL "$(npm root -g)/npm" "$context/npm"
   image -q -t "$MADE/node:24-bookworm-slim" -f "$files/node.Containerfile" "$context"
 }
 # The C and C++ libraries, certificates and time zones, and no shell.
-distroless() { image -q -t "$MADE/cc-debian12" -f "$files/cc.Containerfile" "$files"; }
+distroless() { image -q -t "$MADE/cc-debian12" -f "$files/cc.Containerfile" "$context"; }
 # program NAME TAG [FOLDER]: builds an image that contains only that program, by default in /
 program() {
   cp -L "$LAB/bin/$1" "$context"

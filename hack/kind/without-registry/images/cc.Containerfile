@@ -8,3 +8,4 @@ RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libstdc
 
 FROM scratch
 COPY --from=debian /base /
+COPY lib /usr/local/lib
