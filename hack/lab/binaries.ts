@@ -19,6 +19,8 @@ export const BINARY_NAMES = [
   'external-dns',
   'helm',
   'versitygw',
+  'age',
+  'fake-gcs-server',
   'restic',
   'velero',
   'velero-plugin-for-aws',
@@ -35,6 +37,8 @@ export type BinaryName = (typeof BINARY_NAMES)[number];
 /** Add-on programs, which are built only on request. */
 const ADD_ON_NAMES: readonly BinaryName[] = [
   'versitygw',
+  'age',
+  'fake-gcs-server',
   'restic',
   'velero',
   'velero-plugin-for-aws',
@@ -176,6 +180,22 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     names: ['versitygw'],
     linkerFlags: ['-X main.Version=1.8.0'],
     installed: { versitygw: { arguments: ['--version'], rule: { version: '1.8.0', precision: 'exact' } } },
+  },
+  {
+    module: 'age',
+    version: '1.3.2',
+    purpose: 'decrypts recovery points without Antipode',
+    package: 'filippo.io/age/cmd/age',
+    executable: 'age',
+    names: ['age'],
+  },
+  {
+    module: 'fake-gcs-server',
+    version: '1.56.1',
+    purpose: 'emulates Google Cloud Storage',
+    package: 'github.com/fsouza/fake-gcs-server',
+    executable: 'fake-gcs-server',
+    names: ['fake-gcs-server'],
   },
   {
     module: 'restic',
