@@ -46,9 +46,10 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --identity NAME           unique name of this replica (required)
   --kubeconfig FILE         kubeconfig of the objective cluster (default: the Pod's ServiceAccount)
   --observer                only monitor regions, as a voter for an operator in another cluster
+  --allow-recovery-region   accept scenarios whose recovery region is the region in which the operator runs
   --closed-regions          deny by default: scenarios may not use regions without spec.access, or stores that are
                             not in --allowed-stores (default: both are allowed)
-  --allowed-stores LIST     comma-separated directories and buckets (s3://bucket/folder,
+  --allowed-stores LIST     comma-separated directories and buckets (s3://bucket/folder, gs://…, az://…,
                             https://server/bucket/folder) that scenarios may use as their store (default: any)
   --probe-image IMAGE       image with Node.js, for the Pods that check whether a DR test is isolated (default antipode)
   --notify JSON             notification receivers, in the format of a DRScenario's spec.notify, for scenarios that
@@ -101,7 +102,11 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     logLevel: read['log-level'],
     isObserver: read.observer,
     probeImage: read['probe-image'],
-    access: { isClosed, stores: allowedOf(isClosed, read['allowed-stores']) },
+    access: {
+      isClosed,
+      stores: allowedOf(isClosed, read['allowed-stores']),
+      ...(read['allow-recovery-region'] && { allowsRecoveryRegion: true }),
+    },
     notify: { receivers: receivers.data, allowed: allowedOf(isClosed, read['allowed-receivers']) },
   };
   return { kind: 'options', options };
@@ -119,6 +124,7 @@ function readFlags(args: readonly string[]) {
         identity: { type: 'string' },
         kubeconfig: { type: 'string' },
         observer: { type: 'boolean', default: false },
+        'allow-recovery-region': { type: 'boolean', default: false },
         'closed-regions': { type: 'boolean', default: false },
         'allowed-stores': { type: 'string' },
         'probe-image': { type: 'string', default: 'antipode' },

@@ -84,8 +84,7 @@ export function createReconcilers(
     clock,
     log,
     limits,
-    mirrors,
-    memory: deps.memory,
+    captures: { mirrors, memory: deps.memory },
     moverServices,
     objective: objectiveUid,
   });

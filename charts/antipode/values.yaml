@@ -19,6 +19,10 @@ crds:
   # The CRDs are kept on uninstall, because deleting them would delete all scenarios and executions.
   install: true
 
+# Allows scenarios whose recovery region is the region of this operator. A third region is safer: see
+# docs/getting-started/two-clusters.md.
+allowRecoveryRegion: false
+
 # One replica is the leader and the others are on standby. More than one requires store.existingClaim.
 replicas: 1
 # trace, debug, info, warn, error

@@ -20,6 +20,7 @@ export interface MoverPlace {
 export interface MoverOptions {
   readonly volume?: string;
   readonly seed?: string;
+  readonly environment?: Readonly<Record<string, string>>;
   /** Overrides fields of the task. */
   readonly task?: object;
   /** Shell commands to run first, in new mount and UTS namespaces that the mover then runs in. */
@@ -49,7 +50,12 @@ export function startMover(place: MoverPlace, operation: object, options: MoverO
   const prefix =
     confined === undefined ? [] : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];
   const [program, ...args] = [...prefix, process.execPath, MOVER];
-  const child = spawn(program, args, { cwd, env: { PATH: place.path }, stdio: 'ignore', detached: true });
+  const child = spawn(program, args, {
+    cwd,
+    env: { ...options.environment, PATH: place.path },
+    stdio: 'ignore',
+    detached: true,
+  });
   const ended = once(child, 'close');
   return {
     kill: (signal) => {

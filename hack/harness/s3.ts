@@ -3,9 +3,10 @@
  * inspect and corrupt them without an S3 client.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
+import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { z } from 'zod';
 import { createAuthority, issueServer } from '../lab/pki/certificate.ts';
 import { sendOk } from '../lab/processes/http.ts';
@@ -23,6 +24,8 @@ const DAY_MS = 86_400_000;
 export interface S3Options {
   /** Uses a separate server that serves HTTPS, with a certificate from its own CA. @default false */
   readonly tls?: boolean | undefined;
+  /** Uses a separate server whose buckets have versioning and Object Lock. @default false */
+  readonly objectLock?: boolean | undefined;
   /** Receives a line for each program that is built. By default it is discarded. */
   readonly progress?: ((line: string) => void) | undefined;
 }
@@ -61,7 +64,7 @@ type S3Facts = z.infer<typeof factsSchema>;
  * @throws LabError, or Error with the server's log
  */
 export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3> {
-  const name = options.tls === true ? 's3-tls' : 's3';
+  const name = `s3${options.tls === true ? '-tls' : ''}${options.objectLock === true ? '-lock' : ''}`;
   const home = join(lab.directory, name);
   const factsFile = join(home, 'facts.json');
   const known = recall(factsFile, factsSchema);
@@ -78,7 +81,11 @@ export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3
     region: REGION,
     directory,
     makeBucket: async (bucket) => {
-      mkdirSync(join(directory, bucket), { recursive: true });
+      if (options.objectLock !== true) mkdirSync(join(directory, bucket), { recursive: true });
+      else if (!existsSync(join(directory, bucket)))
+        await clientOf(facts).send(
+          new CreateBucketCommand({ Bucket: bucket, ObjectLockEnabledForBucket: true }),
+        );
     },
     stop: () => lab.program(name).stop(),
     kill: () => lab.program(name).kill(),
@@ -86,9 +93,19 @@ export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3
   };
 }
 
+/** A client of the server without TLS. */
+export const clientOf = ({ endpoint, accessKeyId, secretAccessKey }: S3Facts): S3Client =>
+  new S3Client({
+    endpoint,
+    region: REGION,
+    forcePathStyle: true,
+    credentials: { accessKeyId, secretAccessKey },
+  });
+
 async function firstStart(lab: Lab, name: string, home: string, options: S3Options): Promise<S3Facts> {
   const program = await addOnPrograms(['versitygw'], options.progress);
-  for (const folder of ['objects', 'metadata']) mkdirSync(join(home, folder), { recursive: true });
+  for (const folder of ['objects', 'metadata', 'versions'])
+    mkdirSync(join(home, folder), { recursive: true });
   const held = await holdPort();
   const address = `${LOOPBACK}:${held.port}`;
   const facts: S3Facts = {
@@ -109,7 +126,8 @@ async function firstStart(lab: Lab, name: string, home: string, options: S3Optio
     '--keep-alive',
     ...tls,
   ];
-  const backend = ['posix', '--sidecar', join(home, 'metadata'), join(home, 'objects')];
+  const versioning = options.objectLock === true ? ['--versioning-dir', join(home, 'versions')] : [];
+  const backend = ['posix', '--sidecar', join(home, 'metadata'), ...versioning, join(home, 'objects')];
   await held.release();
   await lab.run(name, [program('versitygw'), ...flags, ...backend], {
     HOME: home,

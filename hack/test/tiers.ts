@@ -42,6 +42,7 @@ export const AREAS = [
   'csi',
   'dns',
   'dr-test',
+  'emergency',
   'engine',
   'execution',
   'failover',
@@ -76,6 +77,7 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   // These areas execute commands and manifests from the docs.
   [/^docs\//, ['api', 'chart', 'monitoring']],
   [/^(src\/|test\/)?console[/-]/, ['console', 'chart']],
+  [/^src\/(emergency\/|cli\/(recover|store)-)/, ['emergency']],
   [/^src\/(cli|domain\/overview)\//, ['cli', 'console']],
   [/^src\/(domain\/)?dns\//, ['dns', 'failover', 'moves']],
   [/^src\/(domain\/)?dr-test\//, ['dr-test']],

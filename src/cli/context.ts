@@ -1,7 +1,9 @@
 /** The CLI's dependencies on its environment: terminal, files, clock and clusters. */
+
 import type { ReadPage } from '../console/pages.ts';
 import { coloured, plain, type Style } from '../domain/graph/render/style.ts';
 import type { Clock } from '../domain/time.ts';
+import type { Random } from '../kube/backoff.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import type { Transport } from '../kube/transport.ts';
@@ -39,6 +41,7 @@ export interface CliContext {
   /** For the web console. */
   readonly console: ConsoleEnvironment;
   readonly clock: Clock;
+  readonly random: Random;
   /** Aborted when the user interrupts. */
   readonly signal: AbortSignal;
 }

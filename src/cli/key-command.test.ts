@@ -39,6 +39,39 @@ describe('antipode key', () => {
   });
 });
 
+describe('rotation and trust', () => {
+  const world = { objective: [installed], files };
+
+  it('writes the new key before the old one, and refuses to install the old file again', async () => {
+    const { files: written } = await run(['key', 'rotate', 'new.key'], world);
+    const both = written['new.key'] ?? '';
+    const rotated = {
+      objective: [{ ...installed, data: { key: Buffer.from(both).toString('base64') } }],
+      files,
+    };
+
+    expect(both.match(/^AGE-SECRET-KEY-\w+$/gm)).toEqual([expect.not.stringContaining(key), key]);
+    expect((await run(['key', 'install', 'my.key'], rotated)).code).toBe(1);
+  });
+
+  it('trusts only a digest', async () => {
+    expect((await run(['key', 'trust', 'dr-shop-20260301'], world)).code).toBe(1);
+    expect((await run(['key', 'trust', `sha256:${'0'.repeat(64)}`], world)).code).toBe(0);
+  });
+
+  it.each([
+    ['my.key', 'Good'],
+    ['other.key', 'Wrong'],
+    ['missing.key', 'Wrong'],
+  ])('doctor finds the copy %s %s', async (file, state) => {
+    const { stdout } = await run(['doctor', '--key', file, '-o', 'json'], world);
+
+    expect(JSON.parse(stdout).findings).toContainEqual(
+      expect.objectContaining({ about: 'recovery key', state }),
+    );
+  });
+});
+
 describe('antipode restic', () => {
   it('needs no cluster when it has the YAML of the scenario', async () => {
     const yaml = fileOf({ replication: { store: { s3: { bucket: 'points', region: "it's" } } } });

@@ -102,6 +102,7 @@ try {
         observer: unobservedClient,
       }),
     clock: systemClock,
+    random: Math.random,
     signal,
   });
 } catch (error) {

@@ -14,6 +14,8 @@ import type { Cluster } from '../kube/cluster.ts';
 import { since } from './durations.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario, type ScenarioKey } from './read-scenario.ts';
+import { listStoredPoints } from './store-commands.ts';
+import { type StoreOptions, withStoreOptions } from './store-options.ts';
 import { table } from './table.ts';
 import { json, line } from './terminal-escape.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
@@ -31,22 +33,26 @@ interface PointLine
 }
 
 export const addPointsCommand: AddCommand = (program, cli, ended) => {
-  withAnswerOptions(
-    program
-      .command('points')
-      .description('List the recovery points of a scenario, newest first')
-      .argument('<scenario>', 'name of the DRScenario'),
-  ).action(async (name: string, options: AnswerOptions) => {
-    ended(
-      await withObjective(options, cli, async (objective, namespace) => {
-        const key = { namespace, name };
-        const points = await pointsOf(objective, key, cli.signal);
-        if (points.length === 0) return whyNone(objective, key, cli.signal);
-        const text = options.output === 'json' ? json({ points }) : pointsText(points, cli.clock.now());
-        return { kind: 'done', text, notes: [] };
-      }),
-    );
-  });
+  const command = program
+    .command('points')
+    .description('List the recovery points of a scenario, newest first; with --store, without a cluster')
+    .argument('[scenario]', 'name of the DRScenario; with --store NAMESPACE/NAME (default: all)');
+  withStoreOptions(withAnswerOptions(command), false).action(
+    async (name: string | undefined, options: AnswerOptions & Partial<StoreOptions>) => {
+      const { store } = options;
+      if (store !== undefined) return ended(await listStoredPoints(name, { ...options, store }, cli));
+      if (name === undefined) return command.error("error: missing required argument 'scenario'");
+      ended(
+        await withObjective(options, cli, async (objective, namespace) => {
+          const key = { namespace, name };
+          const points = await pointsOf(objective, key, cli.signal);
+          if (points.length === 0) return whyNone(objective, key, cli.signal);
+          const text = options.output === 'json' ? json({ points }) : pointsText(points, cli.clock.now());
+          return { kind: 'done', text, notes: [] };
+        }),
+      );
+    },
+  );
 };
 
 /** @throws KubeError */

@@ -2,6 +2,7 @@
  * The CLI's commands, options and exit codes.
  * Everything from outside (files, terminal, clock, clusters) is passed in.
  */
+
 import { Command, CommanderError, Option } from 'commander';
 import { KubeError } from '../kube/errors.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
@@ -24,11 +25,13 @@ import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
 import { addPointsCommand } from './points-command.ts';
+import { addRecoverCommand } from './recover-command.ts';
 import { addReportCommand } from './report-command.ts';
 import { addResticCommand } from './restic-command.ts';
 import { restrictedClient } from './restricted-client.ts';
 import { readScenarioFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
+import { addExportCommand, addUndeleteCommand } from './store-commands.ts';
 import {
   type AddCommand,
   type CommonOptions,
@@ -47,6 +50,9 @@ const COMMANDS: readonly AddCommand[] = [
   addRestoreCommand,
   addControlCommands,
   addReportCommand,
+  addRecoverCommand,
+  addExportCommand,
+  addUndeleteCommand,
   addKeyCommand,
   addResticCommand,
   addDoctorCommand,

@@ -1,12 +1,21 @@
 /** `antipode restic`: prints what unmodified restic needs to restore a PVC without Antipode. */
+
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumeStatus } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../domain/first-few.ts';
-import type { RecoveryKey } from '../domain/mover/recovery-key.ts';
-import { repositoryOf, repositoryPassword, repositoryUrl } from '../domain/mover/repository.ts';
+import {
+  keyOfRepository,
+  locationVariables,
+  repositoryLocation,
+  repositoryOf,
+  repositoryPassword,
+  rotatedRepository,
+} from '../domain/mover/repository.ts';
+import type { Keyring } from '../domain/recovery-key.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
 import type { CliContext } from './context.ts';
-import { readKeyFile } from './key-command.ts';
+import { readKeyFile } from './key-file.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario } from './read-scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
@@ -20,7 +29,7 @@ interface ResticOptions extends CommonOptions {
 interface Request {
   readonly scenario: string;
   readonly claim: string;
-  readonly key: RecoveryKey;
+  readonly key: Keyring;
 }
 
 export const addResticCommand: AddCommand = (program, cli, ended) => {
@@ -81,9 +90,10 @@ async function fromFile(
   const { metadata } = file.object;
   if (metadata.name !== scenario)
     return problem(`${filename} has the DRScenario ${metadata.name}, not ${scenario}`);
+  const repository = repositoryOf(metadata, { namespace: claimNamespace, name });
   return describe(
     file.spec,
-    { repository: repositoryOf(metadata, { namespace: claimNamespace, name }) },
+    { repository: key.keys.length > 1 ? rotatedRepository(repository, key) : repository },
     key,
   );
 }
@@ -93,19 +103,22 @@ const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\'
 function describe(
   { replication: { store } }: DRScenarioSpec,
   { repository = '', snapshot }: Pick<VolumeStatus, 'repository' | 'snapshot'>,
-  key: RecoveryKey,
+  key: Keyring,
 ): Outcome {
-  if (store.s3 === undefined)
-    return problem('the scenario has no spec.replication.store.s3, so the mover copies nothing');
-  const { region, forcePathStyle, caSecret } = store.s3;
-  const restic = `restic --no-lock${forcePathStyle ? ' -o s3.bucket-lookup=path' : ''}`;
+  const location = repositoryLocation(store, repository);
+  if (typeof location === 'string') return problem(location);
+  const restic = `restic --no-lock${location.isPathStyle === true ? ' -o s3.bucket-lookup=path' : ''}`;
   const text = [
-    `export RESTIC_REPOSITORY=${quoted(repositoryUrl(store.s3, repository))}`,
-    `export RESTIC_PASSWORD=${repositoryPassword(key.secret, repository)}`,
-    `export AWS_DEFAULT_REGION=${quoted(region)}`,
-    `# Also set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY${caSecret === undefined ? '' : ', and RESTIC_CACERT to the CA file'}. Then, as root to keep owners:`,
+    ...Object.entries(locationVariables(location)).map(([name, value]) => `export ${name}=${quoted(value)}`),
+    `export RESTIC_PASSWORD=${repositoryPassword(keyOfRepository(repository, key).secret, repository)}`,
+    `# Also set ${credentialVariables(store)}. Then, as root to keep owners:`,
     `#   ${restic} snapshots`,
     `#   ${restic} restore ${snapshot ?? 'latest'} --sparse --target DIRECTORY`,
   ];
   return { kind: 'done', text: `${text.join('\n')}\n`, notes: [] };
+}
+
+function credentialVariables({ s3, azure }: StoreSpec): string {
+  if (s3 === undefined) return azure === undefined ? 'GOOGLE_APPLICATION_CREDENTIALS' : 'AZURE_ACCOUNT_KEY';
+  return `AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY${s3.caSecret === undefined ? '' : ', and RESTIC_CACERT to the CA file'}`;
 }

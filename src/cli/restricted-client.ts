@@ -3,7 +3,8 @@
  * is rejected before it is sent, so a bug in the CLI cannot damage a
  * cluster. Each command declares its exceptions: creating a DRExecution,
  * patching one to control it, annotating a scenario (`open`), or
- * writing the Secret of the recovery key (`key`).
+ * writing the Secret of the recovery key (`key`). Only `recover`, which takes the
+ * operator's place, uses an unrestricted client.
  */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';

@@ -62,7 +62,7 @@ export async function start(
   const spec = drExecutionSpec.safeParse(request);
   if (!spec.success)
     return problem(spec.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
-  const key = { namespace, name: nameOf(request.scenario, cli.clock.now()) };
+  const key = { namespace, name: executionName(request.scenario, cli.clock.now()) };
   const requestedBy = await whoAmI(objective, cli.signal);
   const execution: KubeObject = {
     apiVersion: API_VERSION,
@@ -110,5 +110,5 @@ function outcomeOf(
 }
 
 /** For example `shop-0301120200`. The limit on scenario names leaves room for this suffix. */
-const nameOf = (scenario: string, now: Instant): string =>
+export const executionName = (scenario: string, now: Instant): string =>
   `${scenario}-${toRfc3339(now).slice(5, 19).replaceAll(/\D/g, '')}`;

@@ -80,11 +80,11 @@ async function recordDivergence(
   const changes = await changesSince(point, current, { cluster, namespaces }, signal);
   const [from = 0, to = 0] = [placement.startedAt, placement.closedAt ?? ''].map(fromRfc3339);
   const until = keptUntil(spec, deps.clock.now());
-  const file = divergenceFile(scenario, placement.epoch, until);
+
   const summary = { region, since, overlapMillis: Math.max(0, to - from), keptUntil: until };
-  await deps
-    .store(spec)
-    .put(file, Buffer.from(JSON.stringify({ ...summary, claims, changes }, undefined, 2)), signal);
+  const [store, content] = [deps.store(spec), { ...summary, claims, changes }];
+  const { file, body } = await divergenceFile(store, { scenario, epoch: placement.epoch }, content, signal);
+  await store.put(file, body, signal);
   return {
     ...summary,
     file,

@@ -80,12 +80,14 @@ export function externalDnsPublisher(objective: Cluster): DnsPublisher {
   return { announce: (request, signal) => publishRecord(objective, request, signal) };
 }
 
-async function publishRecord(
-  objective: Cluster,
-  request: PublishRecordRequest,
+/** Determines the targets that the record has for one side. @throws KubeError */
+export async function resolveRecord(
+  { record, side, region }: Pick<PublishRecordRequest, 'record' | 'side' | 'region'>,
   signal: AbortSignal,
-): Promise<PublishRecordResult> {
-  const { scenario, record, side, regionName, region } = request;
+): Promise<
+  | { readonly kind: 'desired'; readonly desired: Desired }
+  | Exclude<PublishRecordResult, { kind: 'announced' }>
+> {
   const { service, addresses: fixed } = record[side];
   const resolved =
     service === undefined
@@ -93,8 +95,17 @@ async function publishRecord(
       : await loadBalancerAddresses(region, service, signal);
   if (resolved.kind === 'waiting') return resolved;
   const result = desiredOf(record, resolved.addresses);
-  if (result.kind === 'empty') return { kind: 'waiting', message: result.message };
-  if (result.kind === 'refused') return result;
+  return result.kind === 'empty' ? { kind: 'waiting', message: result.message } : result;
+}
+
+async function publishRecord(
+  objective: Cluster,
+  request: PublishRecordRequest,
+  signal: AbortSignal,
+): Promise<PublishRecordResult> {
+  const { scenario, regionName } = request;
+  const result = await resolveRecord(request, signal);
+  if (result.kind !== 'desired') return result;
   const { desired } = result;
   const wanted = buildRecordService(scenario, desired, regionName);
   const name = wanted.metadata.name;

@@ -2,11 +2,13 @@
  * Enforces a region's `spec.access` rules, which limit what scenarios may do there based on the namespace they are in.
  * Teams write their own scenarios, so the region's owner, not the scenario's author, decides what they can reach.
  */
+
 import { normalize } from 'node:path/posix';
 import type { AccessRule } from '../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { namespaceMapper } from './namespace-mapping.ts';
+import { bucketUrl } from './store-url.ts';
 import { matchesWildcard } from './wildcard.ts';
 
 /** The `spec.access` rules of a RegionHealth, or undefined if the field is not set. */
@@ -18,6 +20,8 @@ export interface AccessPolicy {
   readonly isClosed: boolean;
   /** The directories and buckets, including everything below them, allowed as stores. Undefined allows any. */
   readonly stores: readonly string[] | undefined;
+  /** If true, a scenario's recovery region may be the one in which the operator runs. */
+  readonly allowsRecoveryRegion?: boolean;
 }
 
 export const OPEN_TO_ALL: AccessPolicy = { isClosed: false, stores: undefined };
@@ -143,11 +147,5 @@ function storeProblem(store: StoreSpec, allowed: AccessPolicy['stores']): string
   return `spec.replication.store is ${location}, which this Antipode installation does not allow (allowed: ${known}): choose another store, or have it added to the chart value access.stores`;
 }
 
-/**
- * Returns `/points/shop`, `s3://bucket/folder`, or with a custom endpoint
- * `https://s3.example.com/bucket/folder`.
- */
-function storeLocation({ filesystem, s3 }: StoreSpec): string | undefined {
-  if (s3 === undefined) return filesystem && normalize(filesystem.path).replace(/(?<=.)\/$/, '');
-  return [s3.endpoint ?? 's3:/', s3.bucket, ...(s3.prefix === undefined ? [] : [s3.prefix])].join('/');
-}
+const storeLocation = (store: StoreSpec): string | undefined =>
+  bucketUrl(store) ?? (store.filesystem && normalize(store.filesystem.path).replace(/(?<=.)\/$/, ''));

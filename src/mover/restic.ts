@@ -1,10 +1,12 @@
 /** Runs restic as a child process, reports its progress, and stops it when it stalls. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Fields, isFields, numberAt, parseJson, textAt } from '../api/fields.ts';
+import { locationVariables } from '../domain/mover/repository.ts';
 import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '../domain/mover/task.ts';
 import { between, type Clock, formatDuration, millis, minutes, seconds } from '../domain/time.ts';
 
@@ -137,20 +139,25 @@ function environmentOf(
   scratch: string,
   inherited: NodeJS.ProcessEnv,
 ): NodeJS.ProcessEnv {
-  const { url, password, region, credentials } = connection;
+  const { password, credentials, azure, gcs } = connection;
+  const googleKey = join(scratch, 'google.json');
+  if (gcs?.serviceAccountKey !== undefined)
+    writeFileSync(googleKey, JSON.stringify(gcs.serviceAccountKey), { mode: 0o600 });
   return {
     ...inherited,
     HOME: scratch,
     TMPDIR: scratch,
     RESTIC_CACHE_DIR: join(scratch, 'cache'),
-    RESTIC_REPOSITORY: url,
+    ...locationVariables(connection),
     RESTIC_PASSWORD: password,
     RESTIC_PROGRESS_FPS: '1',
     // Each clone has another device ID, which would otherwise upload every directory again.
     RESTIC_FEATURES: 'device-id-for-hardlinks',
     // The rest of the limit is for this wrapper and for memory that Go does not count.
     ...(memoryBytes !== undefined && { GOMEMLIMIT: String(Math.floor(memoryBytes * 0.6)) }),
-    ...(region !== undefined && { AWS_DEFAULT_REGION: region }),
+    ...(azure?.accountKey !== undefined && { AZURE_ACCOUNT_KEY: azure.accountKey }),
+    ...(gcs?.accessToken !== undefined && { GOOGLE_ACCESS_TOKEN: gcs.accessToken }),
+    ...(gcs?.serviceAccountKey !== undefined && { GOOGLE_APPLICATION_CREDENTIALS: googleKey }),
     ...(credentials !== undefined && {
       AWS_ACCESS_KEY_ID: credentials.accessKeyId,
       AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,

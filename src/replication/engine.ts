@@ -11,15 +11,17 @@ import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { ApplyOutcome, DryRunBudget, DryRunProgress, RestoreOptions } from './apply-outcome.ts';
 import type { KeptPoint, Pruned, PruneRequest } from './kept-points.ts';
-import type { RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
+import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
 import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
 
 /** A manifest with the digest it was published under. */
 export interface PublishedPoint {
   readonly manifest: PointManifest;
-  /** `sha256:<hex>` of the manifest file. */
+  /** `sha256:<hex>` of the manifest, before encryption. */
   readonly digest: string;
+  /** The ID of the recovery key that signed it, if any. */
+  readonly key?: string;
 }
 
 /** The clusters that a scenario replicates from and to. */
@@ -114,7 +116,7 @@ export interface MaintenanceRequest extends Pick<MaintainContext, 'task' | 'spec
 export interface Engine {
   /** @throws KubeError, StoreError */
   capture(
-    scenario: ScenarioIdentity,
+    scenario: CapturedScenario,
     spec: DRScenarioSpec,
     regions: Regions,
     signal: AbortSignal,

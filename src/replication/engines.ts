@@ -1,14 +1,14 @@
 /** Selects the engine for a scenario. Scenarios with the same store and settings share one instance. */
+
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { isBucket } from '../domain/store-url.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Clusters } from '../kube/cluster.ts';
 import type { Log } from '../kube/log.ts';
-import type { Memory } from '../memory/size-limits.ts';
 import { type Stores, storeSpecKey } from '../store/stores.ts';
 import type { Engine } from './engine.ts';
-import { nativeEngine } from './native.ts';
+import { type NativeEngineDeps, nativeEngine } from './native.ts';
 import type { ClusterLimits } from './restore/cluster-limits.ts';
-import type { Mirrors } from './source/mirrors.ts';
 import { importVeleroBackup } from './velero/backup/import.ts';
 import { veleroEngine } from './velero/engine.ts';
 import { settingsOf } from './velero/settings.ts';
@@ -21,9 +21,8 @@ export interface EnginesDeps {
   readonly log: Log;
   /** Concurrency limits, shared by everything that sends requests to recovery clusters. */
   readonly limits: ClusterLimits;
-  /** Mirrors of the source regions, shared by all engines. */
-  readonly mirrors: Mirrors;
-  readonly memory: Memory;
+  /** What all engines share for captures: mirrors of the source regions, and the size limits. */
+  readonly captures?: Pick<NativeEngineDeps, 'mirrors' | 'memory'>;
   readonly moverServices: MoverServices;
   /** Uid of the objective cluster, when known. */
   readonly objective: string | undefined;
@@ -36,7 +35,7 @@ export interface Engines {
 }
 
 export function createEngines(deps: EnginesDeps): Engines {
-  const { stores, clock, log, limits, mirrors, memory, objective } = deps;
+  const { stores, clock, log, limits, captures, objective } = deps;
   const engines = new Map<string, Engine>();
   const cached = (key: string, create: () => Engine): Engine => {
     const engine = engines.get(key) ?? create();
@@ -46,9 +45,9 @@ export function createEngines(deps: EnginesDeps): Engines {
   const of = (spec: DRScenarioSpec): Engine => {
     const place = stores.place(spec);
     const store = stores.at(place);
-    const mover = { ...deps.moverServices, store, bucket: place.s3, clock, log };
+    const mover = { ...deps.moverServices, store, bucket: isBucket(place) ? place : undefined, clock, log };
     const native = cached(storeSpecKey(place), () => ({
-      ...nativeEngine({ store, clock, log, limits, mirrors, memory, objective, mover }),
+      ...nativeEngine({ store, clock, log, limits, ...captures, objective, mover }),
       // Any store can contain Velero backups, whichever engine creates the points.
       importBackup: (...args) => importVeleroBackup({ store, clock }, ...args),
     }));
@@ -56,7 +55,7 @@ export function createEngines(deps: EnginesDeps): Engines {
     const settings = spec.replication.engine === 'velero' ? settingsOf(spec) : undefined;
     if (settings === undefined) return native;
     const key = `${storeSpecKey(place)} ${JSON.stringify(settings)}`;
-    return cached(key, () => veleroEngine({ ...deps, native, store }, settings));
+    return cached(key, () => veleroEngine({ ...deps, ...captures, native, store }, settings));
   };
   return {
     of,

@@ -1,5 +1,7 @@
 /** Identifies a scenario in stores and regions. */
+
 import type { Adoption } from '../domain/gitops/adoption.ts';
+import type { ScenarioRecord } from '../domain/protection/point.ts';
 
 export interface ScenarioName {
   readonly namespace: string;
@@ -12,4 +14,9 @@ export interface ScenarioIdentity extends ScenarioName {
 /** A scenario that is being restored. Without `adoption`, only objects with its label are its own. */
 export interface RestoringScenario extends ScenarioIdentity {
   readonly adoption?: Adoption | undefined;
+}
+
+/** A scenario with the record that its recovery points carry. */
+export interface CapturedScenario extends ScenarioIdentity {
+  readonly record?: ScenarioRecord | undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * DSSE, the envelope in which a report is signed: payload, its type, and
+ * DSSE, the envelope in which reports and recovery points are signed: payload, its type, and
  * signatures over both. By the specification of secure-systems-lab/dsse,
  * protocol.md and envelope.md, version 1.0.0.
  */
@@ -24,12 +24,15 @@ export function preAuthEncoding(type: string, body: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(head), body]);
 }
 
-/** The text of an envelope with one signature. */
-export function seal(payloadType: string, payload: Uint8Array, { id, key }: SigningKey): string {
+/** An envelope with one signature, ready to be serialised as JSON. */
+export function signedEnvelope(payloadType: string, payload: Uint8Array, { id, key }: SigningKey): object {
   const sig = sign(null, preAuthEncoding(payloadType, payload), key).toString('base64');
-  const body = Buffer.from(payload).toString('base64');
-  return `${JSON.stringify({ payload: body, payloadType, signatures: [{ keyid: id, sig }] })}\n`;
+  return { payload: Buffer.from(payload).toString('base64'), payloadType, signatures: [{ keyid: id, sig }] };
 }
+
+/** The text of an envelope with one signature. */
+export const seal = (payloadType: string, payload: Uint8Array, key: SigningKey): string =>
+  `${JSON.stringify(signedEnvelope(payloadType, payload, key))}\n`;
 
 const bytes = z.string().transform((text, context) => {
   const decoded = Buffer.from(text, 'base64');
@@ -52,10 +55,10 @@ const envelope = z.object({
   signatures: z.array(z.object({ keyid: z.string().optional(), sig: bytes })).min(1),
 });
 
-/** @returns undefined if the text is not a DSSE envelope */
-export function openEnvelope(text: string): Envelope | undefined {
-  return envelope.safeParse(parseJson(text)).data;
-}
+/** @returns undefined if the value is not a DSSE envelope */
+export const envelopeOf = (value: unknown): Envelope | undefined => envelope.safeParse(value).data;
+
+export const openEnvelope = (text: string): Envelope | undefined => envelopeOf(parseJson(text));
 
 /** Whether one of the signatures was made with the private half of this key. */
 export function isSignedBy({ payloadType, payload, signatures }: Envelope, publicKey: KeyObject): boolean {

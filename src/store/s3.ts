@@ -2,12 +2,13 @@
  * A store that keeps recovery points in an S3 bucket, or under a prefix in one. S3 already writes objects atomically,
  * so this module only adds retries for transient errors and reloads the credentials when they are rejected.
  */
+
 import type { Fields } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import { retrying } from './retry.ts';
-import { type S3Access, type S3Connection, s3Access } from './s3-access.ts';
+import { type S3Access, s3Access } from './s3-access.ts';
 import {
   concernsCredentials,
   explainS3,
@@ -17,6 +18,8 @@ import {
   statusOf,
 } from './s3-errors.ts';
 import { type Request, type Target, type UploadDeps, upload, uploadStream } from './s3-upload.ts';
+import { s3Versions } from './s3-versions.ts';
+import { withFreshCredentials } from './secrets.ts';
 import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
 
 export interface S3Deps {
@@ -70,6 +73,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
         return true;
       }, false);
     },
+    versions: s3Versions({ bucket, folder, targetOf, requestWith }),
     get: (key, signal) => download(key, {}, signal),
     getRange: async (key, { offset, length }, signal) => {
       try {
@@ -112,7 +116,7 @@ function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: 
   return (signal) => async (work) => {
     try {
       return await retrying(
-        () => withFreshCredentials(access, work, signal),
+        () => withFreshCredentials(access, concernsCredentials, work, signal),
         isTransientS3Error,
         deps,
         signal,
@@ -122,23 +126,6 @@ function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: 
       throw explainS3(error, spec);
     }
   };
-}
-
-/** Detects a Secret that has just been rotated from the rejection of the old credentials. */
-async function withFreshCredentials<T>(
-  access: S3Access,
-  work: (connected: S3Connection) => Promise<T>,
-  signal: AbortSignal,
-): Promise<T> {
-  const connected = await access.connected(signal);
-  try {
-    return await work(connected);
-  } catch (error) {
-    if (signal.aborted || !concernsCredentials(error)) throw error;
-    const renewed = await access.renewed(signal);
-    if (renewed === connected) throw error;
-    return work(renewed);
-  }
 }
 
 async function unlessMissing<T>(work: () => Promise<T>, missing: T): Promise<T> {

@@ -2,6 +2,9 @@
  * A store holds recovery points as objects under flat keys. The interface offers only what a bucket offers,
  * so that both a directory and S3 can implement it.
  */
+import type { ObjectLockSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import type { Keyring } from '../domain/recovery-key.ts';
+import type { Instant } from '../domain/time.ts';
 import type { RateLimiter } from './rate-limit.ts';
 
 export interface Store {
@@ -49,7 +52,35 @@ export interface Store {
   list(prefix: string, signal: AbortSignal): Promise<readonly string[]>;
   /** Removing a missing key is not an error. @throws StoreError */
   remove(key: string, signal: AbortSignal): Promise<void>;
+  /** The recovery key for what is stored here. The store itself neither encrypts nor decrypts. Default: no key. */
+  readonly keyring?: KeyringReader;
+  /** Absent unless the store is an S3 bucket. */
+  readonly versions?: Versions;
 }
+
+/** One version of an object in a versioned bucket, or the marker that its deletion left. */
+export interface Version {
+  readonly key: string;
+  readonly id: string;
+  /** When it was written, by the server's clock. */
+  readonly at: Instant;
+  readonly isDeleteMarker: boolean;
+  readonly isLatest: boolean;
+}
+
+/** Every method throws StoreError. */
+export interface Versions {
+  /** The versions of one key are newest first, but delete markers may be anywhere among them. */
+  list(prefix: string, signal: AbortSignal): Promise<readonly Version[]>;
+  get(version: Version, signal: AbortSignal): Promise<Uint8Array>;
+  /** Makes a copy of the version the current object. */
+  restore(version: Version, signal: AbortSignal): Promise<void>;
+  /** Makes the version indestructible until at least `until`. */
+  lock(version: Version, mode: ObjectLockSpec['mode'], until: Instant, signal: AbortSignal): Promise<void>;
+}
+
+/** Returns undefined if no recovery key is installed. Throws StoreError or KubeError. */
+export type KeyringReader = (signal: AbortSignal) => Promise<Keyring | undefined>;
 
 export interface ByteRange {
   readonly offset: number;

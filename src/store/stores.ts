@@ -1,10 +1,15 @@
 /** Resolves and caches the store for a scenario's recovery points: the one it names, or else the operator's. */
+
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import { bucketUrl, isBucket } from '../domain/store-url.ts';
+import { azureStore } from './azure.ts';
 import { createFileSlots } from './file-slots.ts';
 import { filesystemStore } from './filesystem.ts';
+import { gcsStore } from './gcs.ts';
+import { keyringReader } from './keyring.ts';
 import { type S3Deps, s3Store } from './s3.ts';
-import type { Store } from './store.ts';
+import type { KeyringReader, Store } from './store.ts';
 
 export interface Stores {
   /** Returns the scenario's store in full, so that it stays valid if the operator's default changes. */
@@ -16,21 +21,26 @@ export interface Stores {
 export interface StoresDeps extends S3Deps {
   /** The process's libuv thread pool size. */
   readonly threads: number;
+  /** Default: the key in the operator's Secret. */
+  readonly keyring?: KeyringReader;
 }
 
 /** @param defaultDirectory absolute; for scenarios without spec.replication.store */
 export function createStores(defaultDirectory: string, deps: StoresDeps): Stores {
   const cache = new Map<string, Store>();
   const slots = createFileSlots(deps.threads, deps.clock);
-  const open = ({ filesystem, s3 }: StoreSpec): Store =>
-    s3 === undefined
-      ? filesystemStore(filesystem?.path ?? defaultDirectory, deps.random, slots)
-      : s3Store(s3, deps);
+  const { keyring = keyringReader(deps.secrets, deps.clock) } = deps;
+  const open = ({ filesystem, s3, azure, gcs }: StoreSpec): Store => {
+    if (s3 !== undefined) return s3Store(s3, deps);
+    if (azure !== undefined) return azureStore(azure, deps);
+    if (gcs !== undefined) return gcsStore(gcs, deps);
+    return filesystemStore(filesystem?.path ?? defaultDirectory, deps.random, slots);
+  };
   return {
     place: ({ replication: { store } }) => resolveStoreSpec(store, defaultDirectory),
     at: (place) => {
       const key = storeSpecKey(place);
-      const store = cache.get(key) ?? open(place);
+      const store = cache.get(key) ?? { ...open(place), keyring };
       cache.set(key, store);
       return store;
     },
@@ -39,13 +49,15 @@ export function createStores(defaultDirectory: string, deps: StoresDeps): Stores
 
 /** Returns the scenario's store spec, defaulting to the operator's directory. */
 export function resolveStoreSpec(store: StoreSpec, defaultDirectory: string): StoreSpec {
-  return store.s3 === undefined
-    ? { filesystem: store.filesystem ?? { path: defaultDirectory } }
-    : { s3: store.s3 };
+  return isBucket(store) ? store : { filesystem: store.filesystem ?? { path: defaultDirectory } };
 }
 
 /** Returns a key that is equal for equal store specs, regardless of field order. */
-export function storeSpecKey({ filesystem, s3 }: StoreSpec): string {
+export function storeSpecKey(store: StoreSpec): string {
+  const { filesystem, s3, azure, gcs } = store;
+  if (azure !== undefined)
+    return JSON.stringify(['azure', bucketUrl(store), azure.account, azure.credentialsSecret]);
+  if (gcs !== undefined) return JSON.stringify(['gcs', bucketUrl(store), gcs.credentialsSecret]);
   if (s3 === undefined) return JSON.stringify(['filesystem', filesystem?.path]);
   const { bucket, prefix, region, endpoint, forcePathStyle, credentialsSecret, caSecret, encryption } = s3;
   const access = [region, endpoint, forcePathStyle, credentialsSecret, caSecret];

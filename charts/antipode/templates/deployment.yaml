@@ -59,6 +59,9 @@ spec:
             {{- if eq .Values.part "observer" }}
             - --observer
             {{- end }}
+            {{- if .Values.allowRecoveryRegion }}
+            - --allow-recovery-region
+            {{- end }}
             - --probe-image={{ default (include "antipode.image" .) (.Values.tests).probeImage }}
             {{- /* The parentheses tolerate a values group that is missing after `helm upgrade --reuse-values`. */}}
             {{- if (.Values.access).closed }}

@@ -81,8 +81,8 @@ spec:
     # Workload identity adds these variables and a token.
     - expression: >-
         !has(variables.container.envFrom) &&
-        variables.container.?env.orValue([]).all(variable, variable.name.startsWith('AWS_'))
-      message: a mover Pod has no other environment variables than AWS_*
+        variables.container.?env.orValue([]).all(variable, variable.name.matches('^(AWS|AZURE)_'))
+      message: a mover Pod has no other environment variables than AWS_* and AZURE_*
     - expression: >-
         variables.container.?volumeMounts.orValue([]).all(mount,
           mount.mountPath.matches('^/(mover|var/run/secrets)/') && !mount.mountPath.contains('..') &&

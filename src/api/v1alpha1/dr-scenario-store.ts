@@ -25,13 +25,19 @@ const endpoint = textMatching(
   { max: 253 },
 );
 
+const prefix = keyPrefix
+  .optional()
+  .describe('Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.');
+
+const serviceUrl = textMatching(
+  /^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$/,
+  'must be the URL of the storage service, e.g. https://storage.example.com',
+  { max: 253 },
+);
+
 const s3 = z.object({
   bucket: bucketName.describe('An existing bucket that outlives the source region.'),
-  prefix: keyPrefix
-    .optional()
-    .describe(
-      'Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.',
-    ),
+  prefix,
   region: z.string().min(1).max(63).default('us-east-1').describe('Region of the bucket.'),
   endpoint: endpoint.optional().describe('Address of an S3 server that is not AWS.'),
   forcePathStyle: z
@@ -66,8 +72,82 @@ const s3 = z.object({
       ],
     })
     .describe("Server-side encryption. Default: the bucket's setting."),
+  objectLock: z
+    .object({
+      period: durationText('1m').describe(
+        'How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.',
+      ),
+      mode: z
+        .enum(['Compliance', 'Governance'])
+        .default('Compliance')
+        .describe(
+          'Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.',
+        ),
+    })
+    .optional()
+    .describe('Makes recovery points immutable. The bucket must have Object Lock enabled.'),
 });
 export type S3StoreSpec = z.infer<typeof s3>;
+export type ObjectLockSpec = NonNullable<S3StoreSpec['objectLock']>;
+
+/** The operator's own identity is a bearer token, which must not be sent to a server that a scenario chooses. */
+const OWN_IDENTITY_RULE = 'a custom endpoint needs credentialsSecret';
+
+const azure = z
+  .object({
+    account: textMatching(
+      /^[a-z0-9]{3,24}$/,
+      'must be the name of a storage account: 3 to 24 lower-case letters and digits',
+      { max: 24 },
+    ).describe('The storage account.'),
+    container: textMatching(
+      /^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$/,
+      "must be the name of a container: 3 to 63 lower-case letters, digits and '-'",
+      { max: 63 },
+    ).describe('An existing container.'),
+    prefix,
+    endpoint: serviceUrl
+      .optional()
+      .describe('Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'),
+    credentialsSecret: objectName
+      .optional()
+      .describe(
+        "Secret in the operator's namespace with `accountKey`. Default: the operator's workload identity or managed identity.",
+      ),
+  })
+  .meta({
+    'x-kubernetes-validations': [
+      {
+        rule: "!has(self.endpoint) || has(self.credentialsSecret) || self.endpoint.endsWith('.blob.core.windows.net') || self.endpoint.endsWith('.blob.core.usgovcloudapi.net') || self.endpoint.endsWith('.blob.core.chinacloudapi.cn')",
+        message: OWN_IDENTITY_RULE,
+      },
+    ],
+  });
+export type AzureStoreSpec = z.infer<typeof azure>;
+
+const gcs = z
+  .object({
+    bucket: textMatching(
+      /^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$/,
+      "must be the name of a bucket: lower-case letters, digits, '-', '_' and '.'",
+      { max: 222 },
+    ).describe('An existing bucket.'),
+    prefix,
+    endpoint: serviceUrl
+      .optional()
+      .describe('Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'),
+    credentialsSecret: objectName
+      .optional()
+      .describe(
+        "Secret in the operator's namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator's workload identity.",
+      ),
+  })
+  .meta({
+    'x-kubernetes-validations': [
+      { rule: '!has(self.endpoint) || has(self.credentialsSecret)', message: OWN_IDENTITY_RULE },
+    ],
+  });
+export type GcsStoreSpec = z.infer<typeof gcs>;
 
 export const store = z
   .object({
@@ -76,13 +156,15 @@ export const store = z
       .optional()
       .describe('A directory that outlives the source region.'),
     s3: s3.optional().describe('A bucket that outlives the source region.'),
+    azure: azure.optional().describe('An Azure Blob Storage container that outlives the source region.'),
+    gcs: gcs.optional().describe('A Google Cloud Storage bucket that outlives the source region.'),
   })
   .default({})
   .meta({
     'x-kubernetes-validations': [
       {
-        rule: '!(has(self.filesystem) && has(self.s3))',
-        message: 'set one of filesystem and s3, not both: a point lives in one store',
+        rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1',
+        message: 'set only one of filesystem, s3, azure and gcs: a point lives in one store',
       },
     ],
   });

@@ -97,6 +97,7 @@ export const placement = z.object({
     .optional()
     .describe('When the last Pod in the previous region was observed to have stopped.'),
   settled: flag.describe("The previous region's unreplicated changes have been recorded."),
+  emergency: flag.describe('Made by `antipode recover`, without the operator.'),
   standby: flag.describe('The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.'),
   movedBy: movedBy.optional(),
   reversed: reversed.optional(),

@@ -1,4 +1,5 @@
 /** `antipode doctor`: checks a whole installation and suggests fixes. Read-only. */
+
 import { counted } from '../../domain/counted.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -17,11 +18,13 @@ import {
 import { checkCrds } from './crds.ts';
 import { type Finding, runCheck, withoutCredentials } from './finding.ts';
 import { checkClock, checkLeader, checkVersion } from './operator.ts';
+import { checkRecoveryKey } from './recovery-key.ts';
 import { checkRegions } from './regions.ts';
 import { checkScenarios } from './scenarios.ts';
 
 interface DoctorOptions extends AnswerOptions {
   readonly operatorNamespace: string;
+  readonly key?: string;
 }
 
 export const addDoctorCommand: AddCommand = (program, cli, ended) => {
@@ -30,9 +33,10 @@ export const addDoctorCommand: AddCommand = (program, cli, ended) => {
   )
     .addOption(outputOption())
     .addOption(operatorNamespaceOption())
+    .option('--key <file>', 'also check that this copy of the recovery key matches the installed one')
     .action(async (options: DoctorOptions) => {
       const examine = async (objective: Cluster): Promise<Outcome> => {
-        const findings = (await examineAll(objective, options.operatorNamespace, cli)).map(redactFinding);
+        const findings = (await examineAll(objective, options, cli)).map(redactFinding);
         const text = options.output === 'json' ? json({ findings }) : textOf(findings, styleOf(cli));
         const wrong = findings.filter(({ state }) => state === 'Wrong').length;
         return wrong === 0
@@ -46,9 +50,10 @@ export const addDoctorCommand: AddCommand = (program, cli, ended) => {
 /** @throws KubeError if the cluster is unreachable */
 async function examineAll(
   objective: Cluster,
-  namespace: string,
-  { clock, signal }: CliContext,
+  { operatorNamespace: namespace, key }: DoctorOptions,
+  cli: CliContext,
 ): Promise<readonly Finding[]> {
+  const { clock, signal } = cli;
   // Report an unreachable cluster once instead of once per check.
   await objective.raw('/version', signal);
   const findings = await Promise.all([
@@ -56,6 +61,7 @@ async function examineAll(
     runCheck('definitions', () => checkCrds(objective, signal)),
     runCheck('operator', () => checkLeader(objective, namespace, clock, signal)),
     runCheck('clocks', () => checkClock(objective, clock, signal)),
+    runCheck('recovery key', () => checkRecoveryKey(objective, namespace, key, cli)),
     runCheck('regions and scenarios', async () => {
       const { value, notes } = await readFacts(objective, { namespace: undefined }, signal);
       return [

@@ -143,6 +143,56 @@ export function replicatedCondition(
   return undefined;
 }
 
+/** @returns undefined unless the operator runs in the scenario's recovery region */
+export function operatorCondition(
+  { regions, objectiveRegion }: ScenarioInputs,
+  { accepted, activeRegion }: Decision,
+): ConditionUpdate | undefined {
+  const region = accepted?.recovery.region;
+  if (
+    region === undefined ||
+    objectiveRegion === undefined ||
+    regions.get(region)?.providerRegion !== objectiveRegion
+  )
+    return undefined;
+  const cost =
+    activeRegion === region
+      ? `the application now runs there too. If ${region} fails, nothing fails over automatically: you would have to run antipode recover`
+      : `an outage there stops replication, monitoring and DNS updates, and a network partition looks like a failure of the source region`;
+  return condition(
+    'OperatorIndependent',
+    'False',
+    'OperatorInRecoveryRegion',
+    `the operator runs in the recovery region ${region}, and ${cost}. A third region avoids this`,
+  );
+}
+
+/** Describes the newest recovery point. @returns undefined to keep the current condition */
+export function encryptedCondition(capture: CaptureOutcome | undefined): ConditionUpdate | undefined {
+  if (capture === undefined || capture.kind === 'failed') return undefined;
+  const { key, manifest } = capture.point;
+  if (key === undefined)
+    return condition(
+      'Encrypted',
+      'False',
+      'NoRecoveryKey',
+      'recovery points are neither encrypted nor signed, so anyone with access to the store can read their Secrets and modify them. Create a key: kubectl dr key create recovery.key',
+    );
+  return manifest.archive.encrypted === true
+    ? condition(
+        'Encrypted',
+        'True',
+        'PointsEncrypted',
+        `recovery points are encrypted and signed with the key ${key}`,
+      )
+    : condition(
+        'Encrypted',
+        'False',
+        'VeleroBackupsUnencrypted',
+        `recovery points are signed with the key ${key}, but Velero stores their objects, including Secrets, unencrypted. Restrict access to the bucket, or use spec.replication.engine: native`,
+      );
+}
+
 /** @param elsewhere set if the verified points have their volume data in another region than the recovery region */
 export function volumesCondition(
   capture: CaptureOutcome | undefined,

@@ -228,6 +228,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       captures,
       namespacePoller: appearances,
       feasibility: reviews,
+      objectLock: { start: () => undefined, cancel: () => undefined },
       garbageCollection: {
         start: (_, request) => {
           cleared.push(request?.point);
@@ -240,6 +241,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       fencing: {
         start: () => undefined,
         hasChecked: () => true,
+        isStarting: () => false,
         cancel: ignore,
       },
       dnsChecks: { start: () => undefined, cancel: ignore },

@@ -37,6 +37,7 @@ import { identityOf, type ScenarioInputs } from './inputs.ts';
 import type { ScenarioJobs } from './jobs.ts';
 import { discoveryRequestOf } from './points/discovery.ts';
 import { integrityRequestOf } from './points/integrity.ts';
+import { objectLockRequestOf } from './points/object-lock.ts';
 import { type SyncPointsDeps, syncRecoveryPoints } from './points/sync-points.ts';
 import { previewRequestOf, previewResultFor, sourceViewOf } from './preview/preview.ts';
 import { type ReportDeps, report } from './report.ts';
@@ -135,7 +136,8 @@ async function reconcileFencing(
   if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isChecked(), context, signal) };
   // A new scenario may be a recreated one. Only its fences then record that the application has left the source.
   const isNew = parsed.status.recoveryPoint === undefined && parsed.status.placement === undefined;
-  if (isNew && !isChecked()) return { kind: 'stop', next: after(millis(200)) };
+  // After a restart, only the fences tell whether the application was recovered without the operator.
+  if ((isNew || fencing.isStarting(key)) && !isChecked()) return { kind: 'stop', next: after(millis(200)) };
   if (hasFences(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view };
 }
@@ -187,13 +189,18 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
 }
 
 function captureSubject({ inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
-  const { candidate, acceptedGeneration } = decision;
-  const { generation } = inputs.parsed;
+  const { candidate, accepted, acceptedGeneration } = decision;
+  const { parsed } = inputs;
+  const edited = {
+    written: parsed.kind === 'valid' ? parsed.spec : undefined,
+    generation: parsed.generation,
+  };
   return {
     inputs,
     spec,
+    written: accepted,
     generation: acceptedGeneration,
-    candidate: candidate === undefined ? undefined : { spec: candidate, generation },
+    candidate: candidate && { spec: candidate, ...edited },
   };
 }
 
@@ -217,6 +224,7 @@ function startJobs(
     checkedRecords: jobs.dnsChecks.start(key, dnsCheckRequestOf(inputs, decision))?.names,
     discovered: jobs.discovery.start(key, discoveryRequestOf(inputs, decision.effectiveSpec)),
     integrity: jobs.integrity.start(key, integrityRequestOf(inputs, decision)),
+    immutable: jobs.objectLock.start(key, objectLockRequestOf(inputs, decision))?.condition,
     replication: jobs.captures.state(key),
     maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision)),
     transfers: transfers.of(identityOf(inputs)),

@@ -139,7 +139,9 @@ function decideWithSpec(
 function checkAcceptance(inputs: ScenarioInputs): Acceptance {
   const { parsed, regions, objectiveRegion } = inputs;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
-  const acceptance = accept(parsed.spec, { regions, objectiveRegion, placement: parsed.status.placement });
+  const { allowsRecoveryRegion } = inputs.accessPolicy;
+  const { placement } = parsed.status;
+  const acceptance = accept(parsed.spec, { regions, objectiveRegion, allowsRecoveryRegion, placement });
   const denied = acceptance.kind === 'accepted' ? accessDenial(inputs, parsed.spec) : undefined;
   return denied === undefined ? acceptance : { kind: 'rejected', reason: 'AccessDenied', message: denied };
 }

@@ -34,6 +34,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures finds garbage gates integrity lookouts looks names reviews standbys volumes',
+    'appearances captures finds garbage gates integrity locks lookouts looks names reviews standbys volumes',
   );
 });

@@ -19,6 +19,7 @@ import type { FencingDeps } from './fencing/read-fences.ts';
 import { createDiscovery } from './points/discovery.ts';
 import { createGarbageCollection } from './points/garbage-collection.ts';
 import { createIntegrityChecks } from './points/integrity.ts';
+import { createObjectLocks } from './points/object-lock.ts';
 import { createPreviews } from './preview/preview.ts';
 import { createStandbys, type StandbyDeps } from './standby/standby.ts';
 import { createMaintenance } from './volumes/maintenance.ts';
@@ -66,6 +67,10 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     ),
     integrity: declareJob({ name: 'integrity', workers: 1, deadline: STORE_READ_DEADLINE }, (queue) =>
       createIntegrityChecks(withQueue(queue)),
+    ),
+    // After a restart, the first run renews the lock on every file.
+    objectLock: declareJob({ name: 'locks', workers: 4, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
+      createObjectLocks(withQueue(queue)),
     ),
     dnsChecks: declareJob({ name: 'names', workers: 4 }, (queue) => createDnsChecks(withQueue(queue))),
     preview: declareJob({ name: 'looks', workers: 4, deadline: STORE_READ_DEADLINE }, (queue) =>

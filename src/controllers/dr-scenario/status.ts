@@ -1,6 +1,7 @@
 /** Builds the status of a scenario from its inputs, the decision and the results of its jobs. Pure. */
 
 import { truncateToSchema } from '../../api/truncate.ts';
+import type { Condition } from '../../api/v1alpha1/common.ts';
 import {
   type DRScenarioSpec,
   type DRScenarioStatus,
@@ -23,8 +24,10 @@ import type { CaptureOutcome } from './capture/outcome.ts';
 import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,
+  encryptedCondition,
   failoverCondition,
   isFailedOver,
+  operatorCondition,
   protectedCondition,
   replicatedCondition,
   volumesCondition,
@@ -54,6 +57,8 @@ export interface JobResults extends DnsOutcome {
   /** The points found in the store while none are listed. Undefined until a search has finished. */
   readonly discovered?: Discovered | undefined;
   readonly integrity?: IntegrityResult | undefined;
+  /** The result of the last Object Lock run. */
+  readonly immutable?: ConditionUpdate | undefined;
   /** Updates to the fencing conditions. */
   readonly gates?: readonly ConditionUpdate[];
   readonly maintenance?: MaintenanceResult | undefined;
@@ -119,10 +124,19 @@ export function statusFor(
     ...standbyOf(outcome.standby),
     proven: drTest.proven,
     ...lastExecution(inputs, { ...before, rto }),
-    conditions: withConditions(before.conditions ?? [], updates, generation, now),
+    conditions: withConditions(applicableConditions(inputs, decision), updates, generation, now),
   };
   const conditions = withSummary(status.conditions, scenarioSummary(status), generation, now);
   return truncateToSchema(drScenarioStatus, { ...status, conditions });
+}
+
+/** Drops the conditions of settings that are no longer used. */
+function applicableConditions(inputs: ScenarioInputs, decision: Decision): readonly Condition[] {
+  const unused = [
+    ...(decision.effectiveSpec?.replication.store.s3?.objectLock === undefined ? ['Immutable'] : []),
+    ...(operatorCondition(inputs, decision) === undefined ? ['OperatorIndependent'] : []),
+  ];
+  return inputs.parsed.status.conditions?.filter(({ type }) => !unused.includes(type)) ?? [];
 }
 
 /** The schema's limit. */
@@ -179,6 +193,9 @@ function conditionUpdates(
       effectiveSpec.suspend ? undefined : claims,
       inputs.parsed.status,
     ),
+    encryptedCondition(outcome.capture),
+    outcome.immutable,
+    operatorCondition(inputs, decision),
     dnsCondition(inputs, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,

@@ -56,6 +56,8 @@ function reasonForDoubt(
 ): string | undefined {
   const { region: active } = placement.active;
   if (placement.closedAt !== undefined) return 'its fence was removed outside Antipode';
+  if (placement.emergency === true && placement.state === 'Partial')
+    return `antipode recover has not finished restoring the application in ${active}`;
   // Either an administrator chose the placement, or a rollback cannot unfence until this region is fenced.
   if (
     (placement.execution === undefined && placement.standby !== true) ||

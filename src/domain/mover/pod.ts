@@ -30,6 +30,8 @@ export interface PodRequest {
   readonly securityContext?: Fields;
   /** restic writes it into its locks. */
   readonly hostname?: string;
+  /** Azure injects a workload identity only into Pods that ask for it. */
+  readonly usesAzureIdentity?: boolean;
 }
 
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
@@ -63,7 +65,14 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { namespace: MOVER_NAMESPACE, name, ...marks },
+    metadata: {
+      namespace: MOVER_NAMESPACE,
+      name,
+      ...marks,
+      ...(request.usesAzureIdentity === true && {
+        labels: { ...marks.labels, 'azure.workload.identity/use': 'true' },
+      }),
+    },
     spec: {
       ...request.scheduling,
       ...(hostname !== undefined && { hostname }),

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { repositoryOf, repositoryPassword, repositoryUrl } from './repository.ts';
+import {
+  keyOfRepository,
+  locationVariables,
+  repositoryLocation,
+  repositoryOf,
+  repositoryPassword,
+  rotatedRepository,
+} from './repository.ts';
 
 test('names and passwords stay as documented, because stored data depends on them', () => {
   const repository = repositoryOf(
@@ -22,5 +29,44 @@ test.each([
     's3:http://10.0.0.5:9000/b/dr/a/antipode/volumes/r',
   ],
 ])('the repository in %o is %s', (store, url) => {
-  expect(repositoryUrl({ bucket: 'b', ...store }, 'r')).toBe(url);
+  expect(repositoryLocation({ s3: { bucket: 'b', forcePathStyle: false, ...store } }, 'r')).toMatchObject({
+    url,
+  });
+});
+
+test.each([
+  [
+    { azure: { account: 'acme', container: 'points', prefix: 'dr' } },
+    {
+      RESTIC_REPOSITORY: 'azure:points:/dr/antipode/volumes/r',
+      AZURE_ACCOUNT_NAME: 'acme',
+      AZURE_ENDPOINT_SUFFIX: 'core.windows.net',
+    },
+  ],
+  [{ gcs: { bucket: 'points' } }, { RESTIC_REPOSITORY: 'gs:points:/antipode/volumes/r' }],
+])('restic finds the repository in %o', (store, variables) => {
+  const location = repositoryLocation(store, 'r');
+
+  expect(typeof location === 'string' ? location : locationVariables(location)).toEqual(variables);
+});
+
+test('an Azure endpoint that restic cannot address is refused, and names the field', () => {
+  const azure = { account: 'acme', container: 'points', endpoint: 'https://blobs.example.com' };
+
+  expect(repositoryLocation({ azure }, 'r')).toContain('azure.endpoint');
+});
+
+test('each rotation gets its own repository, and the earlier ones keep their keys', () => {
+  const key = (id: string) => ({ id: `age1-${id.repeat(8)}`, secret: id });
+  const [first, second, third] = [key('a'), key('b'), key('c')];
+  const keyring = { keys: [third, second, first] as const, trusted: new Set<string>() };
+  const earlier = rotatedRepository('dr.shop/db', { ...keyring, keys: [second, first] });
+  const current = rotatedRepository(earlier, keyring);
+
+  expect([current, rotatedRepository(current, keyring)]).toEqual(['dr.shop/db--cccccccc', current]);
+  expect(['dr.shop/db', earlier, current].map((name) => keyOfRepository(name, keyring))).toEqual([
+    first,
+    second,
+    third,
+  ]);
 });

@@ -17,6 +17,20 @@ export const rootDirectory = z.object({ uid: z.int(), gid: z.int(), mode: z.int(
 
 const snapshotId = z.string().regex(/^[0-9a-f]{64}$/);
 
+/** Other credential files and fields are dropped: they can make a Google client run commands or call any URL. */
+export const serviceAccountKey = z.object({
+  type: z.literal('service_account'),
+  client_email: z.string(),
+  private_key: z.string(),
+});
+
+/** With neither field: the identity of the Pod or the user. */
+const googleCredentials = z.object({
+  accessToken: z.string().optional(),
+  serviceAccountKey: serviceAccountKey.optional(),
+});
+export type GoogleCredentials = z.infer<typeof googleCredentials>;
+
 const connection = z.object({
   url: z.string(),
   password: z.string(),
@@ -27,6 +41,11 @@ const connection = z.object({
     .object({ accessKeyId: z.string(), secretAccessKey: z.string(), sessionToken: z.string().optional() })
     .optional(),
   caCertificate: z.string().optional(),
+  /** Without `accountKey`: the Pod's workload identity. */
+  azure: z
+    .object({ account: z.string(), endpointSuffix: z.string(), accountKey: z.string().optional() })
+    .optional(),
+  gcs: googleCredentials.extend({ endpoint: z.string().optional() }).optional(),
 });
 export type Connection = z.infer<typeof connection>;
 

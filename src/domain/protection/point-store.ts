@@ -2,8 +2,10 @@
  * Tracks which store holds each listed point. After a scenario's store changes, the points in the previous store are the
  * only ones to fail over to until the new store has a verified point, so each of them records its store. Pure.
  */
+
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { bucketUrl } from '../store-url.ts';
 
 export interface StoredPoint {
   /** Absent if the point is in the store of the spec that was accepted when it was listed. */
@@ -19,10 +21,7 @@ export function isSameStore(a: StoreSpec, b: StoreSpec): boolean {
   return identityOf(a) === identityOf(b);
 }
 
-function identityOf({ filesystem, s3 }: StoreSpec): string {
-  if (s3 === undefined) return JSON.stringify(['filesystem', filesystem?.path]);
-  return JSON.stringify(['s3', s3.endpoint, s3.bucket, s3.prefix]);
-}
+const identityOf = (store: StoreSpec): string | undefined => bucketUrl(store) ?? store.filesystem?.path;
 
 /** Returns the spec with its store replaced by the point's store, which may differ after a store change. */
 export const inStoreOf = (spec: DRScenarioSpec, store: StoreSpec | undefined): DRScenarioSpec =>
@@ -50,8 +49,9 @@ export const specToRead = (
 ): DRScenarioSpec => inStoreOf(current, pointStoreUpdater(accepted, current)(point).store);
 
 /** Describes a store for messages. */
-export function describeStore({ filesystem, s3 }: StoreSpec): string {
-  if (s3 === undefined) return filesystem?.path ?? "the operator's own directory";
+export function describeStore(store: StoreSpec): string {
+  const { s3 } = store;
+  if (s3 === undefined) return identityOf(store) ?? "the operator's own directory";
   const folder = s3.prefix === undefined ? s3.bucket : `${s3.bucket}/${s3.prefix}`;
   return `bucket ${folder}${s3.endpoint === undefined ? '' : ` at ${s3.endpoint}`}`;
 }

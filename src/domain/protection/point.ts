@@ -133,10 +133,21 @@ const finishedJob = z.custom<KubeObject>(
   (value) => textAt(value, 'kind') === 'Job' && textAt(value, 'metadata', 'name') !== undefined,
 );
 
+/** What a recovery needs when the objective cluster is lost. It is validated only when it is used. */
+const scenarioRecord = z.object({
+  /** The DRScenario's spec as written, even if replication is reversed. */
+  spec: z.record(z.string(), z.unknown()),
+  /** Its `status.placement`, if the application has moved. */
+  placement: z.record(z.string(), z.unknown()).optional(),
+});
+export type ScenarioRecord = z.infer<typeof scenarioRecord>;
+
 export const pointManifest = z.object({
   formatVersion: z.union([z.literal(1), z.literal(POINT_FORMAT)]),
   name: z.string(),
   scenario: z.object({ namespace: z.string(), name: z.string(), uid: z.string() }),
+  /** Absent in points of earlier releases, and in imported Velero backups. */
+  scenarioRecord: scenarioRecord.optional(),
   /** The UID of the objective cluster whose operator created the point. Absent if it was unknown. */
   objective: z.string().optional(),
   sourceRegion: z.string(),
@@ -184,6 +195,8 @@ export const pointManifest = z.object({
     bytes: z.int(),
     /** The number of objects in the archive. Absent if it holds exactly the point's; Velero's hold others too. */
     objects: z.int().optional(),
+    /** It is stored encrypted, outside Velero's layout. The digest and size are those before encryption. */
+    encrypted: z.literal(true).optional(),
   }),
 });
 export type PointManifest = z.infer<typeof pointManifest>;

@@ -19,6 +19,8 @@ export interface AcceptanceFacts {
   readonly regions: ReadonlyMap<string, { readonly providerRegion: string }>;
   /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
+  /** Whether the operator may run in the recovery region. */
+  readonly allowsRecoveryRegion?: boolean | undefined;
   /** Where the last move placed the application, if it has ever moved. */
   readonly placement?: Pick<Placement, 'active' | 'left'> | undefined;
 }
@@ -120,13 +122,14 @@ function checkRegion(
       `spec.${role}.region is "${name}", but there is no RegionHealth of that name (known: ${known}): create it, or correct the name`,
     );
   }
-  if (facts.objectiveRegion !== undefined && region.providerRegion === facts.objectiveRegion) {
-    return rejected(
-      'ObjectiveInProtectedRegion',
-      `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator runs, so an outage there would also stop the operator: run the operator in a third region`,
-    );
-  }
-  return undefined;
+  const isAllowed = role === 'recovery' && facts.allowsRecoveryRegion === true;
+  if (region.providerRegion !== facts.objectiveRegion || isAllowed) return undefined;
+  const alternative =
+    role === 'recovery' ? ', or accept that with the chart value allowRecoveryRegion=true' : '';
+  return rejected(
+    'ObjectiveInProtectedRegion',
+    `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator runs, so an outage there would also stop the operator: run the operator in a third region${alternative}`,
+  );
 }
 
 function checkNames({ source, recovery }: DRScenarioSpec): Rejection | undefined {

@@ -11,12 +11,16 @@ test("only the scenario's own expired divergence files are removed", async () =>
   onTestFinished(() => rm(directory, { recursive: true }));
   const [store, { signal }] = [directoryStore(directory), new AbortController()];
   const shop = { namespace: 'dr', name: 'shop' };
+  const write = async (scenario: typeof shop, epoch: number, keptUntil: string) => {
+    const { file, body } = await divergenceFile(store, { scenario, epoch }, { keptUntil }, signal);
+    await store.put(file, body, signal);
+    return file;
+  };
   const kept = [
-    divergenceFile({ ...shop, name: 'shop-2' }, 3, '2030-01-01'),
-    divergenceFile(shop, 6, '2030-01-02T20:00:00Z'),
+    await write({ ...shop, name: 'shop-2' }, 3, '2030-01-01'),
+    await write(shop, 6, '2030-01-02T20:00:00Z'),
   ];
-  for (const key of [divergenceFile(shop, 3, '2030-01-01'), ...kept])
-    await store.put(key, Buffer.from('{}'), signal);
+  await store.put(`${await write(shop, 3, '2030-01-01')}.age`, Buffer.from('encrypted'), signal);
 
   await removeExpired(store, shop, instant(Date.parse('2030-01-02T12:00:00Z')), signal);
 

@@ -1,4 +1,5 @@
 /** Finds the unreplicated changes in a fenced region, and manages the store files that record them. */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
@@ -10,6 +11,7 @@ import { differingFields } from '../../replication/objects/compare.ts';
 import { withoutKeys } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
+import { encrypt } from '../../store/age.ts';
 import type { Store } from '../../store/store.ts';
 import { isParked } from '../stop-pods.ts';
 import { keysIn, liveObjects } from './leftover-objects.ts';
@@ -68,9 +70,22 @@ export const describeChange = ({ key, change, fields }: Change): string =>
 
 const folderOf = ({ namespace, name }: ScenarioName): string => `antipode/divergence/${namespace}/${name}/`;
 
-/** The name includes the expiry date, so that the file is pruned even if no status refers to it any more. */
-export const divergenceFile = (scenario: ScenarioName, epoch: number, keptUntil: string): string =>
-  `${folderOf(scenario)}${epoch}-until-${keptUntil.slice(0, 10)}.json`;
+/**
+ * Builds a divergence file, which is encrypted if there is a recovery key. The name includes the expiry date, so that
+ * the file is pruned even if no status refers to it any more.
+ * @throws StoreError, KubeError
+ */
+export async function divergenceFile(
+  store: Store,
+  { scenario, epoch }: { readonly scenario: ScenarioName; readonly epoch: number },
+  content: { readonly keptUntil: string },
+  signal: AbortSignal,
+): Promise<{ readonly file: string; readonly body: Uint8Array }> {
+  const file = `${folderOf(scenario)}${epoch}-until-${content.keptUntil.slice(0, 10)}.json`;
+  const body = Buffer.from(JSON.stringify(content, undefined, 2));
+  const key = (await store.keyring?.(signal))?.keys[0];
+  return key === undefined ? { file, body } : { file: `${file}.age`, body: await encrypt(body, key) };
+}
 
 /** @throws StoreError */
 export async function removeExpired(
@@ -80,7 +95,7 @@ export async function removeExpired(
   signal: AbortSignal,
 ): Promise<void> {
   for (const key of await store.list(folderOf(scenario), signal)) {
-    const day = /-until-([-0-9]{10})\.json$/.exec(key)?.[1];
+    const day = /-until-([-0-9]{10})\.json(\.age)?$/.exec(key)?.[1];
     const until = day === undefined ? undefined : fromRfc3339(`${day}T23:59:59Z`);
     if (until !== undefined && until < now) await store.remove(key, signal);
   }

@@ -20,6 +20,7 @@ it('a divergence file of d3d676b is kept until it expires', async () => {
     return store.list('antipode/divergence/', signal);
   };
 
-  expect(await filesAt(keptUntil)).toEqual([divergenceFile(scenario, 3, keptUntil)]);
+  const { file } = await divergenceFile(store, { scenario, epoch: 3 }, { keptUntil }, signal);
+  expect(await filesAt(keptUntil)).toEqual([file]);
   expect(await filesAt('2027-01-25T00:00:01Z')).toEqual([]);
 });

@@ -14,7 +14,7 @@ import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { fieldManagersOf } from '../objects/field-managers.ts';
 import type { Draft } from '../points/publish.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
+import type { CapturedScenario } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';
 import type { VolumeData } from '../volumes/choose/choose.ts';
 import { baselineFields, type ScenarioBaselines } from './baselines.ts';
@@ -24,7 +24,7 @@ import { archivedBytes } from './measure-objects.ts';
 
 export interface DraftParts {
   readonly name: string;
-  readonly scenario: ScenarioIdentity;
+  readonly scenario: CapturedScenario;
   readonly spec: DRScenarioSpec;
   readonly collection: Collection;
   readonly dependencies: DependencyDetails;
@@ -64,6 +64,7 @@ export function draftOf({
     formatVersion: POINT_FORMAT,
     name,
     scenario: { namespace: scenario.namespace, name: scenario.name, uid: scenario.uid },
+    ...(scenario.record && { scenarioRecord: scenario.record }),
     sourceRegion: spec.source.region,
     recoveryRegion: spec.recovery.region,
     capturedAt: toRfc3339(capturedAt),

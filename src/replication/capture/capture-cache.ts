@@ -3,7 +3,7 @@
  * Losing the cache on restart only causes one extra recovery point with the same content as the previous one.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { PointManifest } from '../../domain/protection/point.ts';
+import type { PointManifest, ScenarioRecord } from '../../domain/protection/point.ts';
 import type { Tick } from '../../domain/time.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { PublishedPoint } from '../engine.ts';
@@ -53,6 +53,13 @@ export function captureInputsKey(
 /** Volume data changes without any API change, so a point with copied data can never be reused. */
 export function hasCopiedData({ volumes = [] }: Pick<PointManifest, 'volumes'>): boolean {
   return volumes.some(isCopied);
+}
+
+/** Whether a recovery from the store alone would use the same settings. Suspending a scenario changes none. */
+export function isSameRecord(a: ScenarioRecord | undefined, b: ScenarioRecord | undefined): boolean {
+  const decisive = (record: ScenarioRecord | undefined): string =>
+    JSON.stringify([{ ...record?.spec, suspend: undefined }, record?.placement?.['epoch']]);
+  return decisive(a) === decisive(b);
 }
 
 /** A manifest can be compared before it is published. */

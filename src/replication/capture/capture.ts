@@ -3,10 +3,12 @@
  * If nothing has changed, it reuses the last point instead. Nothing is written until the order is known, because a
  * point that cannot be restored is useless.
  */
+
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
+import type { RecoveryKey } from '../../domain/recovery-key.ts';
 import { instant } from '../../domain/time.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import type { Log } from '../../kube/log.ts';
@@ -17,7 +19,7 @@ import { type ManifestCache, nextPointSequence } from '../points/list.ts';
 import { newestPoint } from '../points/points.ts';
 import { type Draft, freeName, publish } from '../points/publish.ts';
 import { checkStoreWritable } from '../points/write-check.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
+import type { CapturedScenario, ScenarioIdentity } from '../scenario.ts';
 import { assertCapturedKindsServed } from '../source/failed-apis.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
 import { areStillDenied } from '../source/source.ts';
@@ -37,6 +39,7 @@ import {
   captureInputsKey,
   hasCopiedData,
   isSameContent,
+  isSameRecord,
   scenarioKey,
 } from './capture-cache.ts';
 import { isStored, loadLastCapture } from './check-stored-point.ts';
@@ -63,7 +66,9 @@ export interface CaptureDeps extends ViewDeps {
 /** The inputs of one capture. */
 interface Capture {
   readonly deps: CaptureDeps;
-  readonly scenario: ScenarioIdentity;
+  readonly scenario: CapturedScenario;
+  /** The recovery key that encrypts and signs the point, if one is installed. */
+  readonly key: RecoveryKey | undefined;
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
   readonly view: View;
@@ -77,7 +82,7 @@ interface Capture {
 /** See Engine.capture. @throws KubeError, StoreError, InvalidRulesError */
 export async function capture(
   deps: CaptureDeps,
-  scenario: ScenarioIdentity,
+  scenario: CapturedScenario,
   spec: DRScenarioSpec,
   regions: Regions,
   signal: AbortSignal,
@@ -95,17 +100,20 @@ export async function capture(
   }
   const inputsKey = captureInputsKey(spec, viewFingerprint(view));
   const { last, warnings } = await loadLastCapture(deps, scenario, signal);
-  const current: Capture = { deps, scenario, spec, regions, view, inputsKey, last, warnings };
+  const key = (await deps.store.keyring?.(signal))?.keys[0];
+  const current: Capture = { deps, scenario, key, spec, regions, view, inputsKey, last, warnings };
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
   return captureNewPoint(current, signal);
 }
 
 /** Whether the last point can be reused if the source has not changed. */
-function isReusable({ deps, inputsKey }: Capture, last: CachedCapture): boolean {
+function isReusable({ deps, scenario, key, inputsKey }: Capture, last: CachedCapture): boolean {
   return (
     deps.mirrors !== undefined &&
     last.verifiedAt !== undefined &&
     last.inputsKey === inputsKey &&
+    last.point.key === key?.id &&
+    isSameRecord(scenario.record, last.point.manifest.scenarioRecord) &&
     !hasCopiedData(last.point.manifest)
   );
 }
@@ -213,7 +221,7 @@ async function conclude(
 }
 
 async function publishPoint(
-  { deps, scenario, spec, view, inputsKey, last }: Capture,
+  { deps, scenario, key, spec, view, inputsKey, last }: Capture,
   unnamed: Draft,
   { included, chosen, forbidden }: Collection,
   baselines: ScenarioBaselines,
@@ -224,12 +232,12 @@ async function publishPoint(
   const desiredName = pointName(scenario, unnamed.capturedAt);
   const name = unnamed.name === '' ? await freeName(store, desiredName, busy, signal) : unnamed.name;
   const draft = { ...unnamed, name, sequence, ...(objective === undefined ? {} : { objective }) };
-  const like = last?.verifiedAt === undefined ? undefined : last.point.manifest;
+  const like = last?.verifiedAt === undefined || last.point.key !== key?.id ? undefined : last.point.manifest;
   busy.add(name);
   try {
     const { namespaces } = spec.resources;
     const objects = [...included.values()];
-    const point = await publish({ draft, objects, namespaces, like }, store, log, signal);
+    const point = await publish({ draft, objects, namespaces, like, key }, store, log, signal);
     const reads = view.reads() ?? [];
     const sourceObjects = { included, chosen };
     remember(cache, scenario, {

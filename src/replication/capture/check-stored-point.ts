@@ -6,7 +6,7 @@ import { between, type Clock, type Millis, minutes } from '../../domain/time.ts'
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
-import { archiveKey, manifestKey } from '../points/layout.ts';
+import { manifestKey, storedArchiveKey } from '../points/layout.ts';
 import { checkPoint } from '../points/points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import {
@@ -40,10 +40,10 @@ export interface LastCapture {
 /** The store may have been emptied, or a Velero on the same bucket may have deleted the backup. @throws StoreError */
 export async function isStored(
   store: Store,
-  { manifest: { name } }: PublishedPoint,
+  { manifest }: PublishedPoint,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const parts = [manifestKey(name), archiveKey(name)];
+  const parts = [manifestKey(manifest.name), storedArchiveKey(manifest)];
   const found = await Promise.all(parts.map(async (key) => (await store.list(key, signal)).includes(key)));
   return found.every(Boolean);
 }

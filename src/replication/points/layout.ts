@@ -2,9 +2,11 @@
  * The store layout of recovery points. `velero/` is a complete Velero prefix (layout 1.1.0, as written by Velero 1.18)
  * that a stock Velero can read, and it must contain nothing else. Antipode's own files are under `antipode/`.
  */
+
 import type { ObjectRef } from '../../api/object.ts';
 import { boundedName, prefixBeforeHash } from '../../api/ownership.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
+import type { PointManifest } from '../../domain/protection/point.ts';
+import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
 
 export const VELERO_FORMAT_VERSION = '1.1.0';
 
@@ -34,6 +36,11 @@ export function reportKey(
 export const BACKUPS = 'velero/backups/';
 export const backupFolder = (name: string): string => `${BACKUPS}${name}/`;
 export const archiveKey = (name: string): string => `${backupFolder(name)}${name}.tar.gz`;
+/** Velero cannot read encrypted archives, so they are not in its folder. */
+export const ENCRYPTED_ARCHIVES = 'antipode/archives/';
+export const encryptedArchiveKey = (name: string): string => `${ENCRYPTED_ARCHIVES}${name}.tar.gz.age`;
+export const storedArchiveKey = ({ name, archive }: Pick<PointManifest, 'name' | 'archive'>): string =>
+  archive.encrypted === true ? encryptedArchiveKey(name) : archiveKey(name);
 export const backupKey = (name: string): string => `${backupFolder(name)}velero-backup.json`;
 export const extraKey = (name: string, file: string): string => `${backupFolder(name)}${name}-${file}`;
 
@@ -69,12 +76,12 @@ export function pointName(scenario: ScenarioIdentity, capturedAt: string, limit 
  * Returns the prefix shared by all of a scenario's point names. It is not unique: `a-b`/`c` and `a`/`b-c` share one,
  * as do long scenario names that start alike.
  */
-export function nameStem(scenario: ScenarioIdentity): string {
+export function nameStem(scenario: ScenarioName): string {
   const text = textOf(scenario);
   return text.length <= MAX_STEM_LENGTH ? `${text}-` : prefixBeforeHash(text, MAX_STEM_LENGTH);
 }
 
-const textOf = ({ namespace, name }: ScenarioIdentity): string => `${namespace}-${name}`;
+const textOf = ({ namespace, name }: ScenarioName): string => `${namespace}-${name}`;
 
 /** Formats an RFC 3339 time in UTC as `20261123130559`. */
 export function stamp(rfc3339: string): string {

@@ -3,16 +3,26 @@
  * there can be hundreds of manifests. Published manifests never change, so each is read once per process. The
  * existence of the archive is checked every time, because other tools may use the bucket.
  */
-import { pointManifest } from '../../domain/protection/point.ts';
+
 import { pointData } from '../../domain/protection/point-data.ts';
 import { newestFirst, nextSequence } from '../../domain/protection/point-order.ts';
+import type { Keyring } from '../../domain/recovery-key.ts';
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
+import type { PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { archiveKey, BACKUPS, MANIFESTS, manifestKey, nameOfKey, nameStem } from './layout.ts';
-import { parseJson } from './ownership-marker.ts';
-import { pointDigest } from './publish.ts';
+import {
+  archiveKey,
+  BACKUPS,
+  ENCRYPTED_ARCHIVES,
+  encryptedArchiveKey,
+  MANIFESTS,
+  manifestKey,
+  nameOfKey,
+  nameStem,
+} from './layout.ts';
+import { readManifest, wrongKeyError } from './manifest-file.ts';
 
 export interface PointListing {
   /** The intact points, newest first. */
@@ -26,14 +36,17 @@ export interface ManifestCache {
   readonly summaries: Map<string, PointSummary>;
   /** The keys for which a warning has been logged, so that each is logged once. */
   readonly warned: Set<string>;
+  /** The keys with which the manifests were read. */
+  keyring?: Keyring | undefined;
 }
 
 export const createManifestCache = (): ManifestCache => ({ summaries: new Map(), warned: new Set() });
 
 /**
  * Scenarios are matched by namespace and name, not by uid, so that a scenario recreated after the loss of the
- * objective cluster finds its earlier points. An unreadable manifest is logged and skipped.
- * @throws StoreError
+ * objective cluster finds its earlier points. An unreadable manifest is logged and skipped. Unsigned points are
+ * listed, so that they are pruned, although they cannot be opened.
+ * @throws StoreError, also if the newest point is encrypted with a key that is not installed
  */
 export async function listPoints(
   store: Store,
@@ -44,11 +57,14 @@ export async function listPoints(
 ): Promise<PointListing> {
   const published = await publishedPoints(store, scenario, cache, log, signal);
   const stem = nameStem(scenario);
-  const files = new Set(published.length === 0 ? [] : await store.list(BACKUPS + stem, signal));
+  const folders = published.length === 0 ? [] : [BACKUPS, ...(cache.keyring ? [ENCRYPTED_ARCHIVES] : [])];
+  const files = new Set(
+    (await Promise.all(folders.map((folder) => store.list(folder + stem, signal)))).flat(),
+  );
   const points: PointSummary[] = [];
   const damaged: PointSummary[] = [];
   for (const summary of published) {
-    if (files.has(archiveKey(summary.name))) {
+    if (files.has(archiveKey(summary.name)) || files.has(encryptedArchiveKey(summary.name))) {
       points.push(summary);
       continue;
     }
@@ -83,50 +99,55 @@ async function publishedPoints(
   const prefix = `${MANIFESTS}${nameStem(scenario)}`;
   const keys = await store.list(prefix, signal);
   forget(cache, prefix, keys);
+  const keyring = await store.keyring?.(signal);
+  if (keyring !== cache.keyring) cache.summaries.clear();
+  cache.keyring = keyring;
   const published: PointSummary[] = [];
+  const locked: { readonly name: string; readonly key: string; readonly capturedAt: string }[] = [];
   for (const key of keys) {
-    const summary = cache.summaries.get(key) ?? (await read(store, key, cache, log, signal));
+    const name = nameOfKey(key);
+    // The result is undefined if the point was pruned since it was listed.
+    const file = cache.summaries.has(key) ? undefined : await readManifest(store, name, signal);
+    if (file?.kind === 'damaged')
+      warnOnce(cache, key, () =>
+        log.warn(
+          { key, store: store.location, problem: file.problem },
+          'the manifest of a recovery point is damaged',
+        ),
+      );
+    if (file?.kind === 'other-key' && belongsTo(file, scenario)) locked.push({ ...file, name });
+    if (file?.kind === 'valid' || file?.kind === 'unsigned') cache.summaries.set(key, summaryOf(file.point));
+    const summary = cache.summaries.get(key);
     if (summary !== undefined && belongsTo(summary, scenario)) published.push(summary);
   }
+  // Nothing may be captured or pruned with the wrong key. Older points may simply belong to a key that was retired.
+  const newest = locked.findLast((point) =>
+    published.every(({ capturedAt }) => capturedAt <= point.capturedAt),
+  );
+  if (newest !== undefined) throw wrongKeyError(store, newest.name, newest.key, keyring);
   return published;
 }
 
-const belongsTo = ({ scenario: of }: PointSummary, { namespace, name }: ScenarioIdentity): boolean =>
-  of.namespace === namespace && of.name === name;
+const belongsTo = (
+  { scenario: of }: Pick<PointSummary, 'scenario'>,
+  { namespace, name }: ScenarioIdentity,
+): boolean => of.namespace === namespace && of.name === name;
 
-async function read(
-  store: Store,
-  key: string,
-  cache: ManifestCache,
-  log: Log,
-  signal: AbortSignal,
-): Promise<PointSummary | undefined> {
-  const body = await store.get(key, signal);
-  // It was pruned since it was listed.
-  if (body === undefined) return undefined;
-  const manifest = pointManifest.safeParse(parseJson(body)).data;
-  if (manifest === undefined || manifest.name !== nameOfKey(key)) {
-    warnOnce(cache, key, () =>
-      log.warn({ key, store: store.location }, 'the manifest of a recovery point is damaged'),
-    );
-    return undefined;
-  }
+export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
   const { name, sequence, capturedAt, scenario, sourceRegion, objective, lastWith } = manifest;
-  const summary: PointSummary = {
+  return {
     name,
     ...(sequence === undefined ? {} : { sequence }),
     capturedAt,
     objects: manifest.objects.length,
     bytes: manifest.archive.bytes,
-    digest: pointDigest(body),
+    digest,
     scenario,
     sourceRegion,
     ...pointData(manifest),
     ...(objective === undefined ? {} : { objective }),
     ...(lastWith === undefined ? {} : { lastWith }),
   };
-  cache.summaries.set(key, summary);
-  return summary;
 }
 
 function warnOnce({ warned }: ManifestCache, key: string, warn: () => void): void {

@@ -1,26 +1,28 @@
 /** Opens recovery points with every digest checked, and removes points that were never published. */
+
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { type PointManifest, pointManifest } from '../../domain/protection/point.ts';
+import { type PointManifest } from '../../domain/protection/point.ts';
 import { elapsed, type Instant, type Millis, minutes } from '../../domain/time.ts';
 import type { Log } from '../../kube/log.ts';
+import { DecryptionError, decryptChunks } from '../../store/age.ts';
 import type { Store } from '../../store/store.ts';
 import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { eachObject } from './archive.ts';
 import {
-  archiveKey,
   MANIFESTS,
-  manifestKey,
   nameOfKey,
   nameStem,
   OWNERSHIP_MARKERS,
   ownershipMarkerKey,
+  storedArchiveKey,
 } from './layout.ts';
 import { listPoints, type ManifestCache } from './list.ts';
-import { markerStartTime, type Owner, parseJson } from './ownership-marker.ts';
-import { erasePoint, pointDigest } from './publish.ts';
+import { readManifest, wrongKeyError } from './manifest-file.ts';
+import { markerStartTime, type Owner } from './ownership-marker.ts';
+import { erasePoint } from './publish.ts';
 import { storeProblem } from './store-problem.ts';
 
 /** An unpublished point younger than this may still be in progress. It far exceeds the duration of any capture. */
@@ -46,19 +48,15 @@ export async function newestPoint(
   return newest && publishedPoint(store, newest.name, signal);
 }
 
-/** Reads a point's manifest; undefined if it is missing or invalid. @throws StoreError */
+/** Reads a point's manifest; undefined if it is missing, invalid or unsigned. @throws StoreError */
 export async function publishedPoint(
   store: Store,
   name: string,
   signal: AbortSignal,
 ): Promise<PublishedPoint | undefined> {
-  const body = await store.get(manifestKey(name), signal);
-  const manifest = body === undefined ? undefined : parseManifest(body);
-  return body === undefined || manifest === undefined ? undefined : { manifest, digest: pointDigest(body) };
-}
-
-function parseManifest(body: Uint8Array): PointManifest | undefined {
-  return pointManifest.safeParse(parseJson(body)).data;
+  const file = await readManifest(store, name, signal);
+  if (file?.kind === 'other-key') throw wrongKeyError(store, name, file.key, await store.keyring?.(signal));
+  return file?.kind === 'valid' ? file.point : undefined;
 }
 
 /**
@@ -105,11 +103,17 @@ async function checkedManifest(
   expectedDigest: string | undefined,
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
-  const { body, digest } = await storedManifest(store, name, expectedDigest, signal);
-  const manifest = parseManifest(body);
-  if (manifest === undefined || manifest.name !== name)
-    throw damagedPointError(store, name, 'its manifest cannot be read');
-  return { manifest, digest };
+  const file = await readManifest(store, name, signal);
+  if (file === undefined) throw damagedPointError(store, name, 'it does not exist');
+  if (file.kind === 'other-key') throw wrongKeyError(store, name, file.key, await store.keyring?.(signal));
+  if (file.kind === 'damaged') throw damagedPointError(store, name, file.problem);
+  const { point } = file;
+  if (expectedDigest !== undefined && point.digest !== expectedDigest)
+    throw damagedPointError(store, name, 'its manifest differs from the published one');
+  if (file.kind === 'valid') return point;
+  throw new PointDamagedError(
+    `recovery point ${name} in ${store.location} is not signed, so anyone with access to the store could have written it. If it predates the recovery key and you trust it, run: kubectl dr key trust ${point.digest}`,
+  );
 }
 
 /**
@@ -123,7 +127,7 @@ export async function eachStoredObject(
   visit: (object: KubeObject) => unknown,
   signal: AbortSignal,
 ): Promise<void> {
-  await storedManifest(store, manifest.name, digest, signal);
+  await checkedManifest(store, manifest.name, digest, signal);
   await eachArchived(store, manifest, visit, signal);
 }
 
@@ -137,8 +141,7 @@ async function eachArchived(
     await eachObject(archiveParts(store, manifest, signal), visit);
   } catch (error) {
     // Unpacking fails before the digest is known. A mismatch is the better explanation, and it names the point.
-    const hasParts = manifest.archive.bytes >= ARCHIVE_PART_BYTES;
-    if (hasParts && error instanceof PointDamagedError) await checkArchive(store, manifest, signal);
+    if (error instanceof PointDamagedError) await checkArchive(store, manifest, signal);
     throw error;
   }
 }
@@ -147,36 +150,50 @@ async function checkArchive(store: Store, manifest: PointManifest, signal: Abort
   for await (const _ of archiveParts(store, manifest, signal)) signal.throwIfAborted();
 }
 
-async function storedManifest(
+/**
+ * Downloads and decrypts an archive. The last part is yielded only if the whole archive matches its digest.
+ * @throws PointDamagedError, StoreError
+ */
+export async function* archiveParts(
   store: Store,
-  name: string,
-  expectedDigest: string | undefined,
-  signal: AbortSignal,
-) {
-  const body = await store.get(manifestKey(name), signal);
-  if (body === undefined) throw damagedPointError(store, name, 'it does not exist');
-  const digest = pointDigest(body);
-  if (expectedDigest !== undefined && digest !== expectedDigest)
-    throw damagedPointError(store, name, 'its manifest differs from the published one');
-  return { body, digest };
-}
-
-/** Downloads an archive. The last part is yielded only if the whole archive matches its digest. */
-async function* archiveParts(
-  store: Store,
-  { name, archive }: PointManifest,
+  manifest: PointManifest,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
+  const { name, archive } = manifest;
+  const keyring = archive.encrypted && (await store.keyring?.(signal));
+  const stored = storedParts(store, manifest, signal);
   const hash = createHash('sha256');
+  let bytes = 0;
+  try {
+    for await (const part of keyring ? decryptChunks(stored, keyring.keys) : stored) {
+      hash.update(part);
+      bytes += part.byteLength;
+      if (bytes > archive.bytes || (bytes === archive.bytes && hash.copy().digest('hex') !== archive.sha256))
+        break;
+      yield part;
+    }
+  } catch (error) {
+    if (!(error instanceof DecryptionError)) throw error;
+    throw damagedPointError(store, name, 'its archive cannot be decrypted, so it was modified in the store');
+  }
+  if (hash.digest('hex') !== archive.sha256)
+    throw damagedPointError(store, name, 'its archive does not match its digest');
+}
+
+async function* storedParts(
+  store: Store,
+  manifest: PointManifest,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
   for (let offset = 0; ; offset += ARCHIVE_PART_BYTES) {
-    const part = await store.getRange(archiveKey(name), { offset, length: ARCHIVE_PART_BYTES }, signal);
-    if (part === undefined) throw damagedPointError(store, name, 'its archive is missing');
-    hash.update(part);
-    const isLast = part.byteLength !== ARCHIVE_PART_BYTES || offset > archive.bytes;
-    if (isLast && hash.digest('hex') !== archive.sha256)
-      throw damagedPointError(store, name, 'its archive does not match its digest');
+    const part = await store.getRange(
+      storedArchiveKey(manifest),
+      { offset, length: ARCHIVE_PART_BYTES },
+      signal,
+    );
+    if (part === undefined) throw damagedPointError(store, manifest.name, 'its archive is missing');
     yield part;
-    if (isLast) return;
+    if (part.byteLength !== ARCHIVE_PART_BYTES) return;
   }
 }
 

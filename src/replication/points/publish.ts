@@ -3,18 +3,19 @@
  * files, Velero's Backup record, and finally the manifest. A point is published once its manifest exists. An earlier
  * crash leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
  */
+
 import type { PointManifest } from '../../domain/protection/point.ts';
+import type { RecoveryKey } from '../../domain/recovery-key.ts';
 import type { Log } from '../../kube/log.ts';
 import { describeError } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
-import { sha256 } from '../objects/digest.ts';
 import type { ArchivedObject } from './archive.ts';
 import {
   BACKUPS,
   backupFolder,
   backupKey,
-  extraKey,
+  encryptedArchiveKey,
   holdKey,
   MANIFESTS,
   manifestKey,
@@ -23,9 +24,10 @@ import {
   OWNERSHIP_MARKERS,
   ownershipMarkerKey,
 } from './layout.ts';
+import { writeManifest } from './manifest-file.ts';
 import { confirmOwnership, ownershipMarkerBody, parseJson, reservePointName } from './ownership-marker.ts';
 import { uploadArchive } from './upload-archive.ts';
-import { backupResource, extraFiles, isOurBackup } from './velero-files.ts';
+import { isOurBackup, veleroFiles } from './velero-files.ts';
 
 /** A manifest without the fields that are known only after the archive is written. */
 export type Draft = Omit<PointManifest, 'archive'>;
@@ -37,6 +39,8 @@ export interface Publication {
   readonly namespaces: readonly string[];
   /** A verified point whose archive may be identical. If so, it is copied within the store instead of uploaded. */
   readonly like?: PointManifest | undefined;
+  /** Encrypts and signs the point. `like` must have been written with the same key. */
+  readonly key?: RecoveryKey | undefined;
 }
 
 /**
@@ -97,7 +101,7 @@ async function eraseIfOwned(
 }
 
 async function writeAll(
-  { draft, objects, namespaces, like }: Publication,
+  { draft, objects, namespaces, like, key }: Publication,
   marker: Uint8Array,
   store: Store,
   signal: AbortSignal,
@@ -105,28 +109,19 @@ async function writeAll(
   const { name } = draft;
   const manifest: PointManifest = {
     ...draft,
-    archive: await uploadArchive({ draft, objects, like }, store, signal),
+    archive: await uploadArchive({ draft, objects, like, key }, store, signal),
   };
-  const extras = extraFiles(
-    manifest,
-    objects.map(({ object }) => object),
-  );
-  for (const [file, body] of Object.entries(extras)) await store.put(extraKey(name, file), body, signal);
-  await store.put(backupKey(name), json(backupResource(manifest, namespaces)), signal);
-  const body = json(manifest);
+  if (key === undefined) {
+    const files = veleroFiles(
+      manifest,
+      objects.map(({ object }) => object),
+      namespaces,
+    );
+    for (const [file, body] of files) await store.put(file, body, signal);
+  }
   // On a server without conditional writes another operator may have taken the name after us.
   await confirmOwnership(store, name, marker, signal);
-  await store.put(manifestKey(name), body, signal);
-  return { manifest, digest: pointDigest(body) };
-}
-
-function json(value: object): Uint8Array {
-  return Buffer.from(`${JSON.stringify(value)}\n`);
-}
-
-/** `sha256:<hex>` of the bytes of a manifest. */
-export function pointDigest(manifest: Uint8Array): string {
-  return `sha256:${sha256(manifest)}`;
+  return writeManifest(store, manifest, key, signal);
 }
 
 /**
@@ -142,6 +137,7 @@ export async function erasePoint(store: Store, name: string, signal: AbortSignal
     await store.remove(backupKey(name), signal);
     for (const key of await store.list(backupFolder(name), signal)) await store.remove(key, signal);
   }
+  await store.remove(encryptedArchiveKey(name), signal);
   await store.remove(holdKey(name), signal);
   await store.remove(ownershipMarkerKey(name), signal);
 }

@@ -44,11 +44,21 @@ async function withHolds(
   return Promise.all(
     points.map(async (point) => {
       if (!names.has(point.name)) return point;
-      const body = await store.get(holdKey(point.name), signal);
+      const held = await holdReason(store, point.name, signal);
       // The hold may have been released since it was listed.
-      return body === undefined ? point : { ...point, held: reasonOf(body) };
+      return held === undefined ? point : { ...point, held };
     }),
   );
+}
+
+/** @returns undefined if the point is not held. @throws StoreError */
+export async function holdReason(
+  store: Store,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const body = await store.get(holdKey(name), signal);
+  return body && reasonOf(body);
 }
 
 /** An unreadable hold file still holds its point. */

@@ -2,12 +2,15 @@
  * Writes a point's archive to the store. A small archive is built in memory, and a large one is streamed. An archive
  * that the store already has is copied there instead of uploaded.
  */
+
 import { createHash } from 'node:crypto';
 import type { PointManifest } from '../../domain/protection/point.ts';
+import type { RecoveryKey } from '../../domain/recovery-key.ts';
+import { encrypt, encryptChunks } from '../../store/age.ts';
 import type { Store } from '../../store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { type ArchivedObject, archiveChunks, writeArchive } from './archive.ts';
-import { archiveKey } from './layout.ts';
+import { archiveKey, encryptedArchiveKey, storedArchiveKey } from './layout.ts';
 
 /** The archive is streamed if its objects exceed this size as JSON. */
 export const MAX_BUFFERED_BYTES = 8 * 1024 * 1024;
@@ -17,23 +20,35 @@ export interface ArchiveUpload {
   readonly objects: readonly ArchivedObject[];
   /** A verified point whose archive may be identical. */
   readonly like?: PointManifest | undefined;
+  /** Encrypts the archive. `like` must have been encrypted with the same key. */
+  readonly key?: RecoveryKey | undefined;
 }
 
 type ArchiveDigest = PointManifest['archive'];
 
 /** @throws StoreError */
 export async function uploadArchive(
-  { draft, objects, like }: ArchiveUpload,
+  upload: ArchiveUpload,
   store: Store,
   signal: AbortSignal,
 ): Promise<ArchiveDigest> {
-  const key = archiveKey(draft.name);
+  const digest = await uploadOrCopy(upload, store, signal);
+  return upload.key === undefined ? digest : { ...digest, encrypted: true };
+}
+
+async function uploadOrCopy(
+  { draft, objects, like, key }: ArchiveUpload,
+  store: Store,
+  signal: AbortSignal,
+): Promise<ArchiveDigest> {
+  const file = key === undefined ? archiveKey(draft.name) : encryptedArchiveKey(draft.name);
   const copyIfSame = async (digest: ArchiveDigest): Promise<boolean> =>
-    like?.archive.sha256 === digest.sha256 && store.copy(archiveKey(like.name), key, signal);
+    like?.archive.sha256 === digest.sha256 && store.copy(storedArchiveKey(like), file, signal);
   if (draft.objects.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_BUFFERED_BYTES) {
     const archive = await writeArchive(objects);
     const digest = { sha256: sha256(archive), bytes: archive.byteLength };
-    if (!(await copyIfSame(digest))) await store.put(key, archive, signal);
+    if (!(await copyIfSame(digest)))
+      await store.put(file, key === undefined ? archive : await encrypt(archive, key), signal);
     return digest;
   }
   // The digest is known only after compression, so compress in advance only if it is likely to match.
@@ -43,7 +58,9 @@ export async function uploadArchive(
     });
     if (await copyIfSame(digest)) return digest;
   }
-  return digestWhile(objects, (chunks) => store.putStream(key, chunks, signal));
+  return digestWhile(objects, (chunks) =>
+    store.putStream(file, key === undefined ? chunks : encryptChunks(chunks, key), signal),
+  );
 }
 
 function haveSameVersions({ objects }: ArchiveUpload['draft'], like: PointManifest): boolean {

@@ -2,15 +2,32 @@
  * Builds the files that, together with the archive, make a recovery point a completed Velero backup. A stock Velero
  * can then list and restore it even if Antipode itself is lost.
  */
+
 import { gzipSync } from 'node:zlib';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import { VELERO_FORMAT_VERSION } from './layout.ts';
+import { backupKey, extraKey, VELERO_FORMAT_VERSION } from './layout.ts';
+import { jsonFile } from './manifest-file.ts';
 
 /** Velero deletes expired backups, but retention is Antipode's decision. Ten years outlasts any recovery point. */
 const LIFETIME_HOURS = 10 * 365 * 24;
+
+/** Returns the files other than the archive by key, in the order in which they must be written. */
+export function veleroFiles(
+  manifest: PointManifest,
+  objects: readonly KubeObject[],
+  namespaces: readonly string[],
+): ReadonlyMap<string, Uint8Array> {
+  const { name } = manifest;
+  return new Map([
+    ...Object.entries(extraFiles(manifest, objects)).map(
+      ([file, body]) => [extraKey(name, file), body] as const,
+    ),
+    [backupKey(name), jsonFile(backupResource(manifest, namespaces))],
+  ]);
+}
 
 /** Builds a completed Backup. Velero would try to process a Backup in any other phase. */
 export function backupResource(manifest: PointManifest, namespaces: readonly string[]): object {

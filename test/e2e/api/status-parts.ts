@@ -42,7 +42,16 @@ export const store: Whole<StoreSpec> = {
     credentialsSecret: 'bucket',
     caSecret: 'bucket-ca',
     encryption: { algorithm: 'aws:kms', kmsKeyId: 'key' },
+    objectLock: { period: '168h', mode: 'Compliance' },
   },
+  azure: {
+    account: 'acme',
+    container: 'points',
+    prefix: 'dr',
+    endpoint: 'https://acme.blob.core.windows.net',
+    credentialsSecret: 'account',
+  },
+  gcs: { bucket: 'points', prefix: 'dr', endpoint: 'https://storage.example.com', credentialsSecret: 'key' },
 };
 
 export const point: Whole<PointStatus> = {
@@ -108,6 +117,7 @@ export const placement: Whole<Placement> = {
   closedAt: time,
   settled: true,
   standby: true,
+  emergency: true,
   movedBy: ['go'],
 };
 export const attemptedPlacement: Whole<AttemptedPlacement> = {

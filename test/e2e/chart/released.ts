@@ -9,7 +9,7 @@ import { type Fields, fieldsAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { FIELD_MANAGER } from '../../../src/api/ownership.ts';
 import { MANIFESTS, OWNERSHIP_MARKERS } from '../../../src/replication/points/layout.ts';
-import { pointDigest } from '../../../src/replication/points/publish.ts';
+import { pointDigest } from '../../../src/replication/points/manifest-file.ts';
 import { RELEASED, releasedObjects } from '../../support/released.ts';
 import { aNamespace, apply, aRegionHealth } from '../support/antipode.ts';
 

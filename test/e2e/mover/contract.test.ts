@@ -42,7 +42,7 @@ test('it meets the contract of replication methods', async () => {
     slots: createSlots(),
     transfers,
     store,
-    bucket: place.s3,
+    bucket: place,
     clock,
     log,
   };

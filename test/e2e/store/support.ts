@@ -97,7 +97,8 @@ export async function makePoint(
     volumesWithoutData: [],
   };
   const objects = [{ object, type: { resource: 'secrets', version: 'v1' } }];
-  const publication = { draft, objects, namespaces: ['shop'], like: like?.manifest };
+  const key = (await store.keyring?.(signal))?.keys[0];
+  const publication = { draft, objects, namespaces: ['shop'], like: like?.manifest, key };
   return publish(publication, store, silent, signal);
 }
 

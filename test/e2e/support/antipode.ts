@@ -12,6 +12,7 @@ import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
+import { KEY_SECRET } from '../../../src/domain/recovery-key.ts';
 import { LEASE_NAME } from '../../../src/kube/lease-lock.ts';
 
 export interface Antipode {
@@ -87,6 +88,15 @@ export async function installOn(
       await lab.objective.kubectl(['delete', 'drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
       await deleteRecoveryPoints(lab.objective);
+      // With a key, the points of later tests would be encrypted.
+      await lab.objective.kubectl([
+        '-n',
+        OPERATOR_NAMESPACE,
+        'delete',
+        'secret',
+        KEY_SECRET.name,
+        '--ignore-not-found',
+      ]);
       await rm(directory, { recursive: true, force: true });
     },
   };

@@ -156,6 +156,7 @@ export async function run(args: readonly string[], world: World = {}) {
         stop.signal.throwIfAborted();
       },
     },
+    random: () => 0.5,
     signal: stop.signal,
   });
   return { code, stdout, stderr, objective, source, files };

@@ -467,8 +467,8 @@ spec:
                       description: 'Where recovery points are stored. Default: a directory on the operator''s volume. With `engine: velero`, the bucket of the BackupStorageLocation.'
                       default: {}
                       x-kubernetes-validations:
-                        - rule: '!(has(self.filesystem) && has(self.s3))'
-                          message: 'set one of filesystem and s3, not both: a point lives in one store'
+                        - rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1'
+                          message: 'set only one of filesystem, s3, azure and gcs: a point lives in one store'
                       type: object
                       properties:
                         filesystem:
@@ -498,7 +498,7 @@ spec:
                               minLength: 1
                               maxLength: 63
                             prefix:
-                              description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                              description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(/[A-Za-z0-9][-A-Za-z0-9_.]*)*$')
                                   message: 'must be a folder in the bucket such as dr/antipode: no ''/'' at its start or end, no empty or hidden parts'
@@ -559,6 +559,120 @@ spec:
                                   maxLength: 2048
                               required:
                                 - algorithm
+                            objectLock:
+                              description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                              type: object
+                              properties:
+                                period:
+                                  description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                      message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                    - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1m'')'
+                                      message: must be 1m or longer
+                                  type: string
+                                  minLength: 2
+                                  maxLength: 16
+                                mode:
+                                  description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                                  default: Compliance
+                                  type: string
+                                  enum:
+                                    - Compliance
+                                    - Governance
+                              required:
+                                - period
+                          required:
+                            - bucket
+                        azure:
+                          description: An Azure Blob Storage container that outlives the source region.
+                          x-kubernetes-validations:
+                            - rule: '!has(self.endpoint) || has(self.credentialsSecret) || self.endpoint.endsWith(''.blob.core.windows.net'') || self.endpoint.endsWith(''.blob.core.usgovcloudapi.net'') || self.endpoint.endsWith(''.blob.core.chinacloudapi.cn'')'
+                              message: a custom endpoint needs credentialsSecret
+                          type: object
+                          properties:
+                            account:
+                              description: The storage account.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]{3,24}$')
+                                  message: 'must be the name of a storage account: 3 to 24 lower-case letters and digits'
+                              type: string
+                              minLength: 1
+                              maxLength: 24
+                            container:
+                              description: An existing container.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$')
+                                  message: 'must be the name of a container: 3 to 63 lower-case letters, digits and ''-'''
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                            prefix:
+                              description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(/[A-Za-z0-9][-A-Za-z0-9_.]*)*$')
+                                  message: 'must be a folder in the bucket such as dr/antipode: no ''/'' at its start or end, no empty or hidden parts'
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                            endpoint:
+                              description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^https?://[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+)?$')
+                                  message: must be the URL of the storage service, e.g. https://storage.example.com
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            credentialsSecret:
+                              description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - account
+                            - container
+                        gcs:
+                          description: A Google Cloud Storage bucket that outlives the source region.
+                          x-kubernetes-validations:
+                            - rule: '!has(self.endpoint) || has(self.credentialsSecret)'
+                              message: a custom endpoint needs credentialsSecret
+                          type: object
+                          properties:
+                            bucket:
+                              description: An existing bucket.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$')
+                                  message: 'must be the name of a bucket: lower-case letters, digits, ''-'', ''_'' and ''.'''
+                              type: string
+                              minLength: 1
+                              maxLength: 222
+                            prefix:
+                              description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(/[A-Za-z0-9][-A-Za-z0-9_.]*)*$')
+                                  message: 'must be a folder in the bucket such as dr/antipode: no ''/'' at its start or end, no empty or hidden parts'
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                            endpoint:
+                              description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^https?://[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+)?$')
+                                  message: must be the URL of the storage service, e.g. https://storage.example.com
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            credentialsSecret:
+                              description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                              type: string
+                              minLength: 1
+                              maxLength: 253
                           required:
                             - bucket
                     keep:
@@ -1958,7 +2072,7 @@ spec:
                                   maxLength: 63
                                   pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                 prefix:
-                                  description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
@@ -2006,6 +2120,91 @@ spec:
                                       maxLength: 2048
                                   required:
                                     - algorithm
+                                objectLock:
+                                  description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                                  type: object
+                                  properties:
+                                    period:
+                                      description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                                      type: string
+                                      minLength: 2
+                                      maxLength: 16
+                                      pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                    mode:
+                                      description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                                      type: string
+                                      enum:
+                                        - Compliance
+                                        - Governance
+                                  required:
+                                    - period
+                              required:
+                                - bucket
+                            azure:
+                              description: An Azure Blob Storage container that outlives the source region.
+                              type: object
+                              properties:
+                                account:
+                                  description: The storage account.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 24
+                                  pattern: ^[a-z0-9]{3,24}$
+                                container:
+                                  description: An existing container.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 63
+                                  pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
+                                prefix:
+                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                endpoint:
+                                  description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                                credentialsSecret:
+                                  description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                              required:
+                                - account
+                                - container
+                            gcs:
+                              description: A Google Cloud Storage bucket that outlives the source region.
+                              type: object
+                              properties:
+                                bucket:
+                                  description: An existing bucket.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 222
+                                  pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
+                                prefix:
+                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                endpoint:
+                                  description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                                credentialsSecret:
+                                  description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               required:
                                 - bucket
                         lossless:
@@ -2234,6 +2433,9 @@ spec:
                       maxLength: 40
                     settled:
                       description: The previous region's unreplicated changes have been recorded.
+                      type: boolean
+                    emergency:
+                      description: Made by `antipode recover`, without the operator.
                       type: boolean
                     standby:
                       description: The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.
@@ -2822,7 +3024,7 @@ spec:
                                   maxLength: 63
                                   pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                 prefix:
-                                  description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
@@ -2870,6 +3072,91 @@ spec:
                                       maxLength: 2048
                                   required:
                                     - algorithm
+                                objectLock:
+                                  description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                                  type: object
+                                  properties:
+                                    period:
+                                      description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                                      type: string
+                                      minLength: 2
+                                      maxLength: 16
+                                      pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                    mode:
+                                      description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                                      type: string
+                                      enum:
+                                        - Compliance
+                                        - Governance
+                                  required:
+                                    - period
+                              required:
+                                - bucket
+                            azure:
+                              description: An Azure Blob Storage container that outlives the source region.
+                              type: object
+                              properties:
+                                account:
+                                  description: The storage account.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 24
+                                  pattern: ^[a-z0-9]{3,24}$
+                                container:
+                                  description: An existing container.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 63
+                                  pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
+                                prefix:
+                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                endpoint:
+                                  description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                                credentialsSecret:
+                                  description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                              required:
+                                - account
+                                - container
+                            gcs:
+                              description: A Google Cloud Storage bucket that outlives the source region.
+                              type: object
+                              properties:
+                                bucket:
+                                  description: An existing bucket.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 222
+                                  pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
+                                prefix:
+                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                endpoint:
+                                  description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                                credentialsSecret:
+                                  description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               required:
                                 - bucket
                         keep:
@@ -3941,7 +4228,7 @@ spec:
                               maxLength: 63
                               pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                             prefix:
-                              description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                              description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                               type: string
                               minLength: 1
                               maxLength: 256
@@ -3989,6 +4276,91 @@ spec:
                                   maxLength: 2048
                               required:
                                 - algorithm
+                            objectLock:
+                              description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                              type: object
+                              properties:
+                                period:
+                                  description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                                  type: string
+                                  minLength: 2
+                                  maxLength: 16
+                                  pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                mode:
+                                  description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                                  type: string
+                                  enum:
+                                    - Compliance
+                                    - Governance
+                              required:
+                                - period
+                          required:
+                            - bucket
+                        azure:
+                          description: An Azure Blob Storage container that outlives the source region.
+                          type: object
+                          properties:
+                            account:
+                              description: The storage account.
+                              type: string
+                              minLength: 1
+                              maxLength: 24
+                              pattern: ^[a-z0-9]{3,24}$
+                            container:
+                              description: An existing container.
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                              pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
+                            prefix:
+                              description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                              pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                            endpoint:
+                              description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                            credentialsSecret:
+                              description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - account
+                            - container
+                        gcs:
+                          description: A Google Cloud Storage bucket that outlives the source region.
+                          type: object
+                          properties:
+                            bucket:
+                              description: An existing bucket.
+                              type: string
+                              minLength: 1
+                              maxLength: 222
+                              pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
+                            prefix:
+                              description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                              pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                            endpoint:
+                              description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                            credentialsSecret:
+                              description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           required:
                             - bucket
                   required:
@@ -4095,7 +4467,7 @@ spec:
                                 maxLength: 63
                                 pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                               prefix:
-                                description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                                description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                 type: string
                                 minLength: 1
                                 maxLength: 256
@@ -4143,6 +4515,91 @@ spec:
                                     maxLength: 2048
                                 required:
                                   - algorithm
+                              objectLock:
+                                description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                                type: object
+                                properties:
+                                  period:
+                                    description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  mode:
+                                    description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                                    type: string
+                                    enum:
+                                      - Compliance
+                                      - Governance
+                                required:
+                                  - period
+                            required:
+                              - bucket
+                          azure:
+                            description: An Azure Blob Storage container that outlives the source region.
+                            type: object
+                            properties:
+                              account:
+                                description: The storage account.
+                                type: string
+                                minLength: 1
+                                maxLength: 24
+                                pattern: ^[a-z0-9]{3,24}$
+                              container:
+                                description: An existing container.
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
+                              prefix:
+                                description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                              endpoint:
+                                description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                              credentialsSecret:
+                                description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            required:
+                              - account
+                              - container
+                          gcs:
+                            description: A Google Cloud Storage bucket that outlives the source region.
+                            type: object
+                            properties:
+                              bucket:
+                                description: An existing bucket.
+                                type: string
+                                minLength: 1
+                                maxLength: 222
+                                pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
+                              prefix:
+                                description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                              endpoint:
+                                description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                              credentialsSecret:
+                                description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             required:
                               - bucket
                     required:
@@ -4253,7 +4710,7 @@ spec:
                                 maxLength: 63
                                 pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                               prefix:
-                                description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                                description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                 type: string
                                 minLength: 1
                                 maxLength: 256
@@ -4301,6 +4758,91 @@ spec:
                                     maxLength: 2048
                                 required:
                                   - algorithm
+                              objectLock:
+                                description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                                type: object
+                                properties:
+                                  period:
+                                    description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  mode:
+                                    description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                                    type: string
+                                    enum:
+                                      - Compliance
+                                      - Governance
+                                required:
+                                  - period
+                            required:
+                              - bucket
+                          azure:
+                            description: An Azure Blob Storage container that outlives the source region.
+                            type: object
+                            properties:
+                              account:
+                                description: The storage account.
+                                type: string
+                                minLength: 1
+                                maxLength: 24
+                                pattern: ^[a-z0-9]{3,24}$
+                              container:
+                                description: An existing container.
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
+                              prefix:
+                                description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                              endpoint:
+                                description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                              credentialsSecret:
+                                description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            required:
+                              - account
+                              - container
+                          gcs:
+                            description: A Google Cloud Storage bucket that outlives the source region.
+                            type: object
+                            properties:
+                              bucket:
+                                description: An existing bucket.
+                                type: string
+                                minLength: 1
+                                maxLength: 222
+                                pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
+                              prefix:
+                                description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                              endpoint:
+                                description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                              credentialsSecret:
+                                description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             required:
                               - bucket
                     required:

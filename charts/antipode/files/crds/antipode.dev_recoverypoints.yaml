@@ -182,7 +182,7 @@ spec:
                           maxLength: 63
                           pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                         prefix:
-                          description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
+                          description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                           type: string
                           minLength: 1
                           maxLength: 256
@@ -230,6 +230,91 @@ spec:
                               maxLength: 2048
                           required:
                             - algorithm
+                        objectLock:
+                          description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                          type: object
+                          properties:
+                            period:
+                              description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
+                              type: string
+                              minLength: 2
+                              maxLength: 16
+                              pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                            mode:
+                              description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
+                              type: string
+                              enum:
+                                - Compliance
+                                - Governance
+                          required:
+                            - period
+                      required:
+                        - bucket
+                    azure:
+                      description: An Azure Blob Storage container that outlives the source region.
+                      type: object
+                      properties:
+                        account:
+                          description: The storage account.
+                          type: string
+                          minLength: 1
+                          maxLength: 24
+                          pattern: ^[a-z0-9]{3,24}$
+                        container:
+                          description: An existing container.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
+                        prefix:
+                          description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                        endpoint:
+                          description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                        credentialsSecret:
+                          description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      required:
+                        - account
+                        - container
+                    gcs:
+                      description: A Google Cloud Storage bucket that outlives the source region.
+                      type: object
+                      properties:
+                        bucket:
+                          description: An existing bucket.
+                          type: string
+                          minLength: 1
+                          maxLength: 222
+                          pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
+                        prefix:
+                          description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                        endpoint:
+                          description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
+                        credentialsSecret:
+                          description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       required:
                         - bucket
                 sourceRegion:

@@ -120,6 +120,17 @@ export const drScenarioReasons = {
   FailoverStarted: 'The source region failed and a failover was started.',
   FailoverDenied:
     'The source region failed, but a safety rule blocks the automatic failover. The message names the rule.',
+  // Encrypted
+  PointsEncrypted: 'The newest recovery point is encrypted and signed with the recovery key.',
+  NoRecoveryKey: 'No recovery key is installed, so recovery points are neither encrypted nor signed.',
+  VeleroBackupsUnencrypted:
+    'Recovery points are signed, but the backups that Velero writes are not encrypted.',
+  // Immutable
+  PointsLocked: 'The listed recovery points and their volume data are protected by S3 Object Lock.',
+  LockFailed: 'Object Lock could not be applied or extended. The message gives the cause.',
+  // OperatorIndependent
+  OperatorInRecoveryRegion:
+    'The operator runs in the recovery region, so an outage there also stops replication and monitoring.',
   // Events only
   NotificationDelayed: 'Delivery to a receiver in spec.notify failed and is being retried.',
   NotificationLost: 'A notification could not be delivered within a day and was dropped.',

@@ -63,9 +63,11 @@ export const capture = fenceStep({
 /** @throws KubeError, StoreError */
 async function takeFinalCapture(
   { cluster, scenario, side }: FenceContext,
-  { world, deps }: StepContext,
+  { world, cache, deps }: StepContext,
   signal: AbortSignal,
 ): Promise<FinalCapture> {
+  const { acceptedSpec, placement } = cache.scenario?.status ?? {};
+  const record = acceptedSpec && { spec: acceptedSpec, placement };
   const engine = engineFor(world, deps);
   const spec = specForFencedRegion(inStoreOf(world.acceptedSpec, world.plan.store));
   const target = deps.clusters.region(world.plan.recoveryRegion);
@@ -74,7 +76,7 @@ async function takeFinalCapture(
   // Otherwise the engine might confirm the latest point, with its older timestamp, instead of capturing.
   engine.forget(scenario);
   const result = await captureFresh(
-    () => engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal),
+    () => engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal),
     () => deps.clock.sleep(NAME_RESOLUTION, signal),
   );
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);

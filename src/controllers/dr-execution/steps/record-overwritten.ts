@@ -42,13 +42,18 @@ export async function recordOverwritten(
     const changes = await overwrittenChanges(context, move, conflicts, signal);
     if (changes.length === 0) return [];
     const until = keptUntil(world.acceptedSpec, deps.clock.now());
-    const file = divergenceFile(identity, move.epoch - 1, until);
+
     const since = world.execution.status.startedAt;
     const content = { region: target.name, since, overlapMillis: 0, keptUntil: until, claims: [], changes };
+    const opened = deps.store(inStoreOf(world.acceptedSpec, store));
+    const { file, body } = await divergenceFile(
+      opened,
+      { scenario: identity, epoch: move.epoch - 1 },
+      content,
+      signal,
+    );
     // A repeated step must not replace the record, because the objects may have been overwritten since.
-    await deps
-      .store(inStoreOf(world.acceptedSpec, store))
-      .create(file, Buffer.from(JSON.stringify(content, undefined, 2)), signal);
+    await opened.create(file, body, signal);
     return [
       `${counted(changes.length, 'object')} in ${target.name} differed from the recovery point and can be found in the store, in ${file}: ${firstFew(changes.map(describeChange), 5, '; ')}`,
     ];

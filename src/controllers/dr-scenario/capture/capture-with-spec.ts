@@ -58,17 +58,26 @@ const failure = (reason: DRScenarioReason, message: string): CaptureFailure => (
   message,
 });
 
+export interface CaptureSpec {
+  /** With source and recovery in the current direction of replication. */
+  readonly spec: DRScenarioSpec;
+  /** The same spec as the user wrote it, which the point records. Default: `spec`. */
+  readonly written?: DRScenarioSpec | undefined;
+}
+
 export const captureWithSpec = (
   inputs: ScenarioInputs,
-  spec: DRScenarioSpec,
+  specs: CaptureSpec,
   deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt> =>
-  captureAndVerify(inputs, spec, deps, signal).catch((error: unknown) => toCaptureFailure(error, spec));
+  captureAndVerify(inputs, specs, deps, signal).catch((error: unknown) =>
+    toCaptureFailure(error, specs.spec),
+  );
 
 async function captureAndVerify(
   inputs: ScenarioInputs,
-  spec: DRScenarioSpec,
+  { spec, written = spec }: CaptureSpec,
   deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt> {
@@ -86,10 +95,13 @@ async function captureAndVerify(
   const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
-  const result = await engine.capture(scenario, spec, regions, signal).catch((error: unknown) => {
-    if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
-    throw error;
-  });
+  const record = { spec: written, placement: inputs.parsed.status.placement };
+  const result = await engine
+    .capture({ ...scenario, record }, spec, regions, signal)
+    .catch((error: unknown) => {
+      if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
+      throw error;
+    });
   // Only pruning can make room, for example after the user has lowered spec.replication.keep.
   if (result.kind === 'full') return { ...toCaptureFailure(result.error, spec), stored: await prune() };
   if (result.kind === 'unchanged' && isNewestVerified(inputs, spec, result.point))

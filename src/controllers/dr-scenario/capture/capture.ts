@@ -2,22 +2,20 @@
  * Runs one capture of a scenario: chooses between the accepted spec and an edited one, and reports whether the edited
  * spec is usable. The capture itself is in capture-with-spec.ts.
  */
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { SPEC_REJECTION_REASONS } from '../../../domain/protection/validate-spec.ts';
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/time.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
-import { type CaptureAttempt, captureWithSpec } from './capture-with-spec.ts';
+import { type CaptureAttempt, type CaptureSpec, captureWithSpec } from './capture-with-spec.ts';
 import type { CaptureFindings, CaptureOutcome, SpecCheck } from './outcome.ts';
 
 /** The scenario to capture, and the spec to use. */
-export interface CaptureSubject {
+export interface CaptureSubject extends CaptureSpec {
   readonly inputs: ScenarioInputs;
-  readonly spec: DRScenarioSpec;
   /** The generation of `spec`. */
   readonly generation: number | undefined;
   /** An edited spec, which is accepted once a capture shows that it is usable. */
-  readonly candidate?: { readonly spec: DRScenarioSpec; readonly generation: number } | undefined;
+  readonly candidate?: (CaptureSpec & { readonly generation: number }) | undefined;
 }
 
 /** Captures a point, verifies it against the source, and applies retention whether or not verification passed. */
@@ -44,22 +42,22 @@ function asOf(outcome: CaptureAttempt): Instant | undefined {
 
 /** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
-  { inputs, spec, generation, candidate }: CaptureSubject,
+  { inputs, generation, candidate, ...specs }: CaptureSubject,
   deps: ReplicationDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt & CaptureFindings> {
   if (candidate !== undefined) {
-    const tried = await captureWithSpec(inputs, candidate.spec, deps, signal);
+    const tried = await captureWithSpec(inputs, candidate, deps, signal);
     const specCheck = checkSpec(tried, candidate.generation);
     if (specCheck?.refused === undefined) return { ...tried, specCheck };
     const { missing } = tried.kind === 'failed' ? tried : {};
     return {
-      ...(await captureIgnoringDeletedEdges(inputs, spec, deps, signal)),
+      ...(await captureIgnoringDeletedEdges(inputs, specs, deps, signal)),
       specCheck,
       ...(missing && { missing }),
     };
   }
-  const result = await captureIgnoringDeletedEdges(inputs, spec, deps, signal);
+  const result = await captureIgnoringDeletedEdges(inputs, specs, deps, signal);
   return generation === undefined ? result : { ...result, specCheck: checkSpec(result, generation) };
 }
 
@@ -75,17 +73,17 @@ function checkSpec(result: CaptureAttempt, generation: number): SpecCheck | unde
  */
 async function captureIgnoringDeletedEdges(
   inputs: ScenarioInputs,
-  spec: DRScenarioSpec,
+  { spec, written = spec }: CaptureSpec,
   deps: ReplicationDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt & CaptureFindings> {
-  const result = await captureWithSpec(inputs, spec, deps, signal);
+  const result = await captureWithSpec(inputs, { spec, written }, deps, signal);
   if (result.kind !== 'failed' || result.unknown === undefined) return result;
   if (newestPointOf(inputs) === undefined) return result;
   const { unknown, message } = result;
   const { edges } = spec.dependencies;
   const remaining = edges.filter(({ before, after }) => before !== unknown.before || after !== unknown.after);
   const reducedSpec = { ...spec, dependencies: { ...spec.dependencies, edges: remaining } };
-  const retried = await captureIgnoringDeletedEdges(inputs, reducedSpec, deps, signal);
+  const retried = await captureIgnoringDeletedEdges(inputs, { spec: reducedSpec, written }, deps, signal);
   return { ...retried, warnings: [`${message}; the edge is ignored`, ...(retried.warnings ?? [])] };
 }

@@ -13,6 +13,8 @@ import type { FencingRequest, FencingResult } from './request.ts';
 export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingResult> {
   /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */
   hasChecked(request: FencingRequest): boolean;
+  /** Whether this process has yet to read the scenario's fences. It becomes false after a few seconds in any case. */
+  isStarting(key: Key): boolean;
 }
 
 interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights'>, JobQueues {
@@ -31,6 +33,8 @@ const TRANSITION_INTERVAL = seconds(1);
 /** The retry delay for the stages after fencing, which read the whole application. */
 const RETRY_DELAY = seconds(5);
 const IDLE_INTERVAL = seconds(20);
+/** Longer than reading the fences takes. The rest of a run can take much longer, and must not delay a failover. */
+const START_TIMEOUT = seconds(10);
 const CLEANUP_INTERVAL = minutes(60);
 const TRANSITION_REASONS: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
 
@@ -55,6 +59,9 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   const { clock, clusters, poller } = jobDeps;
   const deps = { ...jobDeps, rights: createFencePermissionCheck(clock) };
   const lastRuns = new Map<string, LastRun>();
+  const createdAt = clock.tick();
+  const isStarting = (key: Key): boolean =>
+    !lastRuns.has(keyText(key)) && between(createdAt, clock.tick()) < START_TIMEOUT;
   const accessOf = ({ regions }: FencingRequest) =>
     regions.map(({ region }) => clusters.region(region).kind).join();
   const hasChecked = (request: FencingRequest): boolean => {
@@ -93,5 +100,5 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     if (request !== undefined && known !== undefined && known !== request.scenario.uid) cancel(key);
     return jobs.start(key, request);
   };
-  return { ...jobs, start, cancel, hasChecked };
+  return { ...jobs, start, cancel, hasChecked, isStarting };
 }

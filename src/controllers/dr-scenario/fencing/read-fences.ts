@@ -1,6 +1,8 @@
 /** Reads a scenario's fences, and determines the newest placement from its status, the fences and its annotation. */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import type { DnsPublisher } from '../../../dns/external-dns.ts';
 import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
 import { type Clock, seconds } from '../../../domain/time.ts';
@@ -20,6 +22,7 @@ export interface FencingDeps {
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly store: (spec: DRScenarioSpec) => Store;
   readonly rights: FencePermissionCheck;
+  readonly announcer: DnsPublisher;
   readonly clock: Clock;
   readonly log: Log;
   readonly assertLeading: () => void;

@@ -40,6 +40,7 @@ test('a region is not fenced if a DNS record was switched to it since the last r
       }),
     },
     rights: async () => undefined,
+    announcer: { announce: vi.fn<() => never>() },
     clock: manualClock(),
     log: recordingLog(),
     engine: vi.fn<() => never>(),

@@ -22,6 +22,7 @@ import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { reverseIfDue, settlePlacement } from './after-fencing.ts';
+import { switchDnsAfterEmergency } from './emergency-dns.ts';
 import {
   type FencingDeps,
   newestPlacement,
@@ -84,6 +85,7 @@ export async function reconcileFences(
     placement = withMoveHistory(placement, request, observations);
     placement = await withCurrentMembers(request, placement, deps, signal);
     placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
+    await switchDnsAfterEmergency(request, placement, deps, signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
     const facts = {
       placement,

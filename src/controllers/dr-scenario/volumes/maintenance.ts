@@ -2,6 +2,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { isBucket } from '../../../domain/store-url.ts';
 import {
   between,
   type Clock,
@@ -68,7 +69,7 @@ export function maintenanceRequestOf(
   // Pre-filling starts from the region's old volumes, which are in use until it is fenced.
   if (isAwaitingFence(inputs.parsed.status, effectiveSpec.recovery.region)) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this engine.
-  if (effectiveSpec.replication.store.s3 === undefined || point.store !== undefined) return undefined;
+  if (!isBucket(effectiveSpec.replication.store) || point.store !== undefined) return undefined;
   const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));
   return {
     scenario: identityOf(inputs),

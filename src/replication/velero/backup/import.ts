@@ -2,16 +2,17 @@
  * Imports a manual or scheduled Velero backup as a recovery point by publishing a manifest next to it. The backup is
  * never modified or deleted: retention applies only to the scenario's own points.
  */
+
 import { fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
-import { type PointManifest, pointManifest } from '../../../domain/protection/point.ts';
+import { type PointManifest } from '../../../domain/protection/point.ts';
 import { type Clock, fromRfc3339 } from '../../../domain/time.ts';
 import type { Store } from '../../../store/store.ts';
 import { type CaptureResult, type Imported, PointDamagedError } from '../../engine.ts';
-import { archiveKey, backupKey, manifestKey } from '../../points/layout.ts';
+import { archiveKey, backupKey } from '../../points/layout.ts';
+import { type ManifestFile, readManifest, writeManifest, wrongKeyError } from '../../points/manifest-file.ts';
 import { parseJson } from '../../points/ownership-marker.ts';
-import { pointDigest } from '../../points/publish.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { logKey, readBackupFile } from '../results/backup-files.ts';
 import { pvcOperations } from '../results/operations.ts';
@@ -33,7 +34,8 @@ export async function importVeleroBackup(
   spec: DRScenarioSpec,
   signal: AbortSignal,
 ): Promise<Imported> {
-  const known = await store.get(manifestKey(name), signal);
+  const known = await readManifest(store, name, signal);
+  if (known?.kind === 'other-key') throw wrongKeyError(store, name, known.key, await store.keyring?.(signal));
   if (known !== undefined) return knownPoint(known, name, scenario);
   const backup = await store.get(backupKey(name), signal);
   const record = backup && fieldsAt(parseJson(backup));
@@ -57,9 +59,8 @@ export async function importVeleroBackup(
         ? assembled.manifest
         : await checkPartiallyFailed(assembled, { record, volumeInfo }, spec, store, signal);
     if (typeof usable === 'string') return unusable(usable);
-    const body = Buffer.from(`${JSON.stringify(usable)}\n`);
-    await store.put(manifestKey(name), body, signal);
-    return { kind: 'imported', point: { manifest: usable, digest: pointDigest(body) } };
+    // It is not signed, because anyone with access to the store could have written the backup.
+    return { kind: 'imported', point: await writeManifest(store, usable, undefined, signal) };
   } catch (error) {
     if (error instanceof PointDamagedError) return unusable(`Velero backup ${name}: ${error.message}`);
     throw error;
@@ -109,17 +110,16 @@ async function checkPartiallyFailed(
 const unusable = (message: string): Imported => ({ kind: 'unusable', message });
 
 function knownPoint(
-  body: Uint8Array,
+  file: Exclude<ManifestFile, { kind: 'other-key' }>,
   name: string,
   { namespace, name: scenarioName }: ScenarioIdentity,
 ): Imported {
-  const manifest = pointManifest.safeParse(parseJson(body)).data;
-  if (manifest === undefined || manifest.name !== name)
+  if (file.kind === 'damaged')
     return unusable(`the manifest of recovery point ${name} cannot be read; use another point`);
-  const owner = manifest.scenario;
+  const owner = file.point.manifest.scenario;
   if (owner.namespace !== namespace || owner.name !== scenarioName)
     return unusable(`recovery point ${name} belongs to the scenario ${owner.namespace}/${owner.name}`);
-  return { kind: 'imported', point: { manifest, digest: pointDigest(body) } };
+  return { kind: 'imported', point: file.point };
 }
 
 function explain(

@@ -1,4 +1,5 @@
 /** Waits for a requested Backup to finish, and publishes its manifest if the recovery point is complete. */
+
 import { numberAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -13,10 +14,10 @@ import type { Memory } from '../../../memory/size-limits.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Collection } from '../../capture/collect.ts';
 import { type CaptureResult, PointDamagedError } from '../../engine.ts';
-import { archiveKey, manifestKey } from '../../points/layout.ts';
+import { archiveKey } from '../../points/layout.ts';
 import { type ManifestCache, nextPointSequence } from '../../points/list.ts';
+import { writeManifest } from '../../points/manifest-file.ts';
 import { newestPoint } from '../../points/points.ts';
-import { pointDigest } from '../../points/publish.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { discardBackup } from '../clean.ts';
 import { veleroType } from '../location.ts';
@@ -125,10 +126,9 @@ async function publishEnded(
     ? withErrorWarning(assembled.manifest, results, numberAt(object, 'status', 'errors'))
     : assembled.manifest;
   const sequence = await nextPointSequence(store, run.scenario, deps.manifests, deps.log, signal);
-  const manifest = { ...complete, sequence };
-  const body = Buffer.from(`${JSON.stringify(manifest)}\n`);
-  await store.put(manifestKey(name), body, signal);
-  return { kind: 'captured', point: { manifest, digest: pointDigest(body) } };
+  // Velero has written the archive, so only the manifest is encrypted. Its signature still covers both.
+  const key = (await store.keyring?.(signal))?.keys[0];
+  return { kind: 'captured', point: await writeManifest(store, { ...complete, sequence }, key, signal) };
 }
 
 /** Returns a message for each object or volume that belongs to the point and is missing from the backup. */

@@ -1,12 +1,12 @@
 /** Mover: Pods in the regions run restic against the bucket. The parts are in ../mover. */
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { snapshotKey } from '../../../domain/mover/repository.ts';
+import { NEEDS_BUCKET, snapshotKey } from '../../../domain/mover/repository.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { omit } from '../../objects/editing.ts';
 import { tryEach } from '../clean/try-each.ts';
 import { getOne, PVC, pointOf, selectorOf } from '../kinds.ts';
-import { moverAccess, NEEDS_BUCKET, settingsIn } from '../mover/access.ts';
+import { moverAccess, settingsIn } from '../mover/access.ts';
 import { prepareCopies } from '../mover/copy.ts';
 import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
 import { prefill } from '../mover/prefill.ts';

@@ -1,9 +1,15 @@
 /** What the operator needs to start a mover: the region's settings, the bucket and the recovery key. */
-import { textAt } from '../../../api/fields.ts';
-import type { S3StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+
+import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { KEY_SECRET, parseRecoveryKey, type RecoveryKey } from '../../../domain/mover/recovery-key.ts';
-import { repositoryPassword, repositoryUrl } from '../../../domain/mover/repository.ts';
+import {
+  keyOfRepository,
+  NEEDS_BUCKET,
+  REPOSITORY_MARKERS,
+  repositoryLocation,
+  repositoryPassword,
+  rotatedRepository,
+} from '../../../domain/mover/repository.ts';
 import {
   MOVER_NAME,
   MOVER_NAMESPACE,
@@ -12,11 +18,15 @@ import {
   parseSettings,
 } from '../../../domain/mover/settings.ts';
 import type { Connection } from '../../../domain/mover/task.ts';
+import { KEY_SECRET, type Keyring, parseKeySecret } from '../../../domain/recovery-key.ts';
 import type { Clock } from '../../../domain/time.ts';
 import type { Random } from '../../../kube/backoff.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
-import { readSettings, type SecretReader } from '../../../store/s3-access.ts';
+import { readAzureCredentials } from '../../../store/azure.ts';
+import { readGoogleCredentials } from '../../../store/gcs.ts';
+import { readSettings } from '../../../store/s3-access.ts';
+import type { SecretReader } from '../../../store/secrets.ts';
 import type { Store } from '../../../store/store.ts';
 import { CONFIG_MAP, getOne } from '../kinds.ts';
 import type { Transfers } from '../transfers.ts';
@@ -34,7 +44,7 @@ export interface MoverServices {
 export interface Mover extends MoverServices {
   readonly store: Store;
   /** Undefined if the store is a directory. */
-  readonly bucket: S3StoreSpec | undefined;
+  readonly bucket: StoreSpec | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -43,12 +53,9 @@ export interface MoverAccess {
   readonly mover: Mover;
   readonly region: Cluster;
   readonly settings: MoverSettings;
-  /** Public half of the recovery key. */
-  readonly keyId: string;
+  readonly keyring: Keyring;
   connection(repository: string): Connection;
 }
-
-export const NEEDS_BUCKET = 'the mover needs a bucket: set spec.replication.store.s3';
 
 /** @returns undefined if the mover is not enabled there. @throws KubeError */
 export async function settingsIn(region: Cluster, signal: AbortSignal): Promise<MoverSettings | undefined> {
@@ -68,29 +75,70 @@ export async function moverAccess(
   const { bucket, secrets } = mover;
   const settings = await settingsIn(region, signal);
   if (settings === undefined) return notEnabledIn(region.name);
-  const key = await recoveryKey(secrets, signal);
-  if (typeof key === 'string') return key;
-  const credentialsSecret = volumes?.mover?.credentialsSecret;
-  const { credentials, authority } = await (credentialsSecret === undefined
-    ? readSettings(bucket, secrets, signal)
-    : readSettings({ ...bucket, credentialsSecret }, secrets, signal, 'volumes.mover.credentialsSecret'));
-  const connection = (repository: string): Connection => ({
-    url: repositoryUrl(bucket, repository),
-    password: repositoryPassword(key.secret, repository),
-    region: bucket.region,
-    isPathStyle: bucket.forcePathStyle,
-    credentials,
-    caCertificate: authority,
-  });
-  return { mover, region, settings, keyId: key.id, connection };
+  const keyring = await recoveryKeys(secrets, signal);
+  if (typeof keyring === 'string') return keyring;
+  const connection = await connector(
+    bucket,
+    keyring,
+    { secrets, name: volumes?.mover?.credentialsSecret },
+    signal,
+  );
+  return typeof connection === 'string' ? connection : { mover, region, settings, keyring, connection };
 }
 
-async function recoveryKey(secrets: SecretReader, signal: AbortSignal): Promise<RecoveryKey | string> {
+interface CredentialsSource {
+  readonly secrets: SecretReader;
+  /** The mover's own Secret. Default: the store's. */
+  readonly name: string | undefined;
+}
+
+/** @returns a function that connects to a repository, or why restic cannot use the store. @throws StoreError, KubeError */
+export async function connector(
+  store: StoreSpec,
+  keyring: Keyring,
+  { secrets, name }: CredentialsSource,
+  signal: AbortSignal,
+): Promise<MoverAccess['connection'] | string> {
+  const base = repositoryLocation(store, '');
+  if (typeof base === 'string') return base;
+  const { s3, azure, gcs } = store;
+  const field = name === undefined ? undefined : 'volumes.mover.credentialsSecret';
+  const credentialsSecret = name ?? (s3 ?? azure ?? gcs)?.credentialsSecret;
+  const aws = s3 && (await readSettings({ ...s3, credentialsSecret }, secrets, signal, field));
+  const access = {
+    ...(aws && { credentials: aws.credentials, caCertificate: aws.authority }),
+    ...(base.azure && {
+      azure: { ...base.azure, ...(await readAzureCredentials(credentialsSecret, secrets, signal, field)) },
+    }),
+    ...(base.gcs && {
+      gcs: { ...base.gcs, ...(await readGoogleCredentials(credentialsSecret, secrets, signal, field)) },
+    }),
+  };
+  return (repository) => ({
+    ...base,
+    ...access,
+    url: `${base.url}${repository}`,
+    password: repositoryPassword(keyOfRepository(repository, keyring).secret, repository),
+  });
+}
+
+async function recoveryKeys(secrets: SecretReader, signal: AbortSignal): Promise<Keyring | string> {
   const data = await secrets(KEY_SECRET.name, signal);
-  if (data === undefined)
-    return 'there is no recovery key: run kubectl dr key create, or kubectl dr key install if you have one';
-  const key = await parseRecoveryKey(Buffer.from(textAt(data, KEY_SECRET.field) ?? '', 'base64'));
-  return typeof key === 'string'
-    ? `the field ${KEY_SECRET.field} of Secret ${KEY_SECRET.name} is not a recovery key (${key}): run kubectl dr key install --replace`
-    : key;
+  return data === undefined
+    ? 'there is no recovery key: run kubectl dr key create, or kubectl dr key install if you have one'
+    : parseKeySecret(data);
+}
+
+/** Returns the repository that the current key writes to instead of `repository`. @throws StoreError */
+export async function currentRepository(
+  repository: string,
+  { mover, keyring }: MoverAccess,
+  signal: AbortSignal,
+): Promise<string> {
+  const rotated = rotatedRepository(repository, keyring);
+  // Once the earlier keys are retired, only the store shows that there was a rotation.
+  const isRotated =
+    keyring.keys.length > 1 ||
+    (await mover.store.get(`${REPOSITORY_MARKERS}${rotated}`, signal)) !== undefined;
+  return isRotated ? rotated : repository;
 }

@@ -2,7 +2,7 @@
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { explainFailure, type PodRequest } from '../../../domain/mover/pod.ts';
-import { REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
+import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
 import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
@@ -47,7 +47,7 @@ export function backUp(
   context: CopyContext,
   signal: AbortSignal,
 ): Promise<ResticCopy | string> {
-  const { mover, region, keyId } = access;
+  const { mover, region, keyring } = access;
   const { repository, parent } = request;
   const selector = moverSelector(context.maker, 'backup', repository);
   return exclusively(mover, repository, signal, async () => {
@@ -62,7 +62,15 @@ export function backUp(
     if (result.kind !== 'BackedUp') return `the mover answered ${result.kind} to a backup`;
     const { snapshot, root, bytes, bytesUploaded } = result;
     const fullReadAt = result.wasFullRead || parent === undefined ? startedAt : parent.restic.fullReadAt;
-    return { repository, snapshot, key: keyId, root, bytes, bytesUploaded, fullReadAt };
+    return {
+      repository,
+      snapshot,
+      key: keyOfRepository(repository, keyring).id,
+      root,
+      bytes,
+      bytesUploaded,
+      fullReadAt,
+    };
   });
 }
 

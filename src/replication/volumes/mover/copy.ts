@@ -24,7 +24,7 @@ import {
   type Snapshots,
 } from '../methods/method.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
-import { moverAccess } from './access.ts';
+import { currentRepository, moverAccess } from './access.ts';
 import { backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';
 import { bandwidthShare } from './pods.ts';
@@ -98,7 +98,7 @@ async function copyAll(
   const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
     const { claim, volume, users } = assignment.surveyed;
     if (volume === undefined) return 'its PersistentVolume is gone';
-    const repository = repositoryFor(context.maker, claim, volume);
+    const repository = await currentRepository(repositoryFor(context.maker, claim, volume), access, signal);
     const earlier = earlierCopy(repository, pass, context);
     const [wanted, taken] = [snapshotFor(assignment.choice), pass.snapshots?.taken.get(keyOf(assignment))];
     const clone = wanted &&

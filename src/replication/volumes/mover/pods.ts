@@ -60,11 +60,17 @@ async function letBind({ mover, region }: MoverAccess, name: string, signal: Abo
 export async function startPod(access: MoverAccess, job: MoverJob, signal: AbortSignal): Promise<KubeObject> {
   for (const claim of [job.pod.volume?.claim, job.pod.seed])
     if (claim !== undefined) await letBind(access, claim, signal);
-  const manifest = moverPod(job.pod, access.settings, uniqueName(access.mover, job.pod.name));
+  const connection = access.connection(job.repository);
+  const usesAzureIdentity = connection.azure !== undefined && connection.azure.accountKey === undefined;
+  const manifest = moverPod(
+    { ...job.pod, usesAzureIdentity },
+    access.settings,
+    uniqueName(access.mover, job.pod.name),
+  );
   const pod = await access.region.create(manifest, signal);
   const task: MoverTask = {
     version: 1,
-    connection: access.connection(job.repository),
+    connection,
     operation: job.operation,
     stallMillis: job.timeout,
     bytesPerSecond: job.bytesPerSecond,

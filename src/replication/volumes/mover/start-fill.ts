@@ -1,8 +1,10 @@
 /** Starts the Pod that fills a staging volume. The first one also decides on which node the volume is created. */
+
 import { type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import {
@@ -40,10 +42,10 @@ export async function startFill(
   const { mover, maker, region, restic, point, claim } = staging;
   const access = await moverAccess(mover, region, staging.volumes, signal);
   if (typeof access === 'string') return { kind: 'failed', message: access };
-  if (access.keyId !== restic.key)
+  if (findKey(access.keyring, restic.key) === undefined)
     return {
       kind: 'failed',
-      message: `its data was encrypted with the recovery key ${restic.key}, but ${access.keyId} is installed. Install the original key with kubectl dr key install --replace`,
+      message: `its data was encrypted with ${describeMissingKey(restic.key, access.keyring)}`,
     };
   if (hasVolume(staged))
     return launch(staged, nodeConstraints(workloadIn(point, claim).template?.spec), access, staging, signal);

@@ -1,0 +1,41 @@
+/** Checks that a recovery key is installed, and that the user's copy of it is complete. */
+import { KEY_SECRET } from '../../domain/recovery-key.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import type { CliContext } from '../context.ts';
+import { missingKeys, readInstalledKey, readKeyFile } from '../key-file.ts';
+import { type Finding, good } from './finding.ts';
+
+const ABOUT = 'recovery key';
+
+const finding = (state: Finding['state'], message: string, remedy?: string): readonly Finding[] => [
+  { state, about: ABOUT, message, ...(remedy === undefined ? {} : { remedy }) },
+];
+
+/** @param file the user's copy, if they named it. @throws KubeError */
+export async function checkRecoveryKey(
+  objective: Cluster,
+  namespace: string,
+  file: string | undefined,
+  cli: Pick<CliContext, 'name' | 'read' | 'signal'>,
+): Promise<readonly Finding[]> {
+  const copy = file === undefined ? undefined : await readKeyFile(file, cli);
+  if (typeof copy === 'string') return finding('Wrong', copy);
+  const installed = (await readInstalledKey(objective, namespace, cli.signal))?.keyring;
+  if (typeof installed === 'string') return finding('Wrong', installed);
+  if (installed === undefined)
+    return finding(
+      file === undefined ? 'Look' : 'Wrong',
+      'none is installed, so recovery points are neither encrypted nor signed',
+      file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
+    );
+  const { id } = installed.keys[0];
+  if (copy === undefined) return [good(ABOUT, `${id} is installed; check your copy of it with --key FILE`)];
+  const missing = missingKeys(installed, copy);
+  return missing.length === 0
+    ? [good(ABOUT, `${file} matches the installed key ${id}`)]
+    : finding(
+        'Wrong',
+        `${file} lacks the installed key ${missing.join(', ')}, so it could not recover the points encrypted with that key`,
+        `save a new copy: kubectl -n ${namespace} get secret ${KEY_SECRET.name} -o jsonpath='{.data.key}' | base64 -d`,
+      );
+}

@@ -1,0 +1,212 @@
+/** `antipode recover`: fails a scenario over with only its store, the recovery key and one cluster. */
+
+import { drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { resolveRecord } from '../dns/external-dns.ts';
+import { hasEnded } from '../domain/execution/ended.ts';
+import { emergencyPlacement, emergencyStatus } from '../domain/fencing/emergency.ts';
+import { oriented } from '../domain/fencing/reverse-replication.ts';
+import type { JournalEntry } from '../emergency/journal.ts';
+import { localObjective } from '../emergency/local-objective.ts';
+import { runExecution } from '../emergency/run-execution.ts';
+import { unfenceRegion } from '../fencing/fence.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import type { Log } from '../kube/log.ts';
+import { announcement, promptForName, withYesOption } from './confirm.ts';
+import type { CliContext } from './context.ts';
+import { describeEnd } from './execution-report.ts';
+import { follow } from './follow.ts';
+import { chooseConnection } from './objective.ts';
+import { type Outcome, problem } from './outcome.ts';
+import type { ReadExecution } from './read-overview.ts';
+import { describeRecovery, prepareRecovery, type RecoverOptions, type Recovery } from './recover-plan.ts';
+import { executionName } from './start-execution.ts';
+import { scenarioCommand, withScenario } from './store-commands.ts';
+import { line } from './terminal-escape.ts';
+import { whoAmI } from './who-am-i.ts';
+import type { AddCommand } from './with-objective.ts';
+
+export const addRecoverCommand: AddCommand = (program, cli, ended) => {
+  const description = 'Fail over without the operator, from the store into a cluster';
+  withYesOption(scenarioCommand(program, 'recover', description), 'recover', cli)
+    .option(
+      '--kubeconfig <file>',
+      'kubeconfig of the cluster to recover into (default: KUBECONFIG, ~/.kube/config)',
+    )
+    .option('--context <name>', 'its context (default: the current context)')
+    .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
+    .option(
+      '--journal-namespace <name>',
+      "namespace in that cluster for the recovery's journal",
+      'antipode-system',
+    )
+    .action(async (text: string, options: RecoverOptions) => {
+      ended(
+        await withScenario(text, options, cli, async (scenario, opened) => {
+          const { kubeconfig, context } = options;
+          const chosen = await chooseConnection({ ...cli, kubeconfig, context }, cli.clock.now());
+          if (chosen.kind === 'problem') return problem(chosen.message);
+          const cluster = cli.connect(chosen.connection, chosen.context);
+          try {
+            const recovery = await prepareRecovery({ scenario, opened, cluster }, options, cli);
+            return typeof recovery === 'string' ? problem(recovery) : await recover(recovery, options, cli);
+          } catch (error) {
+            if (error instanceof KubeError && (error.code === 'Conflict' || error.code === 'AlreadyExists'))
+              return problem(
+                `another process is recovering ${text} in this cluster. If it has stopped, run this command again (${error.message})`,
+              );
+            if (!cli.signal.aborted) throw error;
+            return problem('the recovery was interrupted: run the same command again to continue it');
+          } finally {
+            await cluster.close();
+          }
+        }),
+      );
+    });
+};
+
+/** @throws KubeError, StoreError, or the signal's reason */
+async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {
+  const { scenario, target, point, journal, last, facts } = recovery;
+  const isDone = last?.status.phase === 'Succeeded';
+  if (isDone) cli.stdout(`${scenario.name} was already recovered in this cluster.\n`);
+  else {
+    cli.stdout(describeRecovery(recovery, cli.clock.now()));
+    const declined = await promptForName(scenario.name, 'recover', options, cli);
+    if (declined !== undefined) return declined;
+  }
+  const spec = oriented(facts.spec, facts.recorded);
+  const isContinued = last !== undefined && (isDone || !hasEnded(last));
+  const execution = isContinued
+    ? last
+    : {
+        name: executionName(`${scenario.name.slice(0, 40)}-recover`, cli.clock.now()),
+        spec: drExecutionSpec.parse({
+          scenario: scenario.name,
+          kind: 'Failover',
+          from: spec.source.region,
+          recoveryPoint: point.manifest.name,
+          reason: 'antipode recover',
+          requestedBy: await whoAmI(target, cli.signal),
+        }),
+        status: {},
+      };
+  const recordMove = moveRecorder(recovery);
+  const save = async (entry: JournalEntry, signal: AbortSignal): Promise<void> => {
+    if (entry.status.plan !== undefined) await journal.save(entry, signal);
+    await recordMove(entry, signal);
+  };
+  // An earlier run may have been interrupted between the two writes.
+  await recordMove(execution, cli.signal);
+  const earlier = isContinued ? undefined : last;
+  const objective = localObjective({
+    scenario,
+    status: emergencyStatus(facts),
+    lostRegion: spec.source.region,
+    execution,
+    earlier,
+    save,
+  });
+  const key = { namespace: scenario.namespace, name: execution.name };
+  const failed = new AbortController();
+  const following = follow(
+    objective,
+    key,
+    { ...cli, signal: failed.signal },
+    isDone ? () => undefined : cli.stdout,
+  );
+  try {
+    await runExecution(key, { ...recovery, ...cli, objective, log: warningsTo(cli) }, cli.signal);
+  } catch (error) {
+    failed.abort();
+    throw error;
+  }
+  const followed = await following;
+  if (followed.kind !== 'ended') throw new Error(`the execution is ${followed.kind}`);
+  const { phase, message } = followed.execution.status;
+  if (phase === 'Refused') return problem(`nothing was changed: ${message}`);
+  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, target, phase === 'Succeeded', cli)}`;
+  return phase === 'Succeeded'
+    ? { kind: 'done', text, notes: [] }
+    : {
+        ...problem('the recovery is incomplete: fix the failed steps, then run the same command again'),
+        text,
+      };
+}
+
+/** Returns a function that keeps the region's fence in step with the execution. It throws KubeError. */
+function moveRecorder({
+  scenario,
+  target,
+  facts,
+}: Recovery): (execution: JournalEntry, signal: AbortSignal) => Promise<void> {
+  let written = facts.fence;
+  return async (execution, signal) => {
+    const placement = emergencyPlacement(execution);
+    if (
+      placement === undefined ||
+      (written !== undefined && written.state !== 'Moving' && written.epoch >= placement.epoch)
+    )
+      return;
+    const { kind, message } = await unfenceRegion(
+      { cluster: target, scenario, assertLeading: () => undefined },
+      placement,
+      signal,
+    );
+    if (kind === 'failed') throw new KubeError('Conflict', message, { cluster: target.name });
+    written = placement;
+  };
+}
+
+/** The execution ran without the scenario's DNS records, so it cannot know that users reach the application. */
+function withoutDnsClaim(execution: ReadExecution, { dns }: DRScenarioSpec): ReadExecution {
+  const conditions = execution.status.conditions?.map((condition) =>
+    condition.type === 'Serving' && condition.status === 'True' && dns.records.length > 0
+      ? {
+          ...condition,
+          status: 'Unknown' as const,
+          message: 'the application is ready, but its DNS records have yet to be switched',
+        }
+      : condition,
+  );
+  return { ...execution, status: { ...execution.status, conditions } };
+}
+
+function warningsTo({ stderr }: CliContext): Log {
+  let last = '';
+  const warn: Log['warn'] = (_fields, message) => {
+    if (message !== last) stderr(`warning: ${line(message)}\n`);
+    last = message;
+  };
+  return { debug: () => undefined, info: () => undefined, warn, error: warn };
+}
+
+/** @throws KubeError */
+async function nextSteps(
+  { dns, source }: DRScenarioSpec,
+  cluster: Cluster,
+  isComplete: boolean,
+  { signal }: CliContext,
+): Promise<string> {
+  const records = await Promise.all(
+    dns.records.map(async (record) => {
+      const resolved = await resolveRecord(
+        { record, side: 'recovery', region: { kind: 'available', cluster } },
+        signal,
+      );
+      if (resolved.kind !== 'desired')
+        return [`${record.hostname}: ${resolved.message}; run this command again to see its address`];
+      const { hostname, ttl, targets } = resolved.desired;
+      return targets.map(({ type, value }) => `${hostname}. ${ttl} IN ${type} ${value}`);
+    }),
+  );
+  const changes =
+    records.length === 0
+      ? ''
+      : announcement(
+          `DNS was not changed. Set these records${isComplete ? '' : ' once the application works'}:`,
+          records.flat(),
+        );
+  return `${changes}${isComplete ? `The move is recorded in ${cluster.name}. An operator that returns will keep it, and fence ${source.region} if it is permitted to.\n` : ''}Nothing has stopped the application in ${source.region}: keep traffic away from there until it is fenced.\n`;
+}

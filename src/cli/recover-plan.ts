@@ -1,0 +1,180 @@
+/** Gathers what `antipode recover` needs from the store and the target cluster, and describes it. Changes nothing. */
+import { type DRScenarioSpec, drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import { placement as placementSchema } from '../api/v1alpha1/placement.ts';
+import { counted } from '../domain/counted.ts';
+import { type EmergencyFacts, isCurrent } from '../domain/fencing/emergency.ts';
+import { oriented } from '../domain/fencing/reverse-replication.ts';
+import { firstFew } from '../domain/first-few.ts';
+import { specRejections } from '../domain/protection/validate-spec.ts';
+import type { Instant } from '../domain/time.ts';
+import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
+import { type Journal, type JournalEntry, openJournal } from '../emergency/journal.ts';
+import type { EmergencyDeps } from '../emergency/run-execution.ts';
+import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
+import { readFence } from '../fencing/fence.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { NAMESPACES } from '../kube/resource-types.ts';
+import type { OpenPoint } from '../replication/engine.ts';
+import type { ScenarioIdentity, ScenarioName } from '../replication/scenario.ts';
+import { announcement, type YesOption } from './confirm.ts';
+import type { CliContext } from './context.ts';
+import { since } from './durations.ts';
+import { readScenarioFile } from './scenario-file.ts';
+import type { ScenarioOptions } from './store-commands.ts';
+import type { OpenStore } from './store-options.ts';
+import type { CommonOptions } from './with-objective.ts';
+
+export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOption {
+  readonly filename?: string;
+  readonly journalNamespace: string;
+}
+
+export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'store' | 'place' | 'secrets'> {
+  readonly scenario: ScenarioIdentity;
+  /** The kubeconfig context of the target. */
+  readonly context: string;
+  readonly facts: EmergencyFacts;
+  readonly journal: Journal;
+  /** The journal's execution, unless something has happened in the region since. */
+  readonly last: JournalEntry | undefined;
+  readonly warnings: readonly string[];
+}
+
+interface Request {
+  readonly scenario: ScenarioName;
+  readonly opened: OpenStore;
+  readonly cluster: Cluster;
+}
+
+/** @returns the recovery, or why it cannot start. @throws KubeError, StoreError */
+export async function prepareRecovery(
+  { scenario, opened, cluster }: Request,
+  options: RecoverOptions,
+  cli: CliContext,
+): Promise<Recovery | string> {
+  const { signal } = cli;
+  const { store, secrets } = opened;
+  const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
+  const fence = await readFence({ cluster, scenario, assertLeading: () => undefined }, signal);
+  const last = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
+  const used = last?.status.plan?.recoveryPoint;
+  if (used !== undefined && last?.status.phase !== 'Failed' && (options.point ?? used) !== used)
+    return `the recovery in this cluster uses recovery point ${used}. Run the command without --point to continue it`;
+  const points = await storedPoints(store, scenario, signal);
+  const chosen = await openStoredPoint(store, points, options.point ?? used, signal);
+  if (typeof chosen === 'string') return chosen;
+  const { point } = chosen;
+  const { name, scenarioRecord, sourceRegion } = point.manifest;
+  const written = await specOf(point, options, cli);
+  if (typeof written === 'string') return written;
+  const recorded = placementSchema.safeParse(scenarioRecord?.placement).data;
+  const { source, recovery } = oriented(written, recorded);
+  if (source.region !== sourceRegion)
+    return `recovery point ${name} is from ${sourceRegion}, but the scenario replicates from ${source.region}: choose another point with --point, or swap the regions in the scenario`;
+  if (await isSourceOf(point, cluster, signal))
+    return `context ${cluster.name} is the cluster that recovery point ${name} was captured from. Choose the cluster of ${recovery.region} with --context`;
+  const held = points.flatMap((other) =>
+    other.held === undefined || other.name === name
+      ? []
+      : [`${other.name} is also kept (${other.held}); choose it with --point`],
+  );
+  return {
+    scenario: point.manifest.scenario,
+    context: cluster.name,
+    target: { ...cluster, name: recovery.region },
+    point,
+    store,
+    secrets,
+    place: placeForPods(opened.spec, written),
+    facts: { spec: withoutMoverSecret(written), recorded, fence },
+    journal,
+    last,
+    warnings: [...chosen.skipped.map((why) => `skipped ${why}`), ...held],
+  };
+}
+
+async function specOf(
+  { manifest }: OpenPoint,
+  { filename }: RecoverOptions,
+  { read }: CliContext,
+): Promise<DRScenarioSpec | string> {
+  const { name, scenario, scenarioRecord } = manifest;
+  if (filename === undefined)
+    return (
+      drScenarioSpec.safeParse(scenarioRecord?.spec).data ??
+      `recovery point ${name} does not include a DRScenario that this version can read: pass the scenario's YAML with -f FILE`
+    );
+  const text = await read(filename);
+  if (text === undefined) return `${filename} does not exist or cannot be read: pass -f FILE`;
+  const file = readScenarioFile(text, {
+    name: filename,
+    namespace: scenario.namespace,
+    fallback: scenario.namespace,
+  });
+  if (file.kind === 'invalid') return file.message;
+  if (file.object.metadata.name !== scenario.name)
+    return `${filename} has the DRScenario ${file.object.metadata.name}, not ${scenario.name}`;
+  const [rejection] = specRejections(file.spec);
+  return rejection === undefined ? file.spec : `${filename}: ${rejection.message}`;
+}
+
+/** A restored namespace gets a new UID, so only the source has the captured one. @throws KubeError */
+async function isSourceOf(point: OpenPoint, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  const { items } = await cluster.list(NAMESPACES, {}, signal);
+  return items.some(
+    ({ metadata: { name, uid } }) =>
+      uid !== undefined && point.object(`Namespace/${name}`)?.metadata.uid === uid,
+  );
+}
+
+/** Mover Pods get the user's credentials only if they have no identity of their own. */
+function placeForPods(place: StoreSpec, { replication: { store, volumes } }: DRScenarioSpec): StoreSpec {
+  const bucket = store.s3 ?? store.azure ?? store.gcs;
+  if (bucket === undefined || (bucket.credentialsSecret ?? volumes.mover?.credentialsSecret) !== undefined)
+    return place;
+  const { s3, azure, gcs } = place;
+  const own = { credentialsSecret: undefined };
+  return {
+    ...place,
+    s3: s3 && { ...s3, ...own },
+    azure: azure && { ...azure, ...own },
+    gcs: gcs && { ...gcs, ...own },
+  };
+}
+
+/** That Secret was in the objective cluster. */
+function withoutMoverSecret(spec: DRScenarioSpec): DRScenarioSpec {
+  const { volumes } = spec.replication;
+  const mover = volumes.mover && { ...volumes.mover, credentialsSecret: undefined };
+  return { ...spec, replication: { ...spec.replication, volumes: { ...volumes, mover } } };
+}
+
+export function describeRecovery(
+  { scenario, point, target, context, place, last, warnings }: Recovery,
+  now: Instant,
+): string {
+  const { name, sourceRegion, capturedAt, objects, volumes = [], volumesWithoutData } = point.manifest;
+  const { s3, azure, gcs } = place;
+  const sharesCredentials =
+    volumes.some(({ restic }) => restic !== undefined) &&
+    (s3 ?? azure ?? gcs)?.credentialsSecret !== undefined;
+  const empty = volumesWithoutData.map(pvcNameFromKey);
+  return announcement(
+    `Recovery of ${scenario.namespace}/${scenario.name} from ${sourceRegion} to ${target.name}, without the operator`,
+    [
+      `cluster: context ${context} (${target.server})`,
+      `recovery point: ${name}, with ${counted(objects.length, 'object')}`,
+      `data loss: every change since ${capturedAt}, at most ${since(capturedAt, now)}`,
+      ...(empty.length === 0
+        ? []
+        : [`restored empty: ${counted(empty.length, 'PVC')}: ${firstFew(empty, 5)}`]),
+      ...(sharesCredentials
+        ? ['mover Pods in that cluster receive your credentials for the store while they run']
+        : []),
+      ...(last === undefined ? [] : [`continues the recovery that started at ${last.status.startedAt}`]),
+      ...warnings,
+      `${sourceRegion} is not checked. If it is still serving, both regions will run the application (split-brain risk)`,
+    ],
+  );
+}

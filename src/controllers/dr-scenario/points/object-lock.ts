@@ -1,0 +1,101 @@
+/** Applies and extends S3 Object Lock in the background, and builds the `Immutable` condition. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { ConditionUpdate } from '../../../domain/conditions.ts';
+import { isVerified } from '../../../domain/protection/point-data.ts';
+import { newestFirst } from '../../../domain/protection/point-order.ts';
+import {
+  type Clock,
+  type Millis,
+  millis,
+  minutes,
+  parseDuration,
+  seconds,
+  toRfc3339,
+} from '../../../domain/time.ts';
+import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
+import { type Store, StoreError } from '../../../store/store.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Decision } from '../decide.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+
+export interface ObjectLockRequest extends LockRequest {
+  readonly spec: DRScenarioSpec;
+}
+
+export interface ObjectLockResult {
+  readonly condition: ConditionUpdate;
+  readonly known: KnownLocks;
+  readonly refreshAfter: Millis;
+}
+
+interface ObjectLockDeps extends JobQueues {
+  readonly store: (spec: DRScenarioSpec) => Store;
+  readonly clock: Clock;
+}
+
+const RETRY_INTERVAL = seconds(30);
+const MAX_INTERVAL = minutes(60);
+
+/** Locks are also extended while nothing is captured, because the last point is then needed most. */
+export function objectLockRequestOf(
+  inputs: ScenarioInputs,
+  { effectiveSpec: spec }: Decision,
+): ObjectLockRequest | undefined {
+  const settings = spec?.replication.store.s3?.objectLock;
+  const points = newestFirst(
+    inputs.points.offered.filter((point) => isVerified(point) && point.store === undefined),
+  );
+  return spec === undefined || settings === undefined || points.length === 0
+    ? undefined
+    : { scenario: identityOf(inputs), spec, settings, points: points.map(({ name }) => name) };
+}
+
+export function createObjectLocks(deps: ObjectLockDeps): BackgroundJobs<ObjectLockRequest, ObjectLockResult> {
+  const jobs = createBackgroundJobs<ObjectLockRequest, ObjectLockResult>({
+    queue: deps.queue,
+    callers: deps.callers,
+    cache: {
+      clock: deps.clock,
+      inputKey: ({ spec, points }) => JSON.stringify([spec.replication.store, points[0]]),
+      refreshAfter: ({ refreshAfter }) => refreshAfter,
+    },
+    work: (request, last, signal) => lock(request, last?.known ?? new Map(), deps, signal),
+  });
+  return {
+    ...jobs,
+    start: (key, request) => {
+      const last = jobs.start(key, request);
+      return request && last;
+    },
+  };
+}
+
+const immutable = (status: 'True' | 'False', reason: DRScenarioReason, message: string): ConditionUpdate => ({
+  type: 'Immutable',
+  status,
+  reason,
+  message,
+});
+
+async function lock(
+  request: ObjectLockRequest,
+  known: KnownLocks,
+  { store, clock }: ObjectLockDeps,
+  signal: AbortSignal,
+): Promise<ObjectLockResult | undefined> {
+  const { spec, settings, points } = request;
+  const { versions } = store(spec);
+  if (versions === undefined) return undefined;
+  try {
+    const until = await lockPoints(versions, request, known, clock.now(), signal);
+    const message = `recovery point ${points[0]}, the earlier points and their volume data are locked in ${settings.mode} mode until at least ${toRfc3339(until)}`;
+    const refreshAfter = millis(Math.min(MAX_INTERVAL, (parseDuration(settings.period) ?? 0) / 8));
+    return { condition: immutable('True', 'PointsLocked', message), known, refreshAfter };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!(error instanceof StoreError)) throw error;
+    const message = `recovery point ${points[0]} is not locked: ${error.message}. The bucket needs Object Lock enabled, and the operator needs s3:ListBucketVersions, s3:GetObjectRetention and s3:PutObjectRetention`;
+    return { condition: immutable('False', 'LockFailed', message), known, refreshAfter: RETRY_INTERVAL };
+  }
+}

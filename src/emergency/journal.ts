@@ -1,0 +1,65 @@
+/**
+ * Keeps the journal of an emergency recovery in a ConfigMap in the recovery cluster, so that the command can be run
+ * again after an interruption, also from another machine.
+ */
+
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { z } from 'zod';
+import { parseJson, textAt } from '../api/fields.ts';
+import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
+import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
+import { CONFIG_MAPS } from '../api/v1alpha1/graph-config-map.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { createIfAbsent } from '../kube/create-if-absent.ts';
+import { NAMESPACES } from '../kube/resource-types.ts';
+import type { ScenarioName } from '../replication/scenario.ts';
+
+const entry = z.object({ name: z.string(), spec: drExecutionSpec, status: drExecutionStatus });
+export type JournalEntry = z.infer<typeof entry>;
+
+const FIELD = 'execution.json.gz';
+
+export interface Journal {
+  /** The last execution that was admitted, if any. */
+  readonly last: JournalEntry | undefined;
+  /** @throws KubeError, with code 'Conflict' or 'AlreadyExists' if another run has written the journal */
+  save(execution: JournalEntry, signal: AbortSignal): Promise<void>;
+}
+
+/** @param namespace one that tenants cannot write to, because the journal decides what is restored. @throws KubeError */
+export async function openJournal(
+  cluster: Cluster,
+  namespace: string,
+  scenario: ScenarioName,
+  signal: AbortSignal,
+): Promise<Journal> {
+  const key = {
+    namespace,
+    name: boundedName(`antipode-recover.${scenario.namespace}.${scenario.name}`, 253),
+  };
+  let stored = await cluster.get(CONFIG_MAPS, key, signal);
+  const packed = textAt(stored, 'binaryData', FIELD);
+  return {
+    last:
+      packed === undefined
+        ? undefined
+        : entry.safeParse(parseJson(gunzipSync(Buffer.from(packed, 'base64')).toString())).data,
+    save: async (execution, saving) => {
+      const configMap = {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { ...stored?.metadata, ...key, labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) } },
+        binaryData: { [FIELD]: gzipSync(JSON.stringify(execution)).toString('base64') },
+      };
+      if (stored === undefined && (await cluster.get(NAMESPACES, { name: namespace }, saving)) === undefined)
+        await createIfAbsent(
+          { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+          cluster,
+          saving,
+        );
+      stored = await (stored === undefined
+        ? cluster.create(configMap, saving)
+        : cluster.replace(configMap, saving));
+    },
+  };
+}

@@ -1,0 +1,118 @@
+/**
+ * Reads and writes the file of a manifest. Without a recovery key it is plain JSON. With one, it is encrypted with age
+ * and signed in a DSSE envelope. The manifest has the point's name and the digest of its archive, so the signature
+ * covers the whole point. A point's digest is always that of the plain manifest.
+ */
+import { createPrivateKey, createPublicKey, hkdfSync } from 'node:crypto';
+import type { z } from 'zod';
+import { type PointManifest, pointManifest } from '../../domain/protection/point.ts';
+import { describeMissingKey, findKey, type Keyring, type RecoveryKey } from '../../domain/recovery-key.ts';
+import { envelopeOf, isSignedBy, signedEnvelope } from '../../report/envelope.ts';
+import type { SigningKey } from '../../report/keys.ts';
+import { DecryptionError, decrypt, encrypt } from '../../store/age.ts';
+import { type Store, StoreError } from '../../store/store.ts';
+import type { PublishedPoint } from '../engine.ts';
+import { sha256 } from '../objects/digest.ts';
+import { manifestKey } from './layout.ts';
+import { parseJson } from './ownership-marker.ts';
+
+const PAYLOAD_TYPE = 'application/vnd.antipode.recovery-point+age';
+/** The PKCS #8 encoding of an Ed25519 key is this prefix and its 32-byte seed (RFC 8410). */
+const ED25519_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
+
+/** The unencrypted fields of a signed file. They are not signed, and only tell whose point it claims to be. */
+const label = pointManifest.pick({ scenario: true, objective: true, capturedAt: true });
+
+export type ManifestFile =
+  | { readonly kind: 'valid'; readonly point: PublishedPoint }
+  /** There is a recovery key, and the point is neither signed nor trusted. */
+  | { readonly kind: 'unsigned'; readonly point: PublishedPoint }
+  | ({ readonly kind: 'other-key'; readonly key: string } & z.infer<typeof label>)
+  | { readonly kind: 'damaged'; readonly problem: string };
+
+const UNREADABLE: ManifestFile = { kind: 'damaged', problem: 'its manifest cannot be read' };
+
+/** Stored signatures rely on this derivation. */
+function signingKeyOf({ secret, id }: RecoveryKey): SigningKey {
+  const seed = Buffer.from(hkdfSync('sha256', secret, '', 'antipode.dev/recovery-point-signature/v1', 32));
+  return {
+    id,
+    key: createPrivateKey({ key: Buffer.concat([ED25519_PREFIX, seed]), format: 'der', type: 'pkcs8' }),
+  };
+}
+
+export const jsonFile = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
+
+/** `sha256:<hex>` of the bytes of a plain manifest. */
+export const pointDigest = (manifest: Uint8Array): string => `sha256:${sha256(manifest)}`;
+
+/** Publishes a point. @param key undefined writes plain JSON. @throws StoreError */
+export async function writeManifest(
+  store: Store,
+  manifest: PointManifest,
+  key: RecoveryKey | undefined,
+  signal: AbortSignal,
+): Promise<PublishedPoint> {
+  const plain = jsonFile(manifest);
+  const { name, scenario, objective, capturedAt } = manifest;
+  const envelope = key && signedEnvelope(PAYLOAD_TYPE, await encrypt(plain, key), signingKeyOf(key));
+  const file = envelope === undefined ? plain : jsonFile({ scenario, objective, capturedAt, ...envelope });
+  await store.put(manifestKey(name), file, signal);
+  return { manifest, digest: pointDigest(plain), ...(key && { key: key.id }) };
+}
+
+/** @returns undefined if the point does not exist. @throws StoreError */
+export async function readManifest(
+  store: Store,
+  name: string,
+  signal: AbortSignal,
+): Promise<ManifestFile | undefined> {
+  const file = await store.get(manifestKey(name), signal);
+  return file && parseManifestFile(name, file, await store.keyring?.(signal));
+}
+
+export async function parseManifestFile(
+  name: string,
+  file: Uint8Array,
+  keyring: Keyring | undefined,
+): Promise<ManifestFile> {
+  const value = parseJson(file);
+  const envelope = envelopeOf(value);
+  if (envelope === undefined) {
+    const point = pointIn(name, file, value);
+    if (point === undefined) return UNREADABLE;
+    return { kind: keyring === undefined || keyring.trusted.has(point.digest) ? 'valid' : 'unsigned', point };
+  }
+  const id = envelope.signatures[0]?.keyid;
+  const claimed = label.safeParse(value).data;
+  if (id === undefined || claimed === undefined || envelope.payloadType !== PAYLOAD_TYPE) return UNREADABLE;
+  const key = findKey(keyring, id);
+  if (key === undefined) return { kind: 'other-key', key: id, ...claimed };
+  if (!isSignedBy(envelope, createPublicKey(signingKeyOf(key).key)))
+    return { kind: 'damaged', problem: 'its signature is invalid, so it was modified in the store' };
+  const plain = await decrypt(envelope.payload, [key]).catch((error: unknown) => {
+    if (error instanceof DecryptionError) return undefined;
+    throw error;
+  });
+  const point = plain && pointIn(name, plain, parseJson(plain));
+  return point === undefined
+    ? { kind: 'damaged', problem: "its manifest is signed, but is not this point's" }
+    : { kind: 'valid', point: { ...point, key: id } };
+}
+
+function pointIn(name: string, plain: Uint8Array, value: unknown): PublishedPoint | undefined {
+  const manifest = pointManifest.safeParse(value).data;
+  return manifest?.name === name ? { manifest, digest: pointDigest(plain) } : undefined;
+}
+
+/** A wrong key is an error of the installation, not damage: the point is usable once the right key is installed. */
+export const wrongKeyError = (
+  store: Store,
+  name: string,
+  key: string,
+  keyring: Keyring | undefined,
+): StoreError =>
+  new StoreError(
+    'StoreMisconfigured',
+    `recovery point ${name} in ${store.location} is encrypted with ${describeMissingKey(key, keyring)}`,
+  );

@@ -1,0 +1,113 @@
+/**
+ * Object Lock protects versions, not keys: anyone who can write to the bucket can still hide a locked version behind a
+ * delete marker or a newer one. So a point is protected by locking the versions that were current when it was
+ * published, and it is brought back by making those versions current again. Both use `versionsAt`.
+ */
+import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { REPOSITORIES, REPOSITORY_MARKERS, repositoryPrefix } from '../../domain/mover/repository.ts';
+import { type Instant, laterBy, millis, parseDuration } from '../../domain/time.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { StoreError, type Version, type Versions } from '../../store/store.ts';
+import type { ScenarioName } from '../scenario.ts';
+import {
+  BACKUPS,
+  ENCRYPTED_ARCHIVES,
+  encryptedArchiveKey,
+  HOLDS,
+  holdKey,
+  MANIFESTS,
+  manifestKey,
+  nameOfFile,
+  nameStem,
+} from './layout.ts';
+
+export const CONCURRENT_REQUESTS = 16;
+
+/** Returns the version that each key had at a moment, by key. Keys that did not exist then are absent. */
+export function versionsAt(versions: readonly Version[], moment: Instant): ReadonlyMap<string, Version> {
+  const current = new Map<string, Version>();
+  for (const version of versions) {
+    const { key, at, isDeleteMarker } = version;
+    if (!isDeleteMarker && at <= moment && at > (current.get(key)?.at ?? Number.NEGATIVE_INFINITY))
+      current.set(key, version);
+  }
+  // Servers round times to seconds. A deletion in the same second as the moment may have followed it.
+  for (const { key, at, isDeleteMarker } of versions)
+    if (isDeleteMarker && at < moment && at >= (current.get(key)?.at ?? at)) current.delete(key);
+  return current;
+}
+
+export interface ScenarioVersions {
+  /** They include the files of other scenarios whose point names start alike. */
+  readonly points: readonly Version[];
+  readonly volumes: readonly Version[];
+}
+
+/** @throws StoreError */
+export async function listVersions(
+  versions: Versions,
+  scenario: ScenarioName,
+  signal: AbortSignal,
+): Promise<ScenarioVersions> {
+  const list = async (folders: readonly string[], prefix: string) =>
+    (await Promise.all(folders.map((folder) => versions.list(folder + prefix, signal)))).flat();
+  const [points, volumes] = await Promise.all([
+    list([MANIFESTS, ENCRYPTED_ARCHIVES, BACKUPS, HOLDS], nameStem(scenario)),
+    list([REPOSITORIES, REPOSITORY_MARKERS], repositoryPrefix(scenario)),
+  ]);
+  // restic's own lock files hold no data.
+  return { points, volumes: volumes.filter(({ key }) => !key.includes('/locks/')) };
+}
+
+export interface LockRequest {
+  readonly scenario: ScenarioName;
+  readonly settings: ObjectLockSpec;
+  /** The names of the points to lock, newest first. */
+  readonly points: readonly string[];
+}
+
+/** When the lock on each version ends, by key and version ID. It saves a request for each version that is still locked. */
+export type KnownLocks = Map<string, Instant>;
+
+/** Locks last a quarter longer than the period, so that each file needs only four requests per period. */
+const LOCK_MARGIN = 1.25;
+
+/**
+ * Locks the points and the volume data as they were when the newest point was published. Deduplicated data is shared
+ * by old and new points, so its locks are extended.
+ * @param known is updated, also if an error ends the run early
+ * @returns when the first of these locks ends
+ * @throws StoreError
+ */
+export async function lockPoints(
+  versions: Versions,
+  { scenario, settings, points }: LockRequest,
+  known: KnownLocks,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<Instant> {
+  const listed = await listVersions(versions, scenario, signal);
+  const [newest = ''] = points;
+  const published = listed.points.findLast(
+    ({ key, isDeleteMarker }) => key === manifestKey(newest) && !isDeleteMarker,
+  );
+  if (published === undefined)
+    throw new StoreError('StoreUnavailable', `recovery point ${newest} is not in the bucket`);
+  const ownKeys = new Set(
+    points.flatMap((name) => [manifestKey(name), encryptedArchiveKey(name), holdKey(name)]),
+  );
+  const isOwn = ({ key }: Version): boolean =>
+    key.startsWith(BACKUPS) ? points.includes(nameOfFile(key)) : ownKeys.has(key);
+  const needed = [...versionsAt([...listed.points.filter(isOwn), ...listed.volumes], published.at).values()];
+  const idOf = ({ key, id }: Version): string => `${settings.mode} ${key} ${id}`;
+  const ids = new Set(needed.map(idOf));
+  for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
+  const period = parseDuration(settings.period) ?? 0;
+  const until = laterBy(now, millis(Math.ceil(period * LOCK_MARGIN)));
+  const due = needed.filter((version) => (known.get(idOf(version)) ?? 0) < now + period);
+  await inParallel(due, CONCURRENT_REQUESTS, async (version) => {
+    await versions.lock(version, settings.mode, until, signal);
+    known.set(idOf(version), until);
+  });
+  return [...known.values()].reduce((first, end) => (end < first ? end : first), until);
+}

@@ -1,0 +1,38 @@
+/** Runs the bundled CLI as on a laptop that has only the store's credentials, the key and one kubeconfig. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import type { LabS3 } from '../../../hack/harness/s3.ts';
+import type { Lab } from '../../../hack/lab/types.ts';
+
+const CLI = join(import.meta.dirname, '../../../dist/cli/main.js');
+
+export function laptop(lab: Lab, s3?: LabS3) {
+  const cwd = mkdtempSync(join(lab.directory, 'laptop-'));
+  const env = {
+    HOME: cwd,
+    KUBECONFIG: lab.recovery.kubeconfig,
+    ...(s3 && {
+      AWS_ACCESS_KEY_ID: s3.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: s3.secretAccessKey,
+      AWS_ENDPOINT_URL: s3.endpoint,
+    }),
+  };
+  const start = (...args: string[]) => {
+    const child = spawn(process.execPath, [CLI, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+    const output = { stdout: '', stderr: '' };
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name].on('data', (text) => (output[name] += text));
+    const ended = once(child, 'close').then(() => ({ ...output, code: child.exitCode }));
+    return { child, output, ended };
+  };
+  const run = (...args: string[]) => start(...args).ended;
+  /** @returns the standard output. @throws if the command fails */
+  const succeed = async (...args: string[]) => {
+    const { code, stdout, stderr } = await run(...args);
+    if (code !== 0) throw new Error(`antipode ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
+    return stdout;
+  };
+  return { cwd, start, run, succeed };
+}
