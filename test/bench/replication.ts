@@ -3,6 +3,7 @@
  * the capture of an unchanged source, and the engine's memory. Prints tables, writes the results and a chart, and exits
  * with 1 if a target is missed.
  */
+
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, totalmem } from 'node:os';
@@ -12,6 +13,7 @@ import { HEAP } from '../../hack/harness/operator.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import { chart } from './replication-chart.ts';
 import { measureClaims } from './replication-claims.ts';
+import { measureEncryption } from './replication-encryption.ts';
 import { measureIdle } from './replication-idle.ts';
 import type { MemoryTask } from './replication-memory.ts';
 import {
@@ -32,6 +34,7 @@ const USAGE = `node --import tsx test/bench/replication.ts [options]
   --large            add one round with 10,000 objects, which takes Velero minutes
   --rounds 3         rounds per size
   --claims 10,100    PVCs per workload with volume data, measured last; 0 skips them
+  --encryption 2000  objects for the comparison of encrypted and plain captures, e.g. 2000,20000; 0 skips it
   --memory 10000     objects for the memory measurement; 0 skips it
   --out docs/figures where replication.json and replication.svg are written`;
 const LARGE = 10_000;
@@ -43,6 +46,7 @@ interface Options {
   readonly rounds: number;
   readonly claims: readonly number[];
   readonly memory: number;
+  readonly encryption: readonly number[];
   readonly out: string;
 }
 
@@ -55,6 +59,7 @@ function optionsOf(args: readonly string[]): Options {
       rounds: { type: 'string', default: '3' },
       claims: { type: 'string', default: '10,100' },
       memory: { type: 'string', default: '10000' },
+      encryption: { type: 'string', default: '2000' },
       out: { type: 'string', default: 'docs/figures' },
     },
   });
@@ -70,6 +75,7 @@ function optionsOf(args: readonly string[]): Options {
     rounds: Math.max(count('rounds', values.rounds), 1),
     claims: counts('claims', values.claims).filter((claims) => claims > 0),
     memory: count('memory', values.memory),
+    encryption: counts('encryption', values.encryption).filter((objects) => objects > 0),
     out: values.out,
   };
 }
@@ -95,6 +101,10 @@ async function measure(
   for (const objects of options.sizes) {
     findings = await measureSize(world, objects, objects >= LARGE ? 1 : options.rounds, findings);
     keep(findings);
+  }
+  for (const objects of options.encryption) {
+    const measured = await measureEncryption(world, `key-${run}-${objects}`, objects);
+    findings = { ...findings, encryption: [...(findings.encryption ?? []), measured] };
   }
   if (options.memory > 0) findings = { ...findings, memory: await measureMemory(world, options.memory) };
   keep(findings);
