@@ -60,7 +60,8 @@ export const addressOf = (name: string): Promise<string> => bashWithLibrary(`add
 export const shopIn = async (name: string): Promise<string> =>
   `http://${await addressOf(name)}:${SHOP_PORT}/`;
 
-export const s3Endpoint = async (): Promise<string> => `http://${await addressOf('objective')}:${S3_PORT}`;
+export const s3Endpoint = async (cluster = 'objective'): Promise<string> =>
+  `http://${await addressOf(cluster)}:${S3_PORT}`;
 
 /** Restarts a killed node. Docker keeps its old address, but podman needs it set explicitly. */
 export async function startNode(name: string, address: string): Promise<void> {

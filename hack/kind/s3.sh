@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs an S3 server with the bucket `points` in the objective cluster.
+# Runs an S3 server with the bucket `points` in a cluster, by default the objective cluster.
 . "$(dirname "$0")/lib.sh"
 IMAGE=localhost/antipode-kind/s3:1
 
@@ -11,6 +11,7 @@ build() {
   rm -r "$context"
 }
 timed 'image of the S3 server' build
-load "$IMAGE" objective
-k objective apply -f "$HERE/s3.yaml" >/dev/null
-k objective -n s3 rollout status deployment/s3 --timeout=120s
+cluster=${1:-objective}
+load "$IMAGE" "$cluster"
+k "$cluster" apply -f "$HERE/s3.yaml" >/dev/null
+k "$cluster" -n s3 rollout status deployment/s3 --timeout=120s

@@ -22,12 +22,16 @@ export interface Site {
   remove(): Promise<void>;
 }
 
-/** @param storage whether the regions share their volumes and snapshots */
-export async function makeSite(storage: 'shared' | 'apart'): Promise<Site> {
+/**
+ * @param storage whether the regions share their volumes and snapshots
+ * @param s3Cluster the cluster whose S3 server the docs' commands use
+ */
+export async function makeSite(storage: 'shared' | 'apart', s3Cluster = 'objective'): Promise<Site> {
   const clusters = await upClusters(say, storage);
+  if (s3Cluster !== 'objective') await bash(`${join(ROOT, 'hack/kind/s3.sh')} ${s3Cluster}`);
   const cwd = await mkdtemp(join(tmpdir(), 'antipode-kind-'));
   await bash(`git clone --quiet --depth 1 file://${ROOT} ${cwd}`);
-  const reader = { cwd, shop: await shopIn(clusters.source.name), s3: await s3Endpoint(), say };
+  const reader = { cwd, shop: await shopIn(clusters.source.name), s3: await s3Endpoint(s3Cluster), say };
   return {
     clusters,
     follow: (...section) => follow(reader, ...section),
