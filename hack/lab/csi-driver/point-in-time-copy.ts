@@ -59,8 +59,9 @@ export function pointInTimeCopy(directories: readonly string[], now: () => numbe
   const deadline = now() + TIMEOUT_MS;
   let before = scan(directories);
   for (let at = now(); at < deadline; at = now()) {
-    const after = scan(directories);
+    // Only its signature is still needed, and holding both scans open would take two descriptors per file.
     release(before);
+    const after = scan(directories);
     if (after !== undefined && before?.signature === after.signature) return copyFromScan(after, at);
     before = after;
   }
