@@ -126,8 +126,12 @@ async function firstStart(lab: Lab, name: string, home: string, options: S3Optio
     '--keep-alive',
     ...tls,
   ];
-  const versioning = options.objectLock === true ? ['--versioning-dir', join(home, 'versions')] : [];
-  const backend = ['posix', '--sidecar', join(home, 'metadata'), ...versioning, join(home, 'objects')];
+  // With a sidecar, an object that is written after a delete marker stays deleted. Versions need extended attributes.
+  const metadata =
+    options.objectLock === true
+      ? ['--versioning-dir', join(home, 'versions')]
+      : ['--sidecar', join(home, 'metadata')];
+  const backend = ['posix', ...metadata, join(home, 'objects')];
   await held.release();
   await lab.run(name, [program('versitygw'), ...flags, ...backend], {
     HOME: home,

@@ -32,6 +32,12 @@ test.each<[string, string, Partial<FencingFacts>]>([
   ['still has a DNS record', 'doubt', { dnsRegions: ['home', 'away'] }],
   ['is the only one that has not failed', 'doubt', { failed: ['away'] }],
   ['alone has Pods', 'doubt', { runsOnlyInLeft: true }],
+  [
+    'was left by an unfinished emergency recovery',
+    'doubt',
+    { placement: { ...placement, emergency: true, state: 'Partial' } },
+  ],
+  ['was left by a finished emergency recovery', 'close', { placement: { ...placement, emergency: true } }],
   ['has lost its fence', 'doubt', { placement: { ...placement, closedAt: 'then' } }],
   ['was unfenced by a later move', 'doubt', seeing({ home: forHome(9) })],
   ['alone has Pods because the other is fenced', 'close', { ...STILL_FENCED, runsOnlyInLeft: true }],

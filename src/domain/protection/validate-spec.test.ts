@@ -63,6 +63,13 @@ describe('accepting a scenario', () => {
     expect(result).toMatchObject({ kind: 'rejected', reason: 'ObjectiveInProtectedRegion' });
   });
 
+  it.each([
+    ['eu-north-1', 'accepted'],
+    ['eu-west-1', 'rejected'],
+  ])('with allowRecoveryRegion, an operator in %s is %s', (objectiveRegion, kind) => {
+    expect(accept(spec(), { ...facts, objectiveRegion, allowsRecoveryRegion: true }).kind).toBe(kind);
+  });
+
   it.each(['rpo', 'rto'])('refuses an objective %s of zero', (field) => {
     const objectives = { rpo: '5m', rto: '10m', [field]: '0s' };
     const result = accept({ ...spec(), objectives }, facts);

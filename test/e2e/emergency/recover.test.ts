@@ -212,3 +212,21 @@ test('the operator fails back from there without loss, after a key rotation', as
   expect([await stateWith(rotated), await stateWith(world.keyFile)]).toEqual(['Signed', 'OtherKey']);
   expect(readdirSync(bucketFile(`antipode/volumes/${APP}-dr.${APP}`))).toHaveLength(2);
 });
+
+test('a second emergency replaces what the first left in the fenced region, and ignores its journal', async () => {
+  await world.untilProtectedIn(lab.source);
+  rows = await addRows(await pathOf(lab.source, APP, 'db'));
+  await world.protect({ strategy: 'Mover' }, { objectives: { rpo: '30s', rto: '10m' } });
+  await world.untilCurrent();
+  await world.antipode.operator().kill();
+  await lab.source.kill();
+
+  await cli.succeed('recover', SCENARIO, '--store', `s3://${APP}`, '--key', 'rotated.key', '--yes');
+
+  expect(await appsIn(lab.recovery, APP)).toEqual(['app']);
+  expect(await readRows(await pathOf(lab.recovery, APP, 'db'))).toMatchObject({ rows, corrupt: [] });
+  await world.antipode.killAndRestart();
+  await lab.source.start();
+  await world.untilProtectedIn(lab.recovery);
+  expect(await appsIn(lab.source, APP)).toEqual([]);
+});

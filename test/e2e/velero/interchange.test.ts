@@ -1,4 +1,5 @@
 /** Tests that stock Velero restores Antipode's recovery points, and Antipode restores Velero's backups with data. */
+
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -8,11 +9,16 @@ import { aClaim, untilBound } from '../../../hack/harness/csi-claims.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { PointManifest } from '../../../src/domain/protection/point.ts';
+import { exportPoint } from '../../../src/emergency/export.ts';
+import { nativeEngine } from '../../../src/replication/native.ts';
 import { importVeleroBackup } from '../../../src/replication/velero/backup/import.ts';
-import { apply, clock, restoreAll } from '../engine/support.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
+import { aKey, keyringOf, withKeyring } from '../../support/store/keyring.ts';
+import { apply, clock, restoreAll, silent } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import {
   application,
+  enginesOn,
   phaseOf,
   removeApplication,
   scenarioNamed,
@@ -24,7 +30,7 @@ import {
 
 /** Unique, because an attached lab keeps the objects of earlier runs. */
 const RUN = Date.now().toString(36);
-const [NATIVE, STOCK] = [`native-${RUN}`, `stock-${RUN}`];
+const [NATIVE, STOCK, EXPORTED] = [`native-${RUN}`, `stock-${RUN}`, `exported-${RUN}`];
 const CLAIM = { namespace: STOCK, name: 'data' };
 const CLAIM_KEY = `PersistentVolumeClaim/${STOCK}/data`;
 const { signal } = new AbortController();
@@ -37,12 +43,18 @@ let world: World;
 beforeAll(async () => {
   lab = await getLab();
   csi = await ensureCsi(lab, { backend: 'shared', progress: (line) => console.log(`lab: ${line}`) });
-  await apply(lab.source, ...application(NATIVE), ...application(STOCK), aClaim(CLAIM));
+  await apply(
+    lab.source,
+    ...application(NATIVE),
+    ...application(STOCK),
+    ...application(EXPORTED),
+    aClaim(CLAIM),
+  );
   await untilBound(lab.source, CLAIM);
   world = await veleroWorld(lab, ['EnableCSI']);
 }, ADD_ON_TIMEOUT_MS);
 afterAll(async () => {
-  for (const name of [NATIVE, STOCK])
+  for (const name of [NATIVE, STOCK, EXPORTED])
     await Promise.all([removeApplication(lab.source, name), removeApplication(lab.recovery, name)]);
 });
 
@@ -67,24 +79,64 @@ async function missingIn(cluster: LabCluster, { objects }: PointManifest): Promi
   return missing;
 }
 
-test('stock Velero finds a native recovery point in the bucket and restores all of it', {
+/** Captures an encrypted point in another store, and exports it into Velero's bucket. */
+async function exportedPoint(): Promise<PointManifest> {
+  const store = withKeyring(directoryStore(join(lab.directory, EXPORTED)), keyringOf([await aKey()]));
+  const engine = nativeEngine({ store, clock, log: silent });
+  const result = await engine.capture(
+    scenarioNamed(EXPORTED),
+    specFor(world.velero, [EXPORTED]),
+    world.regions,
+    signal,
+  );
+  if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
+  const point = await engine.open(result.point.manifest.name, signal);
+  await exportPoint(point, store, world.store, signal);
+  return point.manifest;
+}
+
+test('stock Velero finds a native recovery point and an exported encrypted one, and restores all of both', {
   timeout: 900_000,
 }, async () => {
   const { native, regions, velero } = world;
   const result = await native.capture(scenarioNamed(NATIVE), specFor(velero, [NATIVE]), regions, signal);
   if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
-  const { manifest } = result.point;
-  expect(await missingIn(lab.recovery, manifest)).toHaveLength(manifest.objects.length);
 
-  await waitFor({ what: 'Velero to find the point', seconds: SYNC_TIMEOUT_SECONDS, every: 1000 }, async () =>
-    (await veleroNames(lab.recovery, 'backups')).includes(manifest.name) ? true : undefined,
-  );
-  await velero.recovery.cli(['restore', 'create', NATIVE, '--from-backup', manifest.name, '--wait']);
+  for (const [namespace, manifest] of [
+    [NATIVE, result.point.manifest],
+    [EXPORTED, await exportedPoint()],
+  ] as const) {
+    expect(await missingIn(lab.recovery, manifest)).toHaveLength(manifest.objects.length);
+    await waitFor(
+      { what: 'Velero to find the point', seconds: SYNC_TIMEOUT_SECONDS, every: 1000 },
+      async () => ((await veleroNames(lab.recovery, 'backups')).includes(manifest.name) ? true : undefined),
+    );
+    await velero.recovery.cli(['restore', 'create', namespace, '--from-backup', manifest.name, '--wait']);
 
-  expect(await phaseOf(lab.recovery, 'restore', NATIVE)).toBe('Completed');
-  expect(await missingIn(lab.recovery, manifest)).toEqual([]);
-  for (const name of ['db', 'web'])
-    await lab.recovery.kubectl(['-n', NATIVE, 'rollout', 'status', `deployment/${name}`, '--timeout=120s']);
+    expect(await phaseOf(lab.recovery, 'restore', namespace)).toBe('Completed');
+    expect(await missingIn(lab.recovery, manifest)).toEqual([]);
+    for (const name of ['db', 'web'])
+      await lab.recovery.kubectl([
+        '-n',
+        namespace,
+        'rollout',
+        'status',
+        `deployment/${name}`,
+        '--timeout=120s',
+      ]);
+  }
+});
+
+test("with a recovery key, the Velero engine's point is signed, and its archive stays readable by Velero", async () => {
+  const [key, { regions, velero }] = [await aKey(), world];
+  const { engine } = enginesOn(velero, withKeyring(world.store, keyringOf([key])), regions);
+  const spec = specFor(velero, [NATIVE]);
+
+  const result = await engine.capture(scenarioNamed(`signed-${RUN}`), spec, regions, signal);
+
+  if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
+  expect([result.point.key, result.point.manifest.archive.encrypted]).toEqual([key.id, undefined]);
+  expect(await engine.verify(result.point, spec, regions, signal)).toMatchObject({ kind: 'verified' });
 });
 
 test('the native engine restores a backup from velero backup create in dependency order, with its volume data', async () => {
