@@ -1,9 +1,11 @@
 /** Begins and ends faults on the lab. */
+
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { installCsiObjects } from '../../hack/harness/csi-objects.ts';
 import { installRegion, putKubeconfig } from '../../hack/harness/install.ts';
 import type { LabCluster } from '../../hack/lab/types.ts';
+import { encryptedArchiveKey } from '../../src/replication/points/layout.ts';
 import { isOperatorRunning } from './recorder.ts';
 import { describeFault, type Fault } from './sequence.ts';
 import { REGION_VALUES, type Site } from './site.ts';
@@ -103,10 +105,7 @@ async function rebuild({ lab, csi }: Site, region: LabCluster): Promise<string> 
 
 /** Overwrites four bytes in the archive of a recovery point. */
 export async function damagePoint({ store }: Site, prefix: string, point: string): Promise<void> {
-  const archive = await open(
-    join(store.directory, prefix, 'velero', 'backups', point, `${point}.tar.gz`),
-    'r+',
-  );
+  const archive = await open(join(store.directory, prefix, encryptedArchiveKey(point)), 'r+');
   await archive.write('XXXX', 100);
   await archive.close();
 }
