@@ -32,12 +32,12 @@ test.each([
   async (version, name) => {
     const target = await connect(lab.recovery);
     const store = directoryStore(join(RELEASED, version, 'store'));
-    const [key, { digest }] = [
+    const [recoveryKey, { digest }] = [
       await aKey(),
       await nativeEngine({ store, clock, log: silent }).open(name, signal),
     ];
     const trusting = (...digests: string[]) =>
-      nativeEngine({ store: withKeyring(store, keyringOf([key], digests)), clock, log: silent });
+      nativeEngine({ store: withKeyring(store, keyringOf([recoveryKey], digests)), clock, log: silent });
     await expect(trusting().open(name, signal)).rejects.toThrow(digest);
     const engine = trusting(digest);
     const point = await engine.open(name, signal);
