@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from './controllers/background-jobs.ts';
+import { HOOKS_DEADLINE } from './controllers/dr-execution/hook-runs.ts';
 import { createObserverLinks } from './controllers/region-health/observer-links.ts';
 import { type Clock, minutes, seconds } from './domain/time.ts';
 import type { BackoffPolicy, Random } from './kube/backoff.ts';
@@ -34,8 +35,6 @@ export interface Ambient {
   readonly memory: Memory;
 }
 
-/** For the post-restore hooks of one step. Each hook also has its own timeout, which the user sets. */
-const HOOKS_DEADLINE = minutes(6 * 60);
 /** For a notification receiver that does not respond. */
 const DELIVERY_BACKOFF: BackoffPolicy = { base: seconds(2), max: minutes(5) };
 

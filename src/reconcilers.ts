@@ -15,11 +15,11 @@ import { objectiveRegionReader } from './controllers/objective-region.ts';
 import { recoveryPointReconciler } from './controllers/recovery-point/controller.ts';
 import { regionHealthReconciler } from './controllers/region-health/controller.ts';
 import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
-import { authority } from './dns/authoritative.ts';
+import { authority, DNS_QUERY_TIMEOUT } from './dns/authoritative.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
 import { hostResolver } from './dns/resolve-host.ts';
 import type { PointOutline } from './domain/protection/mass-deletion.ts';
-import { type Clock, seconds } from './domain/time.ts';
+import { type Clock } from './domain/time.ts';
 import type { Random } from './kube/backoff.ts';
 import type { Cluster, Clusters } from './kube/cluster.ts';
 import { createEventRecorder } from './kube/event-recorder.ts';
@@ -41,9 +41,6 @@ import { makeKeyPair } from './report/keys.ts';
 import { createStores } from './store/stores.ts';
 import type { Queues } from './triggers.ts';
 import { ANTIPODE_VERSION } from './version.ts';
-
-/** Time one query to one authoritative DNS server may take. */
-const DNS_QUERY_TIMEOUT = seconds(2);
 
 /** Adds the queues that controllers fill to those that watches fill. The jobs of a scenario declare their own. */
 export type AllQueues = Queues & Readonly<Record<'hooks' | 'turns' | 'evidence' | 'deliveries', WorkQueue>>;

@@ -1,4 +1,5 @@
 /** Gathers what `antipode recover` needs from the store and the target cluster, and describes it. Changes nothing. */
+
 import { type DRScenarioSpec, drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { placement as placementSchema } from '../api/v1alpha1/placement.ts';
@@ -7,6 +8,7 @@ import { type EmergencyFacts, isCurrent } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { specRejections } from '../domain/protection/validate-spec.ts';
+import { bucketOf } from '../domain/store-url.ts';
 import type { Instant } from '../domain/time.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
 import { type Journal, type JournalEntry, openJournal } from '../emergency/journal.ts';
@@ -20,7 +22,7 @@ import type { ScenarioIdentity, ScenarioName } from '../replication/scenario.ts'
 import { announcement, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { since } from './durations.ts';
-import { readScenarioFile } from './scenario-file.ts';
+import { loadScenarioFile } from './scenario-file.ts';
 import type { ScenarioOptions } from './store-commands.ts';
 import type { OpenStore } from './store-options.ts';
 import type { CommonOptions } from './with-objective.ts';
@@ -105,16 +107,8 @@ async function specOf(
       drScenarioSpec.safeParse(scenarioRecord?.spec).data ??
       `recovery point ${name} does not include a DRScenario that this version can read: pass the scenario's YAML with -f FILE`
     );
-  const text = await read(filename);
-  if (text === undefined) return `${filename} does not exist or cannot be read: pass -f FILE`;
-  const file = readScenarioFile(text, {
-    name: filename,
-    namespace: scenario.namespace,
-    fallback: scenario.namespace,
-  });
+  const file = await loadScenarioFile(filename, scenario, read);
   if (file.kind === 'invalid') return file.message;
-  if (file.object.metadata.name !== scenario.name)
-    return `${filename} has the DRScenario ${file.object.metadata.name}, not ${scenario.name}`;
   const [rejection] = specRejections(file.spec);
   return rejection === undefined ? file.spec : `${filename}: ${rejection.message}`;
 }
@@ -130,7 +124,7 @@ async function isSourceOf(point: OpenPoint, cluster: Cluster, signal: AbortSigna
 
 /** Mover Pods get the user's credentials only if they have no identity of their own. */
 function placeForPods(place: StoreSpec, { replication: { store, volumes } }: DRScenarioSpec): StoreSpec {
-  const bucket = store.s3 ?? store.azure ?? store.gcs;
+  const bucket = bucketOf(store);
   if (bucket === undefined || (bucket.credentialsSecret ?? volumes.mover?.credentialsSecret) !== undefined)
     return place;
   const { s3, azure, gcs } = place;
@@ -155,10 +149,8 @@ export function describeRecovery(
   now: Instant,
 ): string {
   const { name, sourceRegion, capturedAt, objects, volumes = [], volumesWithoutData } = point.manifest;
-  const { s3, azure, gcs } = place;
   const sharesCredentials =
-    volumes.some(({ restic }) => restic !== undefined) &&
-    (s3 ?? azure ?? gcs)?.credentialsSecret !== undefined;
+    volumes.some(({ restic }) => restic !== undefined) && bucketOf(place)?.credentialsSecret !== undefined;
   const empty = volumesWithoutData.map(pvcNameFromKey);
   return announcement(
     `Recovery of ${scenario.namespace}/${scenario.name} from ${sourceRegion} to ${target.name}, without the operator`,

@@ -18,7 +18,7 @@ import type { CliContext } from './context.ts';
 import { readKeyFile } from './key-file.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario } from './read-scenario.ts';
-import { readScenarioFile } from './scenario-file.ts';
+import { loadScenarioFile } from './scenario-file.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
 interface ResticOptions extends CommonOptions {
@@ -83,13 +83,9 @@ async function fromFile(
   const [, claimNamespace, name] = /^([^/]+)\/([^/]+)$/.exec(claim) ?? [];
   if (name === undefined)
     return problem(`${claim} is not a PVC: write it as namespace/name, e.g. shop/data-db-0`);
-  const text = await cli.read(filename);
-  if (text === undefined) return problem(`${filename} does not exist or cannot be read: pass -f FILE`);
-  const file = readScenarioFile(text, { name: filename, namespace, fallback: 'default' });
+  const file = await loadScenarioFile(filename, { namespace, name: scenario }, cli.read);
   if (file.kind === 'invalid') return problem(file.message);
   const { metadata } = file.object;
-  if (metadata.name !== scenario)
-    return problem(`${filename} has the DRScenario ${metadata.name}, not ${scenario}`);
   const repository = repositoryOf(metadata, { namespace: claimNamespace, name });
   return describe(
     file.spec,

@@ -1,7 +1,8 @@
 /**
  * Reads the single DRScenario in a YAML file. Every error
- * names the invalid field. Pure.
+ * names the invalid field.
  */
+
 import { loadAll, YAMLException } from 'js-yaml';
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -13,6 +14,7 @@ import {
   drScenarioStatus,
 } from '../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
+import type { CliContext } from './context.ts';
 
 export type ScenarioFile =
   | {
@@ -66,6 +68,20 @@ export function readScenarioFile(
   return parsed.kind === 'invalid'
     ? invalid(`${name}: ${parsed.message}`)
     : { kind: 'scenario', object, spec: parsed.spec };
+}
+
+/** Reads a file that must hold the named scenario. The namespace defaults to the file's, and then to `default`. */
+export async function loadScenarioFile(
+  filename: string,
+  { namespace, name }: { readonly namespace: string | undefined; readonly name: string },
+  read: CliContext['read'],
+): Promise<ScenarioFile> {
+  const text = await read(filename);
+  if (text === undefined) return invalid(`${filename} does not exist or cannot be read: pass -f FILE`);
+  const file = readScenarioFile(text, { name: filename, namespace, fallback: 'default' });
+  return file.kind === 'scenario' && file.object.metadata.name !== name
+    ? invalid(`${filename} has the DRScenario ${file.object.metadata.name}, not ${name}`)
+    : file;
 }
 
 function pick(fields: Fields | undefined, names: readonly string[]): Fields {

@@ -10,7 +10,7 @@ import {
   type TxtNaming,
   type TxtOwnership,
 } from '../domain/dns/record-owner.ts';
-import type { Millis } from '../domain/time.ts';
+import { type Millis, seconds } from '../domain/time.ts';
 import { nameServers } from './name-servers.ts';
 import { query, valuesOf, withResolver } from './query.ts';
 
@@ -134,3 +134,6 @@ async function ownershipRecordsFrom(
     return records.flat();
   });
 }
+
+/** Time one query to one authoritative DNS server may take. */
+export const DNS_QUERY_TIMEOUT = seconds(2);

@@ -1,5 +1,5 @@
 /** Names the location of a store as a URL. Pure. */
-import type { AzureStoreSpec, StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import type { AzureStoreSpec, GcsStoreSpec, StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 
 const joined = (...parts: readonly (string | undefined)[]): string =>
   parts.filter((part) => part !== undefined).join('/');
@@ -15,7 +15,14 @@ export function bucketUrl({ s3, azure, gcs }: StoreSpec): string | undefined {
   return gcs && joined(gcs.endpoint ?? 'gs:/', gcs.bucket, gcs.prefix);
 }
 
-export const isBucket = (store: StoreSpec): boolean => bucketUrl(store) !== undefined;
+/** The settings of whichever storage service the store uses. Undefined for a directory. */
+export const bucketOf = ({
+  s3,
+  azure,
+  gcs,
+}: StoreSpec): Pick<GcsStoreSpec, 'prefix' | 'credentialsSecret'> | undefined => s3 ?? azure ?? gcs;
+
+export const isBucket = (store: StoreSpec): boolean => bucketOf(store) !== undefined;
 
 export const blobEndpoint = ({ account, endpoint }: AzureStoreSpec): string =>
   endpoint ?? `https://${account}.blob.core.windows.net`;

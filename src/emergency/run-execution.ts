@@ -3,12 +3,12 @@ import { setMaxListeners } from 'node:events';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../controllers/dr-execution/deps.ts';
-import { createHookRuns } from '../controllers/dr-execution/hook-runs.ts';
-import { authority } from '../dns/authoritative.ts';
+import { createHookRuns, HOOKS_DEADLINE } from '../controllers/dr-execution/hook-runs.ts';
+import { authority, DNS_QUERY_TIMEOUT } from '../dns/authoritative.ts';
 import { externalDnsPublisher } from '../dns/external-dns.ts';
 import { hostResolver } from '../dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../domain/access.ts';
-import { type Clock, minutes, seconds } from '../domain/time.ts';
+import { type Clock, seconds } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import type { Cluster, Clusters } from '../kube/cluster.ts';
 import { runController } from '../kube/controller-loop.ts';
@@ -42,9 +42,8 @@ export interface EmergencyDeps {
   readonly log: Log;
 }
 
-const HOOKS_DEADLINE = minutes(6 * 60);
 const RETRY_DELAY = seconds(2);
-const DNS_TIMEOUT = seconds(2);
+
 const ignore = (): void => undefined;
 
 /** Resolves when the execution has ended. @throws KubeError if retrying cannot help, or the signal's reason */
@@ -135,8 +134,8 @@ function executionDeps({
     storePlace: () => place,
     store: () => store,
     announcer: externalDnsPublisher(objective),
-    authority: authority({ timeout: DNS_TIMEOUT }),
-    resolveHost: hostResolver({ timeout: DNS_TIMEOUT }),
+    authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
+    resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
     probeImage: '',
     evidence: { add: ignore },
     events: { record: ignore },

@@ -3,7 +3,7 @@
  * so that both a directory and S3 can implement it.
  */
 import type { ObjectLockSpec } from '../api/v1alpha1/dr-scenario-store.ts';
-import type { Keyring } from '../domain/recovery-key.ts';
+import type { Keyring, RecoveryKey } from '../domain/recovery-key.ts';
 import type { Instant } from '../domain/time.ts';
 import type { RateLimiter } from './rate-limit.ts';
 
@@ -87,6 +87,10 @@ export interface ByteRange {
   /** Above 0. */
   readonly length: number;
 }
+
+/** Returns the key that encrypts and signs new data in the store, if there is one. @throws StoreError, KubeError */
+export const currentKey = async (store: Store, signal: AbortSignal): Promise<RecoveryKey | undefined> =>
+  (await store.keyring?.(signal))?.keys[0];
 
 /** Wraps a store so that `put` and `putStream` write no faster than `limiter` allows. */
 export function rateLimited(store: Store, limiter: RateLimiter | undefined): Store {

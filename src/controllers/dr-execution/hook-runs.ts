@@ -3,7 +3,7 @@
  * blocking other steps or counting against the deadline of a pass.
  */
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';
+import { between, type Clock, type Millis, millis, minutes, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { type Key, keyText, type Reconcile } from '../../kube/reconciler.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
@@ -46,6 +46,9 @@ export interface HookRunsDeps {
   readonly executions: Pick<WorkQueue, 'add'>;
   readonly clock: Pick<Clock, 'tick'>;
 }
+
+/** For the post-restore hooks of one step. Each hook also has its own timeout, which the user sets. */
+export const HOOKS_DEADLINE = minutes(6 * 60);
 
 /** The delay between attempts doubles, to pick up a late Pod quickly without hammering a lost node. */
 const INITIAL_BACKOFF = millis(500);

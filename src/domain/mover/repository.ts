@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto';
 import { boundedName } from '../../api/ownership.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Keyring, RecoveryKey } from '../recovery-key.ts';
-import { blobEndpoint } from '../store-url.ts';
+import { blobEndpoint, bucketOf } from '../store-url.ts';
 import type { Connection } from './task.ts';
 
 export const REPOSITORIES = 'antipode/volumes/';
@@ -52,11 +52,9 @@ export type RepositoryLocation = Pick<Connection, 'url' | 'region' | 'isPathStyl
 export const NEEDS_BUCKET = 'the mover needs a bucket: set spec.replication.store.s3, azure or gcs';
 
 /** Returns how restic finds a repository, without credentials, or why it cannot use the store. */
-export function repositoryLocation(
-  { s3, azure, gcs }: StoreSpec,
-  repository: string,
-): RepositoryLocation | string {
-  const { prefix } = s3 ?? azure ?? gcs ?? {};
+export function repositoryLocation(store: StoreSpec, repository: string): RepositoryLocation | string {
+  const { s3, azure, gcs } = store;
+  const prefix = bucketOf(store)?.prefix;
   const path = `${prefix === undefined ? '' : `${prefix}/`}${REPOSITORIES}${repository}`;
   if (gcs !== undefined) return { url: `gs:${gcs.bucket}:/${path}`, gcs: { endpoint: gcs.endpoint } };
   if (azure !== undefined) {

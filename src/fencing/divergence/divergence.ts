@@ -12,7 +12,7 @@ import { withoutKeys } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { encrypt } from '../../store/age.ts';
-import type { Store } from '../../store/store.ts';
+import { currentKey, type Store } from '../../store/store.ts';
 import { isParked } from '../stop-pods.ts';
 import { keysIn, liveObjects } from './leftover-objects.ts';
 
@@ -83,7 +83,7 @@ export async function divergenceFile(
 ): Promise<{ readonly file: string; readonly body: Uint8Array }> {
   const file = `${folderOf(scenario)}${epoch}-until-${content.keptUntil.slice(0, 10)}.json`;
   const body = Buffer.from(JSON.stringify(content, undefined, 2));
-  const key = (await store.keyring?.(signal))?.keys[0];
+  const key = await currentKey(store, signal);
   return key === undefined ? { file, body } : { file: `${file}.age`, body: await encrypt(body, key) };
 }
 

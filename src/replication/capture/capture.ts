@@ -12,7 +12,7 @@ import type { RecoveryKey } from '../../domain/recovery-key.ts';
 import { instant } from '../../domain/time.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import type { Log } from '../../kube/log.ts';
-import type { Store } from '../../store/store.ts';
+import { currentKey, type Store } from '../../store/store.ts';
 import type { CaptureResult, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';
 import { type ManifestCache, nextPointSequence } from '../points/list.ts';
@@ -100,7 +100,7 @@ export async function capture(
   }
   const inputsKey = captureInputsKey(spec, viewFingerprint(view));
   const { last, warnings } = await loadLastCapture(deps, scenario, signal);
-  const key = (await deps.store.keyring?.(signal))?.keys[0];
+  const key = await currentKey(deps.store, signal);
   const current: Capture = { deps, scenario, key, spec, regions, view, inputsKey, last, warnings };
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
   return captureNewPoint(current, signal);

@@ -30,6 +30,8 @@ export type ManifestFile =
   | ({ readonly kind: 'other-key'; readonly key: string } & z.infer<typeof label>)
   | { readonly kind: 'damaged'; readonly problem: string };
 
+export type DecryptedManifest = Exclude<ManifestFile, { kind: 'other-key' }>;
+
 const UNREADABLE: ManifestFile = { kind: 'damaged', problem: 'its manifest cannot be read' };
 
 /** Stored signatures rely on this derivation. */
@@ -69,6 +71,17 @@ export async function readManifest(
 ): Promise<ManifestFile | undefined> {
   const file = await store.get(manifestKey(name), signal);
   return file && parseManifestFile(name, file, await store.keyring?.(signal));
+}
+
+/** Like {@link readManifest}. @throws StoreError, also if the point is encrypted with a key that is not installed */
+export async function decryptManifest(
+  store: Store,
+  name: string,
+  signal: AbortSignal,
+): Promise<DecryptedManifest | undefined> {
+  const file = await readManifest(store, name, signal);
+  if (file?.kind === 'other-key') throw wrongKeyError(store, name, file.key, await store.keyring?.(signal));
+  return file;
 }
 
 export async function parseManifestFile(

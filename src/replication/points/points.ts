@@ -20,7 +20,7 @@ import {
   storedArchiveKey,
 } from './layout.ts';
 import { listPoints, type ManifestCache } from './list.ts';
-import { readManifest, wrongKeyError } from './manifest-file.ts';
+import { decryptManifest } from './manifest-file.ts';
 import { markerStartTime, type Owner } from './ownership-marker.ts';
 import { erasePoint } from './publish.ts';
 import { storeProblem } from './store-problem.ts';
@@ -54,8 +54,7 @@ export async function publishedPoint(
   name: string,
   signal: AbortSignal,
 ): Promise<PublishedPoint | undefined> {
-  const file = await readManifest(store, name, signal);
-  if (file?.kind === 'other-key') throw wrongKeyError(store, name, file.key, await store.keyring?.(signal));
+  const file = await decryptManifest(store, name, signal);
   return file?.kind === 'valid' ? file.point : undefined;
 }
 
@@ -103,9 +102,8 @@ async function checkedManifest(
   expectedDigest: string | undefined,
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
-  const file = await readManifest(store, name, signal);
+  const file = await decryptManifest(store, name, signal);
   if (file === undefined) throw damagedPointError(store, name, 'it does not exist');
-  if (file.kind === 'other-key') throw wrongKeyError(store, name, file.key, await store.keyring?.(signal));
   if (file.kind === 'damaged') throw damagedPointError(store, name, file.problem);
   const { point } = file;
   if (expectedDigest !== undefined && point.digest !== expectedDigest)

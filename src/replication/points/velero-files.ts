@@ -30,7 +30,7 @@ export function veleroFiles(
 }
 
 /** Builds a completed Backup. Velero would try to process a Backup in any other phase. */
-export function backupResource(manifest: PointManifest, namespaces: readonly string[]): object {
+function backupResource(manifest: PointManifest, namespaces: readonly string[]): object {
   const expiration = new Date(Date.parse(manifest.capturedAt) + LIFETIME_HOURS * 3_600_000);
   const count = manifest.objects.length;
   return {
@@ -71,7 +71,7 @@ export function isOurBackup(record: unknown): boolean {
 }
 
 /** Builds the optional files, by the part of their key that follows `<name>-`. */
-export function extraFiles(
+function extraFiles(
   manifest: PointManifest,
   objects: readonly KubeObject[],
 ): Readonly<Record<string, Uint8Array>> {

@@ -11,7 +11,7 @@ import { type Clock, fromRfc3339 } from '../../../domain/time.ts';
 import type { Store } from '../../../store/store.ts';
 import { type CaptureResult, type Imported, PointDamagedError } from '../../engine.ts';
 import { archiveKey, backupKey } from '../../points/layout.ts';
-import { type ManifestFile, readManifest, writeManifest, wrongKeyError } from '../../points/manifest-file.ts';
+import { type DecryptedManifest, decryptManifest, writeManifest } from '../../points/manifest-file.ts';
 import { parseJson } from '../../points/ownership-marker.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { logKey, readBackupFile } from '../results/backup-files.ts';
@@ -34,8 +34,7 @@ export async function importVeleroBackup(
   spec: DRScenarioSpec,
   signal: AbortSignal,
 ): Promise<Imported> {
-  const known = await readManifest(store, name, signal);
-  if (known?.kind === 'other-key') throw wrongKeyError(store, name, known.key, await store.keyring?.(signal));
+  const known = await decryptManifest(store, name, signal);
   if (known !== undefined) return knownPoint(known, name, scenario);
   const backup = await store.get(backupKey(name), signal);
   const record = backup && fieldsAt(parseJson(backup));
@@ -110,7 +109,7 @@ async function checkPartiallyFailed(
 const unusable = (message: string): Imported => ({ kind: 'unusable', message });
 
 function knownPoint(
-  file: Exclude<ManifestFile, { kind: 'other-key' }>,
+  file: DecryptedManifest,
   name: string,
   { namespace, name: scenarioName }: ScenarioIdentity,
 ): Imported {

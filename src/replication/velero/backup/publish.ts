@@ -11,7 +11,7 @@ import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Memory } from '../../../memory/size-limits.ts';
-import type { Store } from '../../../store/store.ts';
+import { currentKey, type Store } from '../../../store/store.ts';
 import type { Collection } from '../../capture/collect.ts';
 import { type CaptureResult, PointDamagedError } from '../../engine.ts';
 import { archiveKey } from '../../points/layout.ts';
@@ -127,7 +127,7 @@ async function publishEnded(
     : assembled.manifest;
   const sequence = await nextPointSequence(store, run.scenario, deps.manifests, deps.log, signal);
   // Velero has written the archive, so only the manifest is encrypted. Its signature still covers both.
-  const key = (await store.keyring?.(signal))?.keys[0];
+  const key = await currentKey(store, signal);
   return { kind: 'captured', point: await writeManifest(store, { ...complete, sequence }, key, signal) };
 }
 

@@ -3,6 +3,7 @@
  * namespace, which cannot express a unit. The objects are prepared as for a native restore, so they carry Antipode's
  * ownership labels from the moment they are created.
  */
+
 import { gzipSync } from 'node:zlib';
 import { fieldsAt, isFields } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
@@ -11,6 +12,7 @@ import type { Store } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { type ArchivedObject, writeArchive } from '../../points/archive.ts';
 import { archiveKey, backupFolder, backupKey, extraKey, ownershipMarkerKey } from '../../points/layout.ts';
+import { jsonFile } from '../../points/manifest-file.ts';
 import { ownershipMarkerBody, parseJson } from '../../points/ownership-marker.ts';
 import { prepare } from '../../restore/prepare.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
@@ -52,7 +54,7 @@ export async function derive(
   await copyRecords(point.manifest.name, name, store, signal);
   const original = await recordOf(point.manifest.name, store, signal);
   const record = derivedRecord(derivation, original);
-  await store.put(backupKey(name), json(record), signal);
+  await store.put(backupKey(name), jsonFile(record), signal);
   return { record, namespaceMapping };
 }
 
@@ -132,5 +134,3 @@ function derivedRecord({ name, scenario, settings, keys }: Derivation, original:
     },
   };
 }
-
-const json = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);

@@ -19,6 +19,7 @@ import {
 } from '../../../domain/mover/settings.ts';
 import type { Connection } from '../../../domain/mover/task.ts';
 import { KEY_SECRET, type Keyring, parseKeySecret } from '../../../domain/recovery-key.ts';
+import { bucketOf } from '../../../domain/store-url.ts';
 import type { Clock } from '../../../domain/time.ts';
 import type { Random } from '../../../kube/backoff.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -101,9 +102,9 @@ export async function connector(
 ): Promise<MoverAccess['connection'] | string> {
   const base = repositoryLocation(store, '');
   if (typeof base === 'string') return base;
-  const { s3, azure, gcs } = store;
+  const { s3 } = store;
   const field = name === undefined ? undefined : 'volumes.mover.credentialsSecret';
-  const credentialsSecret = name ?? (s3 ?? azure ?? gcs)?.credentialsSecret;
+  const credentialsSecret = name ?? bucketOf(store)?.credentialsSecret;
   const aws = s3 && (await readSettings({ ...s3, credentialsSecret }, secrets, signal, field));
   const access = {
     ...(aws && { credentials: aws.credentials, caCertificate: aws.authority }),
