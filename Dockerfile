@@ -1,10 +1,12 @@
-# The image for the operator, console and mover: Node, one bundle for each, and restic, on a distroless base with CA
-# certificates and time zones but no shell. It runs as an unprivileged user on a read-only root file system.
+# The image for the operator, console and mover: Node, one bundle for each, restic and rclone, on a distroless base with
+# CA certificates and time zones but no shell. It runs as an unprivileged user on a read-only root file system.
 ARG NODE_IMAGE=node:24-bookworm-slim
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian12
 ARG RESTIC_IMAGE=restic/restic:0.19.1
+ARG RCLONE_IMAGE=rclone/rclone:1.75.2
 
 FROM ${RESTIC_IMAGE} AS restic
+FROM ${RCLONE_IMAGE} AS rclone
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /app
@@ -33,8 +35,9 @@ COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /app/dist/main.js /app/dist/console-server.js /app/dist/LICENSES.txt ./dist/
 COPY --from=build /app/dist/console ./dist/console
 COPY --from=build /app/dist/mover ./dist/mover
-# The mover runs these two. Node cannot flush a whole file system.
+# The mover runs these three. Node cannot flush a whole file system.
 COPY --from=restic /usr/bin/restic /usr/local/bin/restic
+COPY --from=rclone /usr/local/bin/rclone /usr/local/bin/rclone
 COPY --from=build /bin/sync /usr/local/bin/sync
 # package.json marks the files in dist as ES modules.
 COPY package.json LICENSE ./

@@ -2,9 +2,11 @@
  * Generates docs/reference: a page for each kind, the reasons page, the readiness page and the JSON schema
  * of reports. With --check, it writes nothing and exits with 1 if a committed page is stale.
  */
+
 import path from 'node:path';
 import { z } from 'zod';
 import { schemasOf } from '../src/api/crd.ts';
+import { replicatorContract } from '../src/api/replicator-contract.ts';
 import { kinds } from '../src/api/v1alpha1/kinds.ts';
 import {
   KIND_CONDITIONS,
@@ -45,6 +47,10 @@ process.exitCode = await writeOrCheck(
         kindConditions: KIND_CONDITIONS,
         fields: SIGNAL_FIELDS,
       }),
+    },
+    {
+      path: `${PAGES}/replicator.v1.schema.json`,
+      text: `${JSON.stringify(z.toJSONSchema(replicatorContract, { io: 'input' }), undefined, 2)}\n`,
     },
     {
       path: `${PAGES}/report.v${REPORT_FORMAT}.schema.json`,

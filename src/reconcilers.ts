@@ -30,6 +30,7 @@ import { secretReader } from './kube/secrets.ts';
 import { type WorkQueue } from './kube/work-queue.ts';
 import type { Memory } from './memory/size-limits.ts';
 import { type Metrics } from './metrics/metrics.ts';
+import { signingKeys } from './notify/signing-keys.ts';
 import type { Options } from './options.ts';
 import { proberFor } from './probes/prober.ts';
 import { createEngines } from './replication/engines.ts';
@@ -100,6 +101,12 @@ export function createReconcilers(
     engine: engines.of,
     engines,
     announcer: externalDnsPublisher(objective),
+    replicatorServices: {
+      secrets,
+      random,
+      signingKey: signingKeys(objective, options.namespace),
+      allowedUrls: options.notify.allowed,
+    },
     storePlace: (spec: DRScenarioSpec) => stores.place(spec),
     outlines: new Map<string, readonly PointOutline[]>(),
     removed: new Set<string>(),

@@ -162,6 +162,12 @@ hooks:
   # hooks fail with a permission error.
   enabled: false
 
+# part=source, part=recovery: for scenarios with replication.replicators. See docs/configure/replicators.md.
+replicators:
+  # Set it in both regions, with bothWays. Allows reading the status of CloudNativePG instances, and installs an
+  # admission policy that refuses accidental promotions of a replica.
+  cloudNativePG: false
+
 # part=source, part=recovery: the built-in mover, which copies volume data through the bucket. See docs/configure/mover.md.
 mover:
   # Set it in both regions. Creates the namespace antipode-data, in which mover Pods run the image above as root.

@@ -26,6 +26,8 @@ export interface S3Options {
   readonly tls?: boolean | undefined;
   /** Uses a separate server whose buckets have versioning and Object Lock. @default false */
   readonly objectLock?: boolean | undefined;
+  /** Uses a separate server with this name. */
+  readonly name?: string | undefined;
   /** Receives a line for each program that is built. By default it is discarded. */
   readonly progress?: ((line: string) => void) | undefined;
 }
@@ -64,7 +66,7 @@ type S3Facts = z.infer<typeof factsSchema>;
  * @throws LabError, or Error with the server's log
  */
 export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3> {
-  const name = `s3${options.tls === true ? '-tls' : ''}${options.objectLock === true ? '-lock' : ''}`;
+  const name = `${options.name ?? 's3'}${options.tls === true ? '-tls' : ''}${options.objectLock === true ? '-lock' : ''}`;
   const home = join(lab.directory, name);
   const factsFile = join(home, 'facts.json');
   const known = recall(factsFile, factsSchema);

@@ -84,6 +84,10 @@ export const addFailoverCommand: AddCommand = (program, cli, ended) => {
     .description('Fail over: restore the newest recovery point in the other region and switch DNS');
   withYesOption(withFrom(withStartOptions(command)), 'fail over', cli)
     .option('--leave-out <object...>', 'objects to exclude, as Kind/namespace/name')
+    .option(
+      '--skip-preflight',
+      'with an older --point: accept that replicators are promoted with their newest data',
+    )
     .action(async (scenario: string, options: FailoverOptions) => {
       const { leaveOut } = options;
       const request = {

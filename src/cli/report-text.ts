@@ -31,7 +31,7 @@ export function summaryOf(report: ExecutionRecord): string {
 
 /** The full report: summary, failed steps, checks, volume data, critical path and warnings. */
 export function reportText(report: ExecutionRecord): string {
-  const { checks, claims, criticalPath = [], steps, warnings } = report;
+  const { checks, claims, replicators = [], criticalPath = [], steps, warnings } = report;
   const blocks: readonly (readonly [string, readonly (readonly string[])[]])[] = [
     [
       'Failed steps',
@@ -45,6 +45,10 @@ export function reportText(report: ExecutionRecord): string {
         result,
         line(message === undefined ? name : `${name}: ${message}`),
       ]),
+    ],
+    [
+      'Replicators',
+      replicators.map(({ name, method, lost }) => [line(name), line(method), `lost ${line(lost)}`]),
     ],
     ['Volume data', claims.map(({ claim, state, message }) => [state, line(claim), line(message ?? '')])],
     ['Critical path', criticalPath.map(({ id, took }) => [took, line(id)])],

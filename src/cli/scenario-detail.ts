@@ -2,6 +2,7 @@
 
 import type { Condition } from '../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
+import type { ReplicatorStatus } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { isSummaryCondition } from '../domain/gitops/summary-conditions.ts';
 import { conditionOf } from '../domain/overview/assessment.ts';
@@ -35,6 +36,7 @@ export interface ScenarioDetail {
   readonly gates?: readonly FenceStatus[];
   readonly divergence?: DivergenceStatus;
   readonly volumes?: readonly VolumeLine[];
+  readonly replicators?: readonly ReplicatorStatus[];
   readonly running?: ExecutionLine;
   readonly lastTest?: ExecutionLine;
 }
@@ -44,7 +46,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
   const [lastTest] = facts.executions
     .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
-  const { gates, divergence } = scenario.status;
+  const { gates, divergence, replicators } = scenario.status;
   const volumes = volumeLines(scenario);
   const fenced = conditionOf(surveyed, 'Fenced');
   return {
@@ -53,6 +55,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
     ...(gates && { gates }),
     ...(divergence && { divergence }),
+    ...(replicators && { replicators }),
     ...(volumes.length > 0 && { volumes }),
     conditions: (scenario.status.conditions ?? [])
       .filter((condition) => !isHealthyCondition(condition) && !isSummaryCondition(condition))

@@ -7,6 +7,7 @@ import type { Overview, RegionLine, ScenarioLine } from '../domain/overview/over
 import { type Instant, millis } from '../domain/time.ts';
 import { moment } from '../report/text.ts';
 import { since, span } from './durations.ts';
+import { replicatorsText } from './replicators-text.ts';
 import type { ScenarioDetail } from './scenario-detail.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
@@ -100,6 +101,7 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
     fencingLines(detail),
     divergenceLines(detail),
     volumesText(detail.volumes ?? [], options),
+    replicatorsText(detail.replicators ?? [], options),
     conditions.length === 0
       ? ['All conditions are healthy.']
       : [

@@ -54,6 +54,8 @@ export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
     readonly inputKey: (request: Request) => string;
     readonly refreshAfter: (result: Result) => Millis;
   };
+  /** Whether the caller must be told of a new result. Default: always. */
+  readonly isNews?: (before: Result | undefined, result: Result | undefined) => boolean;
   /** Schedules the next run. Default: none until the job is started again. */
   readonly next?: (result: Result | undefined) => Next;
   /** Combines a new request with the previous one. Default: the new request. */
@@ -100,7 +102,7 @@ async function runJob<Request, Result>(
   key: Key,
   job: Job<Request, Result>,
   request: Request,
-  { work, cache, callers, next = () => done }: BackgroundJobsDeps<Request, Result>,
+  { work, cache, callers, isNews = () => true, next = () => done }: BackgroundJobsDeps<Request, Result>,
   signal: AbortSignal,
 ): Promise<Next> {
   const { result, lastRun, stop: cancellation } = job;
@@ -122,7 +124,7 @@ async function runJob<Request, Result>(
     for (const unsubscribe of subscriptions) unsubscribe();
   }
   if (cache !== undefined) job.lastRun = { inputKey: cache.inputKey(request), endedAt: cache.clock.tick() };
-  if (job.result !== result) callers.add(keyText(key));
+  if (job.result !== result && isNews(result, job.result)) callers.add(keyText(key));
   return next(job.result);
 }
 

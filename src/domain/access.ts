@@ -8,6 +8,7 @@ import type { AccessRule } from '../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { namespaceMapper } from './namespace-mapping.ts';
+import { replicatorNamespace, replicatorsOf } from './replicators/subjects.ts';
 import { bucketUrl } from './store-url.ts';
 import { matchesWildcard } from './wildcard.ts';
 
@@ -64,16 +65,24 @@ export function accessProblem(
     problemIn(spec.source.region, namespace, source ?? byDefault, [
       ...spec.resources.namespaces.map((name) => namespaceRequest(name, 'namespaces')),
       ...hookRequests(false, (name) => name, 'namespaces'),
+      ...replicatorRequests(spec, (name) => name, 'namespaces'),
     ]),
     problemIn(spec.recovery.region, namespace, recovery ?? byDefault, [
       ...spec.resources.namespaces.map((name) => namespaceRequest(renamed(name), 'into')),
       ...hookRequests(true, renamed, 'into'),
+      ...replicatorRequests(spec, renamed, 'into'),
       ...spec.verification.checks
         .filter(({ beforeDNS }) => beforeDNS === true)
         .map((check) => checkRequest(renamed(namespaceOfCheck(check)))),
       ...(isPatching ? [PATCH] : []),
     ]),
     storeProblem(spec.replication.store, policy.stores),
+    ...replicatorsOf(spec).flatMap(({ name, bucket }) =>
+      (['source', 'recovery'] as const).map(
+        (side) =>
+          bucket && storeProblem({ s3: bucket[side] }, policy.stores, `replicators[${name}].bucket.${side}`),
+      ),
+    ),
   ].filter((problem) => problem !== undefined);
   return problems.length === 0 ? undefined : problems.join('; ');
 }
@@ -118,6 +127,27 @@ const hookRequest = (name: string, field: 'namespaces' | 'into'): AccessRequest 
   missing: `${field}: [${name}], hooks: true`,
 });
 
+const replicatorRequests = (
+  spec: DRScenarioSpec,
+  nameOf: (name: string) => string,
+  field: 'namespaces' | 'into',
+): readonly AccessRequest[] =>
+  replicatorsOf(spec).map((replicator) => {
+    const namespace = replicatorNamespace(replicator, spec);
+    if (namespace === undefined)
+      return {
+        what: 'use replicators',
+        isGranted: (rule) => rule.replicators === true,
+        missing: 'replicators: true',
+      };
+    const name = nameOf(namespace);
+    return {
+      what: `use replicators in the namespace ${name}`,
+      isGranted: (rule) => rule.replicators === true && covers(rule[field], name),
+      missing: `${field}: [${name}], replicators: true`,
+    };
+  });
+
 /** A check with `beforeDNS` runs against production, so it needs the same permission as a hook. */
 const checkRequest = (name: string): AccessRequest => ({
   ...hookRequest(name, 'into'),
@@ -138,13 +168,17 @@ const covers = (patterns: readonly string[], name: string): boolean =>
   patterns.some((pattern) => matchesWildcard(pattern, name));
 
 /** A scenario without a store uses the operator's default store, which is always allowed. */
-function storeProblem(store: StoreSpec, allowed: AccessPolicy['stores']): string | undefined {
+function storeProblem(
+  store: StoreSpec,
+  allowed: AccessPolicy['stores'],
+  field = 'store',
+): string | undefined {
   const location = storeLocation(store);
   if (location === undefined || allowed === undefined) return undefined;
   if (allowed.some((prefix) => `${location}/`.startsWith(prefix.endsWith('/') ? prefix : `${prefix}/`)))
     return undefined;
   const known = allowed.length === 0 ? "only the operator's default store" : allowed.join(', ');
-  return `spec.replication.store is ${location}, which this Antipode installation does not allow (allowed: ${known}): choose another store, or have it added to the chart value access.stores`;
+  return `spec.replication.${field} is ${location}, which this Antipode installation does not allow (allowed: ${known}): choose another store, or have it added to the chart value access.stores`;
 }
 
 const storeLocation = (store: StoreSpec): string | undefined =>

@@ -153,7 +153,7 @@ function podOutput(pod: KubeObject): string {
 }
 
 /** Returns the endpoint addresses of the `kubernetes` Service. @throws KubeError */
-async function apiServers(target: Cluster, signal: AbortSignal): Promise<readonly string[]> {
+export async function apiServers(target: Cluster, signal: AbortSignal): Promise<readonly string[]> {
   const labelSelector = 'kubernetes.io/service-name=kubernetes';
   const kind = { group: 'discovery.k8s.io', kind: 'EndpointSlice' };
   const slices = await listOf(target, kind, { namespace: 'default', labelSelector }, signal);

@@ -134,6 +134,15 @@ function executionDeps({
     storePlace: () => place,
     store: () => store,
     announcer: externalDnsPublisher(objective),
+    replicatorServices: {
+      secrets,
+      random,
+      allowedUrls: undefined,
+      signingKey: async (_, secretName) => ({
+        kind: 'unreadable',
+        message: `Secret ${secretName} is in the objective cluster`,
+      }),
+    },
     authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
     resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
     probeImage: '',

@@ -1,5 +1,8 @@
 /** Reads, applies and lifts the fence of one scenario in one region. Nothing here blocks: callers poll. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { arrayAt, at } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { mayReplace } from '../domain/fencing/epochs.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -95,13 +98,20 @@ async function writeFence(
   const wanted = fencePolicy(scenario, placement, side);
   place.assertLeading();
   if (existing === undefined) await cluster.create(wanted, signal);
-  else if (!isDeepStrictEqual(before, placementIn(wanted)))
+  else if (
+    !isDeepStrictEqual(before, placementIn(wanted)) ||
+    !isDeepStrictEqual(expressionsOf(existing), expressionsOf(wanted))
+  )
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
   if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined)
     await createIfAbsent(fenceBinding(scenario), cluster, signal);
   if (await isEnforced(place, placement.epoch, side, signal)) return undefined;
   return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the fence` };
 }
+
+/** The fence of an earlier release lacks the exemptions that were added since. */
+const expressionsOf = (policy: KubeObject): readonly unknown[] =>
+  arrayAt(policy, 'spec', 'validations').map((validation) => at(validation, 'expression'));
 
 /** API servers load a policy about a second late. If none of the namespaces exists, nothing can start anyway. */
 async function isEnforced(

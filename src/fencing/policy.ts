@@ -3,12 +3,14 @@
  * scenario's Pods, Jobs and PVCs, whoever scales them up. The policy also stores the placement that it was written
  * for, so that an operator that has lost its state can recover it. Pure.
  */
+
 import { parseJson } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
+import { FENCE_EXEMPT_LABEL } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
-import { GENERATED, MOVER_LABEL } from '../domain/fencing/pod-membership.ts';
+import { GENERATED, MOVER_LABEL, POOLER_LABEL } from '../domain/fencing/pod-membership.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
@@ -83,9 +85,10 @@ const NAME = 'object.metadata.name';
 const isMember = (kind: string, name: string): string =>
   `${kind} + '/' + request.namespace + '/' + ${name} in variables.members`;
 
-/** Exempts data movers, PVCs that are restored with their data, and Jobs that are restored as finished. */
+/** Exempts data movers, replicas, PVCs that are restored with their data, and Jobs that are restored as finished. */
 const IS_EXEMPT = [
   `variables.labels[?'${MOVER_LABEL.name}'].orValue('') == '${MOVER_LABEL.value}'`,
+  `variables.labels[?'${FENCE_EXEMPT_LABEL}'].orValue('') == 'true' && !('${POOLER_LABEL}' in variables.labels)`,
   `object.kind == 'PersistentVolumeClaim' && ['${SCENARIO_LABEL}', 'velero.io/restore-name'].exists(l, l in variables.labels)`,
   `object.kind == 'Job' && '${SCENARIO_LABEL}' in variables.labels`,
 ].join(' || ');

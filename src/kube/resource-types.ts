@@ -18,6 +18,7 @@ const clusterScoped = (group: string, kind: string, resource?: string): Resource
   namespaced: false,
 });
 
+export const CONFIG_MAPS = namespaced('', 'ConfigMap');
 export const EVENTS = namespaced('', 'Event');
 export const NAMESPACES = clusterScoped('', 'Namespace');
 export const NODES = clusterScoped('', 'Node');

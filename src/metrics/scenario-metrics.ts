@@ -1,6 +1,9 @@
 /** Scenario metrics: objectives, achieved values and replication. Ages are computed at scrape time. */
+
 import { Counter, type Registry } from 'prom-client';
+import type { ReplicatorStatus } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { isAhead } from '../domain/protection/point-age.ts';
+import { lagOf } from '../domain/replicators/lag.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../domain/time.ts';
 import { collectedGauges } from './collected-gauge.ts';
 import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
@@ -18,6 +21,7 @@ export interface ScenarioFacts {
   /** PVCs whose data is in the newest verified point, and PVCs that would be restored empty. */
   readonly claims: { readonly copied: number; readonly missing: number };
   readonly volumes?: VolumeFacts;
+  readonly replicators?: readonly ReplicatorStatus[];
   readonly lastCapture:
     | { readonly duration: Millis; readonly objects: number; readonly bytes: number }
     | undefined;
@@ -29,18 +33,25 @@ function ageAt({ currentAsOf }: ScenarioFacts, now: Instant): Millis | undefined
   return age === undefined || isAhead(age) ? undefined : millis(Math.max(0, age));
 }
 
+/** An unknown lag exceeds every threshold, so that alerts fire for it. */
+function lagSeconds(status: ReplicatorStatus, now: Instant): number {
+  const lag = lagOf(status, now);
+  return lag === undefined ? Number.POSITIVE_INFINITY : toSeconds(lag);
+}
+
 export function scenarioMetrics(registry: Registry, clock: Clock) {
   const known = new Map<string, ScenarioFacts>();
   const gauge = collectedGauges(registry);
   gauge(
     'antipode_rpo_seconds',
-    'Recovery point objective: target; current (time since the newest verified point last matched the source); achieved by the last failover.',
+    'Recovery point objective: target; current (time since the newest verified point last matched the source, or the worst lag of a replicator); achieved by the last failover.',
     ['scenario', 'kind'],
     (set) => {
       for (const [scenario, facts] of known) {
         set({ scenario, kind: 'target' }, toSeconds(facts.rpo));
         const age = ageAt(facts, clock.now());
-        if (age !== undefined) set({ scenario, kind: 'current' }, toSeconds(age));
+        const lags = (facts.replicators ?? []).map((status) => lagSeconds(status, clock.now()));
+        if (age !== undefined) set({ scenario, kind: 'current' }, Math.max(toSeconds(age), ...lags));
         if (facts.achievedRpo !== undefined)
           set({ scenario, kind: 'achieved' }, toSeconds(facts.achievedRpo));
       }
@@ -103,6 +114,16 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
     },
   );
   addVolumeGauges(gauge, known);
+  gauge(
+    'antipode_replicator_lag_seconds',
+    'Lag of each replicator. +Inf while it is unknown.',
+    ['scenario', 'replicator', 'method'],
+    (set) => {
+      for (const [scenario, { replicators = [] }] of known)
+        for (const status of replicators)
+          set({ scenario, replicator: status.name, method: status.method }, lagSeconds(status, clock.now()));
+    },
+  );
   const captures = new Counter({
     name: 'antipode_replication_total',
     help: 'Captures by result.',

@@ -1,9 +1,11 @@
 /** Reads the task of a mover Pod and carries it out. */
+
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../api/fields.ts';
-import { failure, type MoverResult, moverTask, PATHS, TASK_FILE } from '../domain/mover/task.ts';
+import { bucketTask, failure, type MoverResult, moverTask, PATHS, TASK_FILE } from '../domain/mover/task.ts';
 import { backUp } from './backup.ts';
+import { copyBucket } from './copy-bucket.ts';
 import { prune } from './prune.ts';
 import { createRestic, type MoverContext } from './restic.ts';
 import { restore } from './restore.ts';
@@ -12,7 +14,10 @@ import { copySeed } from './seed.ts';
 /** @throws file system errors */
 export async function runTask(context: MoverContext): Promise<MoverResult> {
   const pathOf = (name: keyof typeof PATHS): string => realpathSync(join(context.directory, PATHS[name]));
-  const parsed = moverTask.safeParse(parseJson(readFileSync(join(pathOf('task'), TASK_FILE), 'utf8')));
+  const task = parseJson(readFileSync(join(pathOf('task'), TASK_FILE), 'utf8'));
+  const { data: buckets } = bucketTask.safeParse(task);
+  if (buckets !== undefined) return copyBucket(buckets, pathOf('scratch'), context);
+  const parsed = moverTask.safeParse(task);
   if (!parsed.success)
     return failure('InvalidTask', parsed.error.issues.map(({ path }) => path.join('.')).join(', '));
   const { operation } = parsed.data;

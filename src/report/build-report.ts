@@ -39,6 +39,9 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
     steps: steps.map(stepOf),
     // After a rollback, the checks would describe the abandoned target region.
     checks: wasAborted(status) ? [] : checksOf(status),
+    ...(report?.replicators && {
+      replicators: report.replicators.map(({ name, method, lost }) => ({ name, method, lost })),
+    }),
     claims: (report?.claims ?? []).map(({ claim, state, message, lost }) => ({
       claim,
       state,

@@ -44,7 +44,10 @@ function rpoOf(target: string, report: Report): ReportObjective {
     return {
       ...known,
       result: 'Unknown',
-      why: "the recovery point's timestamp is ahead of the operator's clock",
+      why:
+        report.replicators?.some(({ lostMillis }) => lostMillis === undefined) === true
+          ? "a replicator's lag was unknown"
+          : "the recovery point's timestamp is ahead of the operator's clock",
     };
   if (achieved > limitOf(target)) return { ...known, result: 'Missed' };
   if (!isLossGrowing(report)) return { ...known, result: 'Met' };

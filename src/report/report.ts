@@ -126,6 +126,16 @@ export const executionReport = z
         }),
       )
       .describe('Data state of each PVC.'),
+    replicators: z
+      .array(
+        z.object({
+          name: text.describe('Name of the replicator.'),
+          method: text.describe('How it replicates.'),
+          lost: text.describe('Its achieved RPO, e.g. `2s`.'),
+        }),
+      )
+      .optional()
+      .describe('Data loss of each replicator.'),
     criticalPath: z
       .array(criticalStep)
       .optional()

@@ -3,6 +3,7 @@
  * so this module only adds retries for transient errors and reloads the credentials when they are rejected.
  */
 
+import type { _Object as S3Object } from '@aws-sdk/client-s3';
 import type { Fields } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { Clock } from '../domain/time.ts';
@@ -112,7 +113,11 @@ function encryptionOf({ encryption }: S3StoreSpec): Pick<Target, 'ServerSideEncr
 }
 
 /** Runs the requests of one operation. They throw a StoreError or the signal's reason. */
-function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: AbortSignal) => Request {
+export function requester(
+  spec: S3StoreSpec,
+  access: S3Access,
+  deps: S3Deps,
+): (signal: AbortSignal) => Request {
   return (signal) => async (work) => {
     try {
       return await retrying(
@@ -174,19 +179,28 @@ async function listAll(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const keys: string[] = [];
-  let ContinuationToken: string | undefined;
+  let token: string | undefined;
   do {
-    const page = await request(({ library, client }) =>
-      client.send(new library.ListObjectsV2Command({ ...folder, ContinuationToken }), {
-        abortSignal: signal,
-      }),
-    );
-    for (const { Key } of page.Contents ?? []) if (Key !== undefined) keys.push(Key);
-    // Some servers send an empty token with the last page, or repeat the token from the request.
-    const next: string = page.IsTruncated === true ? (page.NextContinuationToken ?? '') : '';
-    if (page.IsTruncated === true && (next === '' || next === ContinuationToken))
-      throw invalidPagination(folder.Bucket);
-    ContinuationToken = next === '' ? undefined : next;
-  } while (ContinuationToken !== undefined);
+    const page = await listPage(folder, token, request, signal);
+    for (const { Key } of page.objects) if (Key !== undefined) keys.push(Key);
+    token = page.next;
+  } while (token !== undefined);
   return keys;
+}
+
+/** `next` is undefined on the last page. @throws StoreError */
+export async function listPage(
+  folder: { readonly Bucket: string; readonly Prefix: string },
+  ContinuationToken: string | undefined,
+  request: Request,
+  signal: AbortSignal,
+): Promise<{ readonly objects: readonly S3Object[]; readonly next: string | undefined }> {
+  const page = await request(({ library, client }) =>
+    client.send(new library.ListObjectsV2Command({ ...folder, ContinuationToken }), { abortSignal: signal }),
+  );
+  // Some servers send an empty token with the last page, or repeat the token from the request.
+  const next = page.IsTruncated === true ? (page.NextContinuationToken ?? '') : '';
+  if (page.IsTruncated === true && (next === '' || next === ContinuationToken))
+    throw invalidPagination(folder.Bucket);
+  return { objects: page.Contents ?? [], next: next === '' ? undefined : next };
 }

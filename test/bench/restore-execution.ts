@@ -26,6 +26,7 @@ import type { Cluster } from '../../src/kube/cluster.ts';
 import type { Engine, OpenPoint } from '../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../src/replication/scenario.ts';
 import { quiet } from '../e2e/connect.ts';
+import { NO_REPLICATOR_SERVICES } from '../support/replicators.ts';
 
 const never = new AbortController().signal;
 const ignore = (): void => undefined;
@@ -163,6 +164,7 @@ function depsOf(objective: Cluster, recovery: Cluster, engine: Engine, point: Op
     engine: () => withPoint,
     storePlace: () => ({ filesystem: { path: '/nowhere' } }),
     store: unexpected,
+    replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),

@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.scenario }} is missing its RPO"
-          description: "The newest verified recovery point is {{ $value | humanizeDuration }} old. Run kubectl dr status: the Replicated and Feasible conditions show why captures fail or are slow."
+          description: "The replicated data is {{ $value | humanizeDuration }} old. Run kubectl dr status: the Replicated, Feasible and ReplicatorsReady conditions show why."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeRPOMissed.md
       - alert: AntipodeNoRecoveryPoint
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase=~"Pending|Protecting"}) == 1

@@ -1,5 +1,6 @@
 /** The report of a finished execution: results against the objectives, warnings and the state of each PVC. */
 
+import type { ReplicatorResult } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
@@ -43,6 +44,7 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
         )}
         <DownloadReport execution={execution} />
         <Warnings warnings={report?.warnings ?? []} />
+        <ReplicatorLosses results={report?.replicators ?? []} />
         <RestoredPvcs claims={report?.claims ?? []} />
       </div>
     </Section>
@@ -71,6 +73,21 @@ const PVC_STATES: Readonly<Record<PvcState['state'], readonly [Mark, string]>> =
   Waiting: ['wait', 'Waiting'],
   Wrong: ['fail', 'Has the wrong data'],
 };
+
+const ReplicatorLosses = ({ results }: { results: readonly ReplicatorResult[] }) =>
+  results.length === 0 ? null : (
+    <Table label="Data loss of replicators" class="compact" head={['Replicator', 'Method', 'Data lost']}>
+      <Body>
+        {results.map(({ name, method, lost }) => (
+          <Row key={name}>
+            <RowName>{name}</RowName>
+            <Cell label="Method">{method}</Cell>
+            <Cell label="Data lost">{lost}</Cell>
+          </Row>
+        ))}
+      </Body>
+    </Table>
+  );
 
 const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) =>
   claims.length === 0 ? null : (

@@ -30,6 +30,7 @@ import { MoveButton } from './move-button.tsx';
 import { Plots } from './plots.tsx';
 import { Points } from './points.tsx';
 import { Pvcs } from './pvcs.tsx';
+import { Replicators } from './replicators.tsx';
 import { TestButton } from './test-button.tsx';
 
 interface Props {
@@ -67,6 +68,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
       <div class="collapsibles">
         <Fencing scenario={scenario} now={now} />
         <Points scenario={scenario} world={world} />
+        <Replicators replicators={scenario.status.replicators ?? []} now={now} />
         <Pvcs volumes={volumeLines(scenario)} now={now} />
         <Order scenario={scenario} world={world} />
         <LastTest executions={executions} now={now} />

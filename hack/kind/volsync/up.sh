@@ -18,11 +18,10 @@ image_of_volsync() {
 install_in() {
   k "$1" apply --server-side -f "$source/config/crd/bases" >/dev/null
   k "$1" apply -f "$HERE/volsync/volsync.yaml" >/dev/null
-  k "$1" -n volsync-system create configmap cloud --from-file="$HERE/volsync/load-balancers.mjs" --dry-run=client -o yaml |
-    k "$1" apply -f - >/dev/null
 }
 [ -x "$LAB/bin/volsync" ] || timed 'build VolSync' build
 timed 'image of VolSync' image_of_volsync
 timed 'load images: VolSync' load "$IMAGE" eu-west eu-north
 for region in eu-west eu-north; do install_in "$region"; done
+"$HERE/load-balancers/up.sh"
 for region in eu-west eu-north; do k "$region" -n volsync-system rollout status deployment --timeout=120s; done

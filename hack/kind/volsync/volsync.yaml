@@ -27,22 +27,3 @@ spec:
           command: [/manager, --rsync-tls-container-image=localhost/antipode-kind/volsync:0.14.0]
           env: [{ name: VOLSYNC_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }]
           readinessProbe: { httpGet: { path: /readyz, port: 8081 }, periodSeconds: 2 }
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: cloud, namespace: volsync-system }
-spec:
-  selector: { matchLabels: { app: cloud } }
-  template:
-    metadata: { labels: { app: cloud } }
-    spec:
-      serviceAccountName: volsync
-      containers:
-        - name: cloud
-          image: localhost/antipode-kind/csi:1
-          command: [node, /cloud/load-balancers.mjs]
-          env:
-            - { name: NODE_ADDRESS, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
-            - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
-          volumeMounts: [{ name: cloud, mountPath: /cloud }]
-      volumes: [{ name: cloud, configMap: { name: cloud } }]

@@ -41,4 +41,5 @@ program csi-snapshotter v8.6.0
 program snapshot-controller v8.6.0
 program external-dns v0.21.0
 program restic 0.19.1 /usr/bin
+program rclone 1.75.2 /usr/local/bin
 program local-path-provisioner "$LOCAL_PATH" /usr/bin

@@ -20,6 +20,12 @@ const rule = z.object({
     .boolean()
     .default(false)
     .describe('Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.'),
+  replicators: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether they may use replicators, which run Jobs and manage CloudNativePG Clusters in those namespaces. Default: false.',
+    ),
   patches: z
     .boolean()
     .default(false)

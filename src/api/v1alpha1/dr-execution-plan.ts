@@ -1,6 +1,8 @@
 /** `status.plan` of a DRExecution: the inputs that are frozen when it starts. */
+
 import { z } from 'zod';
 import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
+import { plannedReplicators } from './dr-scenario-replicators.ts';
 import { readinessRule, resources } from './dr-scenario-selection.ts';
 import { store } from './dr-scenario-store.ts';
 import { frozenTransforms } from './dr-scenario-transforms.ts';
@@ -97,6 +99,9 @@ export const plan = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .describe('Hooks to run after the restore, if any.'),
+  replicators: plannedReplicators
+    .optional()
+    .describe("The scenario's replicators, with their lag at the start."),
   move: move
     .optional()
     .describe('For a Failover, Switchover or Failback: the regions to fence and activate.'),

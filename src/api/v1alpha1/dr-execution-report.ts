@@ -1,6 +1,8 @@
 /** `status.report` of a DRExecution: the result. */
+
 import { z } from 'zod';
 import { messageText, timestamp } from './common.ts';
+import { replicatorResults } from './dr-scenario-replicators.ts';
 import { pvcStatesStatus } from './dr-scenario-volumes.ts';
 
 const criticalStep = z.object({
@@ -64,6 +66,7 @@ export const report = z.object({
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Findings that need attention.'),
   claims: pvcStatesStatus.optional().describe('Data state of each PVC. PVCs that need attention come first.'),
+  replicators: replicatorResults.optional().describe('Data loss of each replicator.'),
   criticalPath: z
     .array(criticalStep)
     .max(64)

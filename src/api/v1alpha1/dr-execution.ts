@@ -54,7 +54,7 @@ export const drExecutionSpec = z
       .boolean()
       .optional()
       .describe(
-        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it.',
+        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point.',
       ),
     approval: z
       .literal('Required')
@@ -116,6 +116,11 @@ const stepKind = z.enum([
   'Reopen',
   'Suspend',
   'Resume',
+  'PrepareDemotion',
+  'Demote',
+  'Promote',
+  'Revert',
+  'Clone',
 ]);
 
 const step = z.object({
@@ -124,7 +129,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.',
     ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),
@@ -154,6 +159,9 @@ const step = z.object({
     .enum(['TimedOut', 'DependencyNotMet', 'Cancelled'])
     .optional()
     .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
+  token: messageText
+    .optional()
+    .describe("For a replicator's steps: the proof of the demotion, which the promotion needs."),
   waived: messageText
     .optional()
     .describe("The user's reason for skipping the step. Its dependents continue without it."),

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
 import { textMatching } from './text.ts';
 
-const url = textMatching(
+export const url = textMatching(
   /^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$/,
   'must be an http or https URL without user and password, e.g. https://hooks.example.com/dr',
   { max: 2048 },

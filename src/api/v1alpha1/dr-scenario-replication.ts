@@ -1,6 +1,8 @@
 /** `spec.replication` of a DRScenario: how recovery points are captured and retained. */
+
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
+import { replicators } from './dr-scenario-replicators.ts';
 import { retention, store } from './dr-scenario-store.ts';
 import { transforms } from './dr-scenario-transforms.ts';
 import { hooks, volumes } from './dr-scenario-volumes.ts';
@@ -99,6 +101,11 @@ export const replication = z
         'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.',
       ),
     volumes: volumes.describe('How volume data is replicated.'),
+    replicators: replicators
+      .optional()
+      .describe(
+        'Databases, buckets and other data that are replicated continuously instead of being captured.',
+      ),
     transforms: transforms.describe('Changes applied to objects in the recovery region.'),
     hooks: hooks.describe('Commands to run in Pods before and after a capture, and after a restore.'),
   })

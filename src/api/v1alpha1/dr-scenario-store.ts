@@ -35,7 +35,7 @@ const serviceUrl = textMatching(
   { max: 253 },
 );
 
-const s3 = z.object({
+export const s3 = z.object({
   bucket: bucketName.describe('An existing bucket that outlives the source region.'),
   prefix,
   region: z.string().min(1).max(63).default('us-east-1').describe('Region of the bucket.'),

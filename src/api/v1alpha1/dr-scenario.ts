@@ -11,6 +11,7 @@ import { notify } from './dr-scenario-notify.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
 import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
+import { replicatorsStatus } from './dr-scenario-replicators.ts';
 import { dependencies, resources } from './dr-scenario-selection.ts';
 import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
@@ -108,6 +109,7 @@ export const drScenarioStatus = z.object({
   replication: replicationStatus.optional().describe('The last capture and the next planned one.'),
   standby: standbyStatus.optional().describe('State of the warm standby, with `standby: Warm`.'),
   graph: graphStatus.optional().describe('Summary of the dependency graph.'),
+  replicators: replicatorsStatus.optional().describe('State and lag of each replicator.'),
   transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus
     .optional()

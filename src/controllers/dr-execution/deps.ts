@@ -22,6 +22,7 @@ import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { Engine, Imported, OpenPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
+import type { ReplicatorServices } from '../../replicators/replicator.ts';
 import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
@@ -48,6 +49,7 @@ export interface ExecutionDeps {
   /** Resolves the scenario's store with all defaults applied. The result is recorded in the plan. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
   readonly store: (spec: DRScenarioSpec) => Store;
+  readonly replicatorServices: ReplicatorServices;
   readonly announcer: DnsPublisher;
   readonly authority: Authority;
   readonly resolveHost: HostResolver;

@@ -117,6 +117,7 @@ export async function gatherAdmission(
               lastCaptureMillis: scenario.status.replication?.lastCaptureMillis,
               vanished: unconfirmedDeletion(scenario.status),
               vanishedFrom: scenario.status.vanished?.point,
+              replicators: scenario.status.replicators,
               atRisk:
                 acceptedSpec === undefined ? [] : summarizePvcData(scenario.status, acceptedSpec).atRisk,
               rights: { namespace: execution.namespace, policy: accessPolicy },

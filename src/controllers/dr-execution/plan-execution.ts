@@ -22,6 +22,8 @@ import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts'
 import { TOO_MANY_MEMBERS } from '../../domain/fencing/decisions.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isDataElsewhere, pointData } from '../../domain/protection/point-data.ts';
+import { afterReplicators, plannedReplicatorsOf, replicatorSteps } from '../../domain/replicators/steps.ts';
+import { namespacedName, replicatorsOf } from '../../domain/replicators/subjects.ts';
 import { toRfc3339 } from '../../domain/time.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { namespacesIn, pointToRestore } from '../../replication/points/dr-test-point.ts';
@@ -83,8 +85,11 @@ export function planExecution(
   const moveChecks = isPlannedMove(kind)
     ? spec.verification.checks.filter(({ beforeDNS }) => beforeDNS === true)
     : [];
+  const use = drTest === undefined ? { isPlanned: isPlannedMove(kind) } : { drTestId: drTest.id };
+  const replicators = kind === 'Restore' ? [] : plannedReplicatorsOf(spec, world.facts.scenario?.replicators);
   const plan = {
     ...freezePlan(world, admitted, store),
+    ...(replicators.length > 0 && { replicators }),
     ...(moved.length === 0 ? {} : { moved }),
     ...(drTest && { drill: drTest }),
     ...(move && { move }),
@@ -93,7 +98,12 @@ export function planExecution(
     ...(moveChecks.length > 0 && { checks: moveChecks }),
   };
   const suspends = move !== undefined && spec.gitOps?.suspend === true;
-  const first = [...(suspends ? [pendingStep('Suspend')] : []), ...fenceSteps];
+  const first = [
+    ...(suspends ? [pendingStep('Suspend')] : []),
+    ...fenceSteps,
+    ...(replicators.length > 0 ? replicatorSteps(spec, use) : []),
+  ];
+  const steps = replicators.length > 0 ? afterReplicators(planned.steps, spec, wanted, use) : planned.steps;
   const last = [
     ...moveChecks.map(({ name }) => checkStep(name)),
     ...(suspends ? [pendingStep('Resume')] : []),
@@ -101,7 +111,7 @@ export function planExecution(
   return {
     kind: 'planned',
     plan,
-    steps: planned.steps.toSpliced(-1, 0, ...last).toSpliced(1, 0, ...first),
+    steps: steps.toSpliced(-1, 0, ...last).toSpliced(1, 0, ...first),
     stuck: dnsProblems,
   };
 }
@@ -109,11 +119,14 @@ export function planExecution(
 /** Collects the namespaces and checks of a DR test. */
 function planDrTest(
   { executionUid, lastProven }: AdmissionWorld,
-  { spec: { verification } }: Admitted,
+  { spec }: Admitted,
   { manifest }: OpenPoint,
 ): DrTest {
-  const { checks, customResources, copyFromNamespace, withoutIsolation } = verification;
-  const namespaces = [...namespacesIn(manifest)];
+  const { checks, customResources, copyFromNamespace, withoutIsolation } = spec.verification;
+  const ofClones = replicatorsOf(spec).flatMap(({ cloudNativePG }) =>
+    cloudNativePG ? [namespacedName(cloudNativePG.cluster, spec).namespace] : [],
+  );
+  const namespaces = [...new Set([...namespacesIn(manifest), ...ofClones])];
   return {
     id: drTestId(executionUid),
     namespaces,

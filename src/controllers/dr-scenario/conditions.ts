@@ -59,13 +59,17 @@ export function acceptedCondition(
 export const isFailedOver = ({ activeRegion }: Decision, { source }: DRScenarioSpec): boolean =>
   activeRegion !== undefined && activeRegion !== source.region;
 
-/** @param whyNone a more specific message for when there is no usable recovery point */
+/**
+ * @param whyNone a more specific message for when there is no usable recovery point
+ * @param lagging names the replicators that miss the RPO
+ */
 export function protectedCondition(
   decision: Decision,
   spec: DRScenarioSpec,
   point: PointStatus | undefined,
   age: Millis | undefined,
   whyNone: string | undefined,
+  lagging?: string,
 ): ConditionUpdate {
   if (isFailedOver(decision, spec)) {
     const message = `the workload runs in ${decision.activeRegion} and is not protected there`;
@@ -85,6 +89,13 @@ export function protectedCondition(
     const message = `the timestamp of the newest verified recovery point, ${point.name}, is ahead of the operator's clock, so its age is unknown until the next capture. Synchronise the clocks of the operator's nodes`;
     return condition('Protected', 'Unknown', 'RecoveryPointAhead', message);
   }
+  if (state === 'held' && lagging !== undefined)
+    return condition(
+      'Protected',
+      'False',
+      'ReplicatorLagging',
+      `${lagging}. See the ReplicatorsReady condition`,
+    );
   const where = inFormerStore(point, spec);
   return state === 'held'
     ? condition(

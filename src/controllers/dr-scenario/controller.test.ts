@@ -229,6 +229,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       namespacePoller: appearances,
       feasibility: reviews,
       objectLock: { start: () => undefined, cancel: () => undefined },
+      replicators: { start: () => [], cancel: () => undefined },
       garbageCollection: {
         start: (_, request) => {
           cleared.push(request?.point);

@@ -40,6 +40,7 @@ import { integrityRequestOf } from './points/integrity.ts';
 import { objectLockRequestOf } from './points/object-lock.ts';
 import { type SyncPointsDeps, syncRecoveryPoints } from './points/sync-points.ts';
 import { previewRequestOf, previewResultFor, sourceViewOf } from './preview/preview.ts';
+import { replicatorRequestsOf } from './replicators/request.ts';
 import { type ReportDeps, report } from './report.ts';
 import { requeueDelay } from './requeue.ts';
 import { standbyRequestOf } from './standby/standby.ts';
@@ -228,6 +229,7 @@ function startJobs(
     replication: jobs.captures.state(key),
     maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision)),
     transfers: transfers.of(identityOf(inputs)),
+    replicators: jobs.replicators.start(key, replicatorRequestsOf(inputs, decision)),
   };
 }
 

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../test/support/region.ts';
+import { NO_REPLICATOR_SERVICES } from '../../../test/support/replicators.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { createWorkQueue } from '../../kube/work-queue.ts';
 import { createMetrics } from '../../metrics/metrics.ts';
@@ -16,6 +17,7 @@ test('each job has its own queue, under the name that metrics and dashboards use
     engine: unused,
     store: unused,
     outlines: new Map(),
+    replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: { announce: unused },
     authority: { ask: unused, claims: unused },
     resolveHost: unused,
@@ -34,6 +36,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures finds garbage gates integrity locks lookouts looks names reviews standbys volumes',
+    'appearances captures finds garbage gates integrity locks lookouts looks names replicators reviews standbys volumes',
   );
 });

@@ -6,6 +6,7 @@
 import { millis, minutes } from '../../domain/time.ts';
 import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
+import type { ReplicatorDeps } from '../../replicators/replicator.ts';
 import type { DeclareJob, JobQueues } from '../background-jobs.ts';
 import { MAX_READ_DURATION } from '../background-read.ts';
 import { createCaptures } from './capture/capture-queue.ts';
@@ -21,11 +22,13 @@ import { createGarbageCollection } from './points/garbage-collection.ts';
 import { createIntegrityChecks } from './points/integrity.ts';
 import { createObjectLocks } from './points/object-lock.ts';
 import { createPreviews } from './preview/preview.ts';
+import { createReplicatorJobs } from './replicators/job.ts';
 import { createStandbys, type StandbyDeps } from './standby/standby.ts';
 import { createMaintenance } from './volumes/maintenance.ts';
 
 export interface ScenarioJobsDeps
   extends RunCaptureDeps,
+    ReplicatorDeps,
     Pick<StandbyDeps, 'events'>,
     Pick<FencingDeps, 'store'>,
     Pick<DnsChecksDeps, 'authority' | 'resolveHost'> {
@@ -79,6 +82,9 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     // These workers only wait for mover Pods, and each region has its own limit on those.
     volumeMaintenance: declareJob({ name: 'volumes', workers: 64, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
       createMaintenance(withQueue(queue)),
+    ),
+    replicators: declareJob({ name: 'replicators', workers: 64 }, (queue) =>
+      createReplicatorJobs(withQueue(queue)),
     ),
     fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
       const poller = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>

@@ -107,6 +107,7 @@ function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
     achievedRto: optionalMillis(rto?.achievedMillis),
     predictedRto: predictedRtoOf(spec, status),
     claims: { copied, missing: atRisk.length },
+    replicators: status.replicators ?? [],
     volumes: { unprotected, transfers: status.transfers ?? [] },
     lastCapture:
       recoveryPoint === undefined || duration === undefined

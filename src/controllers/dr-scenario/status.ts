@@ -8,6 +8,7 @@ import {
   drScenarioStatus,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { scenarioSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
@@ -17,7 +18,9 @@ import { isVerified, isVerifiedFor } from '../../domain/protection/point-data.ts
 import { newestFirst } from '../../domain/protection/point-order.ts';
 import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
-import { elapsed, type Instant } from '../../domain/time.ts';
+import { describeLagging } from '../../domain/replicators/lag.ts';
+import { replicatorStatuses, replicatorsCondition } from '../../domain/replicators/status.ts';
+import { elapsed, type Instant, millis, parseDuration } from '../../domain/time.ts';
 import type { ExecutionView } from '../executions.ts';
 import type { CaptureState } from './capture/capture-queue.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
@@ -42,6 +45,7 @@ import type { IntegrityResult } from './points/integrity.ts';
 import { pointsAfter } from './points/points-after.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type Preview, type SourceView, sourceViewOf } from './preview/preview.ts';
+import { whyReplicatorsPause } from './replicators/request.ts';
 import type { StandbyView } from './standby/standby-view.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
@@ -63,6 +67,7 @@ export interface JobResults extends DnsOutcome {
   readonly gates?: readonly ConditionUpdate[];
   readonly maintenance?: MaintenanceResult | undefined;
   readonly transfers?: readonly Transfer[];
+  readonly replicators?: readonly ReplicatorStatus[];
   /** Whether a capture is waiting or running. */
   readonly replication: CaptureState;
 }
@@ -96,8 +101,23 @@ export function statusFor(
   const volumes = volumeStatuses(before.volumes, observations, decision.effectiveSpec, now);
   const claims =
     decision.effectiveSpec === undefined ? undefined : summarizePvcData({ volumes }, decision.effectiveSpec);
+  const replicators =
+    decision.effectiveSpec === undefined
+      ? []
+      : replicatorStatuses(
+          decision.effectiveSpec,
+          before.replicators,
+          outcome.replicators,
+          whyReplicatorsPause(inputs, decision),
+        );
   const updates = [
-    ...conditionUpdates(inputs, decision, outcome, { points, recoveryPoint, vanished, claims }, now),
+    ...conditionUpdates(
+      inputs,
+      decision,
+      outcome,
+      { points, recoveryPoint, vanished, claims, replicators },
+      now,
+    ),
     ...(outcome.gates ?? []),
     ...(drTest.condition === undefined ? [] : [drTest.condition]),
   ];
@@ -119,6 +139,7 @@ export function statusFor(
     graph: (source && graphOf(source, decision.acceptedGeneration)) ?? before.graph,
     volumes,
     transfers: outcome.transfers?.length === 0 ? undefined : outcome.transfers?.slice(),
+    replicators: replicators.length === 0 ? undefined : replicators,
     data: dataOf(claims),
     feasibility,
     ...standbyOf(outcome.standby),
@@ -134,6 +155,7 @@ export function statusFor(
 function applicableConditions(inputs: ScenarioInputs, decision: Decision): readonly Condition[] {
   const unused = [
     ...(decision.effectiveSpec?.replication.store.s3?.objectLock === undefined ? ['Immutable'] : []),
+    ...((decision.effectiveSpec?.replication.replicators ?? []).length === 0 ? ['ReplicatorsReady'] : []),
     ...(operatorCondition(inputs, decision) === undefined ? ['OperatorIndependent'] : []),
   ];
   return inputs.parsed.status.conditions?.filter(({ type }) => !unused.includes(type)) ?? [];
@@ -171,13 +193,14 @@ interface Points {
   readonly recoveryPoint: PointStatus | undefined;
   readonly vanished: DRScenarioStatus['vanished'];
   readonly claims: PvcDataSummary | undefined;
+  readonly replicators: readonly ReplicatorStatus[];
 }
 
 function conditionUpdates(
   inputs: ScenarioInputs,
   decision: Decision,
   outcome: JobResults,
-  { points, recoveryPoint: point, vanished, claims }: Points,
+  { points, recoveryPoint: point, vanished, claims, replicators }: Points,
   now: Instant,
 ): readonly ConditionUpdate[] {
   const update = acceptedCondition(decision, outcome.capture, inputs.parsed);
@@ -193,6 +216,7 @@ function conditionUpdates(
       effectiveSpec.suspend ? undefined : claims,
       inputs.parsed.status,
     ),
+    replicatorsCondition(replicators),
     encryptedCondition(outcome.capture),
     outcome.immutable,
     operatorCondition(inputs, decision),
@@ -209,6 +233,7 @@ function conditionUpdates(
       point,
       ageOf(point, now),
       elsewhere ?? noPointReason(points, outcome, effectiveSpec),
+      describeLagging(replicators, parseDuration(effectiveSpec.objectives.rpo) ?? millis(0), now),
     ),
     failoverCondition(decision),
     ...optional.filter((condition) => condition !== undefined),

@@ -10,10 +10,10 @@ import { minutes } from '../../domain/time.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
 import { keyFromText } from '../../kube/reconciler.ts';
 import type { Message, Posted } from '../../notify/post.ts';
+import { signingKeys } from '../../notify/signing-keys.ts';
 import { deliveryReconciler } from './deliver.ts';
 import { detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger-config-map.ts';
-import { signingKeys } from './webhook.ts';
 
 const never = new AbortController().signal;
 const webhook = { url: 'https://hooks.example.com/dr' };

@@ -4,10 +4,10 @@ import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
 import { poster } from '../../notify/post.ts';
+import { signingKeys } from '../../notify/signing-keys.ts';
 import { type DeliverDeps, deliveryReconciler } from './deliver.ts';
 import { type DetectionDeps, detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger-config-map.ts';
-import { signingKeys } from './webhook.ts';
 
 interface NotificationsDeps
   extends Omit<DetectionDeps, 'ledger' | 'clock'>,

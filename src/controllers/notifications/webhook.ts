@@ -1,19 +1,17 @@
 /** Delivers the queued notifications of one webhook, oldest first, and removes the accepted ones from the outbox. */
-import { textAt } from '../../api/fields.ts';
+
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { isStale } from '../../domain/notify/deduplicate.ts';
 import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/notify/outbox.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import type { Clock } from '../../domain/time.ts';
-import type { Cluster } from '../../kube/cluster.ts';
-import { KubeError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
 import { done, type Next } from '../../kube/reconciler.ts';
-import { secretReader } from '../../kube/secrets.ts';
 import { webhookMessage } from '../../notify/messages.ts';
 import type { Post } from '../../notify/post.ts';
+import { KEY_FORMAT, type SigningKeys } from '../../notify/signing-keys.ts';
 import type { Ledger, Records } from './ledger-config-map.ts';
 
 type Webhook = NonNullable<Receiver['webhook']>;
@@ -104,41 +102,9 @@ async function send(
   return { accepted, problem, isUnavailable: false };
 }
 
-const KEY_FORMAT = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
-
 function giveUp({ news }: OutboxEntry, { key, receiver, scenario }: Subscription, deps: WebhookDeps): void {
   const message = `dropped a notification that could not be delivered to receiver ${receiver.name} within a day: ${news.summary}`;
   deps.log.error({ receiver: key, id: news.id }, message);
   if (scenario !== undefined)
     deps.events.record(scenario, 'Warning', 'NotificationLost' satisfies DRScenarioReason, message);
-}
-
-type SigningKey =
-  | { readonly kind: 'read'; readonly key: string }
-  | { readonly kind: 'unreadable'; readonly message: string };
-
-/** @param namespace the scenario's namespace, or undefined for the operator's */
-export type SigningKeys = (
-  namespace: string | undefined,
-  secretName: string,
-  signal: AbortSignal,
-) => Promise<SigningKey>;
-
-/** A scenario can reference only Secrets in its own namespace, where the operator needs explicit RBAC permission. */
-export function signingKeys(objective: Pick<Cluster, 'get'>, operatorNamespace: string): SigningKeys {
-  return async (namespace = operatorNamespace, secretName, signal) => {
-    const subject = `Secret ${namespace}/${secretName}`;
-    try {
-      const data = await secretReader(objective, namespace)(secretName, signal);
-      if (data === undefined) return { kind: 'unreadable', message: `${subject} does not exist` };
-      return { kind: 'read', key: Buffer.from(textAt(data, 'key') ?? '', 'base64').toString('utf8') };
-    } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      const message =
-        error.code === 'Forbidden'
-          ? `the operator is not permitted to read ${subject}: grant access with a Role in that namespace`
-          : `${subject} cannot be read: ${error.message}`;
-      return { kind: 'unreadable', message };
-    }
-  };
 }

@@ -6,6 +6,7 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
 import { describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
+import { describeUnreadyReplica } from '../replicators/admit.ts';
 import { formatDuration, millis, parseDuration } from '../time.ts';
 import {
   type Admission,
@@ -58,7 +59,7 @@ function checkDirection(
 
 function checkPlanned(
   { spec: { scenario: name }, source }: AdmissionFacts,
-  { activeRegion, moveObstacle, vanished, atRisk, lastCaptureMillis = 0 }: ScenarioFacts,
+  { activeRegion, moveObstacle, vanished, atRisk, replicators, lastCaptureMillis = 0 }: ScenarioFacts,
   spec: DRScenarioSpec,
 ): Refusal | undefined {
   const isReplicated = activeRegion === spec.source.region;
@@ -77,6 +78,8 @@ function checkPlanned(
       ...(spec.failover.reprotect !== 'Manual' && { isTemporary: true }),
     };
   if (vanished !== undefined) return refuse('MuchVanished', describeUnconfirmedDeletion(vanished));
+  const unready = describeUnreadyReplica(spec, replicators);
+  if (unready !== undefined) return refuse('ReplicaNotReady', unready);
   const { stepTimeout } = spec.failover;
   if (lastCaptureMillis > (parseDuration(stepTimeout) ?? Number.POSITIVE_INFINITY))
     return refuse(

@@ -6,6 +6,7 @@
 
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type AccessFacts, accessProblem, type RegionAccess } from '../access.ts';
@@ -15,7 +16,11 @@ import { canTakeOver } from '../health/takeover.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
+import { isVerified } from '../protection/point-data.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
+import { describeOlderPoint } from '../replicators/admit.ts';
+import { describeLagging } from '../replicators/lag.ts';
+import { replicatorStatuses } from '../replicators/status.ts';
 import type { Millis } from '../time.ts';
 import { elapsed, formatDuration, type Instant } from '../time.ts';
 import { type ChosenPoint, choosePoint, type FoundPoint, type PointFacts } from './choose-point.ts';
@@ -67,6 +72,7 @@ export interface ScenarioFacts {
   readonly unfinished?: Unfinished | undefined;
   /** PVCs that would unintentionally be restored empty. See data-at-risk.ts. */
   readonly atRisk?: readonly string[];
+  readonly replicators?: readonly ReplicatorStatus[] | undefined;
   /** How long the last capture took. */
   readonly lastCaptureMillis?: number | undefined;
   /** Describes an unconfirmed mass deletion in the source. */
@@ -173,6 +179,7 @@ export function admit(facts: AdmissionFacts): Admission {
   const isChosenByUs = wanted.recoveryPoint === 'latest' && choice !== resumed;
   const problem =
     checkDnsTypes(spec) ??
+    checkOlderPoint(facts, spec, point) ??
     (facts.automatic ? checkAutomatic(facts, spec, point) : undefined) ??
     (isChosenByUs && facts.spec.kind === 'Failover' ? checkLatest(facts, spec, point) : undefined);
   return problem ?? { kind: 'admitted', spec, point };
@@ -195,11 +202,28 @@ function checkLatest(facts: AdmissionFacts, spec: DRScenarioSpec, point: PointFa
   );
 }
 
+function checkOlderPoint(
+  { spec: asked, scenario }: AdmissionFacts,
+  spec: DRScenarioSpec,
+  point: PointFacts,
+): Refusal | undefined {
+  const isNamed = asked.kind === 'Failover' && asked.recoveryPoint !== 'latest';
+  const isOlder =
+    scenario?.points.some((other) => isVerified(other) && other.capturedAt > point.capturedAt) === true;
+  if (!isNamed || !isOlder || asked.skipPreflight === true) return undefined;
+  const message = describeOlderPoint(point.name, spec, scenario.replicators);
+  return message === undefined ? undefined : refuse('ReplicaNewerThanPoint', message);
+}
+
+/** A failed region accepts no more writes. */
+const writesEnd = ({ source, now }: AdmissionFacts): Instant =>
+  source.verdict === 'Failed' ? (source.failingSince ?? source.since ?? now) : now;
+
 /** @returns undefined if the point's timestamp is invalid or in the future */
-function lossOf(point: PointFacts, { source, now }: AdmissionFacts): Millis | undefined {
+function lossOf(point: PointFacts, facts: AdmissionFacts): Millis | undefined {
   const current = currentAsOf(point);
-  if (current === undefined || isAhead(elapsed(current, now))) return undefined;
-  return elapsed(current, source.verdict === 'Failed' ? (source.failingSince ?? source.since ?? now) : now);
+  if (current === undefined || isAhead(elapsed(current, facts.now))) return undefined;
+  return elapsed(current, writesEnd(facts));
 }
 
 export type Refusal = Extract<Admission, { kind: 'refused' }>;
@@ -272,6 +296,17 @@ function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: Poin
   const tooSoon = isResuming(facts) ? undefined : tooSoonAfter(facts.scenario?.moved, spec, now);
   if (tooSoon !== undefined) return refuse('WaitPeriod', tooSoon);
   const budget = allowedDataLoss(spec);
+  const lagging = describeLagging(
+    replicatorStatuses(spec, facts.scenario?.replicators),
+    budget,
+    writesEnd(facts),
+    now,
+  );
+  if (lagging !== undefined)
+    return refuse(
+      'MaxDataLoss',
+      `${lagging}, so the loss may exceed failover.maxDataLoss. To accept it, create a DRExecution manually`,
+    );
   const loss = lossOf(point, facts);
   if (loss !== undefined && loss <= budget) return undefined;
   const allowed = `${formatDuration(budget)} that failover.maxDataLoss allows. To accept the loss, create a DRExecution manually`;

@@ -18,7 +18,7 @@ export const isCancelled = (step: StepStatus): boolean => stepReason(step) === '
 export const isWaived = ({ waived }: StepStatus): boolean => waived !== undefined;
 
 export const maySkip = ({ kind }: Pick<StepStatus, 'kind'>): boolean =>
-  kind === 'Restore' || kind === 'DNS' || kind === 'Check' || kind === 'Withdraw';
+  ['Restore', 'DNS', 'Check', 'Withdraw', 'Promote', 'Revert', 'Clone'].includes(kind);
 
 export const isOpen = ({ phase }: StepStatus): boolean => phase === 'Pending' || phase === 'Running';
 const isUnsuccessful = (step: StepStatus): boolean =>
@@ -65,13 +65,15 @@ function cancel(step: StepStatus, finishedAt: string): StepStatus {
   return { ...step, phase, finishedAt, reason: 'Cancelled', message: 'cancelled on request' };
 }
 
-/** Resets a step, but keeps the record that it may have written a fence or switched DNS. Rollback depends on that. */
+/** Resets a step, but keeps the record that it may have changed a fence, a role or DNS. Rollback depends on that. */
 function resetStep({ id, kind, needs, aside, objects, startedAt, appliedAt }: StepStatus): StepStatus {
   return {
     id,
     kind,
     phase: 'Pending',
-    ...((kind === 'Close' || kind === 'Open') && startedAt !== undefined ? { startedAt } : {}),
+    ...(['Close', 'Open', 'Demote', 'Promote'].includes(kind) && startedAt !== undefined
+      ? { startedAt }
+      : {}),
     ...(kind === 'DNS' && appliedAt !== undefined ? { appliedAt } : {}),
     ...(needs === undefined ? {} : { needs }),
     ...(aside === undefined ? {} : { aside }),

@@ -30,11 +30,17 @@ export type Observation =
       readonly message: string;
       readonly notes?: readonly string[];
       readonly conflicts?: Conflicts;
+      readonly token?: string | undefined;
       /** For the final capture: the plan and steps that replace the current ones. */
       readonly replanned?: { readonly plan: ExecutionPlan; readonly steps: readonly StepStatus[] };
     }
   /** The step has just been applied, and has yet to take effect. */
-  | { readonly kind: 'applied'; readonly message: string; readonly notes?: readonly string[] }
+  | {
+      readonly kind: 'applied';
+      readonly message: string;
+      readonly token?: string | undefined;
+      readonly notes?: readonly string[];
+    }
   /** The step was applied earlier and has not taken effect yet, or a precondition is still missing. */
   | {
       readonly kind: 'waiting';
@@ -130,9 +136,23 @@ function observe(step: StepStatus, observation: Observation, moment: string): St
   const tried = step.appliedAt === undefined ? { attempts: (step.attempts ?? 0) + 1 } : {};
   switch (observation.kind) {
     case 'done':
-      return { ...step, ...tried, ...withNotes(observation.notes), message, phase: 'Succeeded' };
+      return {
+        ...step,
+        ...tried,
+        ...withNotes(observation.notes),
+        ...withToken(observation.token),
+        message,
+        phase: 'Succeeded',
+      };
     case 'applied':
-      return { ...step, ...tried, ...withNotes(observation.notes), message, appliedAt: moment };
+      return {
+        ...step,
+        ...tried,
+        ...withNotes(observation.notes),
+        ...withToken(observation.token),
+        message,
+        appliedAt: moment,
+      };
     case 'blocked':
       return { ...step, ...tried, message };
     case 'waiting':
@@ -142,6 +162,8 @@ function observe(step: StepStatus, observation: Observation, moment: string): St
   }
   return { ...step, ...tried, message, phase: 'Failed' };
 }
+
+const withToken = (token: string | undefined): { token?: string } => (token === undefined ? {} : { token });
 
 /** Unlike the message, notes are kept when later observations arrive. */
 function withNotes(notes: readonly string[] = []): { notes?: string[] } {

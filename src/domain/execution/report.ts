@@ -13,6 +13,7 @@ import { isDataRequested } from '../protection/data-at-risk.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { baselineWarnings } from '../readiness-baseline/warnings.ts';
+import { replicatorResultsOf, replicatorWarnings } from '../replicators/report.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../time.ts';
 import type { PvcDataState } from '../volumes/pvc-data-state.ts';
 import { pvcStates } from '../volumes/pvc-states.ts';
@@ -63,8 +64,18 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const current = currentAsOf(point) ?? until;
   // The final capture of a planned move is taken after all writes have stopped.
   const isLossless = plan.move?.planned === true;
-  const loss = isLossless ? millis(0) : span(current, until);
-  const isKnown = isLossless || !isAhead(elapsed(current, startedAt));
+  const describe = (time: Millis | undefined): string =>
+    time === undefined ? 'an unknown time' : describeLoss(time, isGrowing);
+  const replicators = replicatorResultsOf(plan, {
+    until,
+    now,
+    describe: isLossless ? () => NOTHING : describe,
+  });
+  const loss = millis(
+    Math.max(isLossless ? 0 : span(current, until), ...replicators.map(({ lostMillis = 0 }) => lostMillis)),
+  );
+  const isDated = isLossless || !isAhead(elapsed(current, startedAt));
+  const isKnown = isDated && replicators.every(({ lostMillis }) => lostMillis !== undefined);
   const took = plan.drill === undefined ? span(begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
   const claims = pvcStates(
     manifest ?? {},
@@ -79,10 +90,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     achievedRtoMillis: took,
     lossIsGrowing: isGrowing,
     emptyVolumes,
-    lost:
-      [...(isLossless ? [] : [isKnown ? describeLoss(loss, isGrowing) : 'an unknown time']), ...lost].join(
-        ', ',
-      ) || NOTHING,
+    lost: [...(isLossless ? [] : [describe(isKnown ? loss : undefined)]), ...lost].join(', ') || NOTHING,
     took: formatDuration(took),
     objectsRestored: steps.reduce(
       (sum, step) => sum + (step.phase === 'Succeeded' ? (step.objects ?? 0) : 0),
@@ -90,20 +98,23 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     ),
     warnings: [
       ...unrecoveredWarnings(steps),
-      ...(isKnown ? [] : [aheadWarning(plan)]),
+      ...replicatorWarnings(replicators, steps),
+      ...(isDated ? [] : [aheadWarning(plan)]),
       ...warningsOf(facts),
       ...(manifest === undefined ? [] : pvcWarnings(manifest, claims, verifications)),
       ...dataNotes.slice(0, MAX_LISTED),
       ...differenceWarnings(steps),
     ],
     ...(claims.length === 0 ? {} : { claims }),
+    ...(replicators.length === 0 ? {} : { replicators }),
     ...measured(facts),
   };
 }
 
 function measured({ plan, steps, network = [] }: ReportFacts): Partial<ExecutionReport> {
   // A failover would not spend time on the isolation of a DR test.
-  const timed = plan.drill === undefined ? steps : steps.filter(({ kind }) => kind !== 'Prepare');
+  const timed =
+    plan.drill === undefined ? steps : steps.filter(({ kind }) => kind !== 'Prepare' && kind !== 'Clone');
   const path = describePath(criticalPath(timed));
   return {
     ...(path.length === 0 ? {} : { criticalPath: path }),

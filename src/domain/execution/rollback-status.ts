@@ -16,7 +16,9 @@ export const wasAborted = ({ conditions = [] }: DRExecutionStatus): boolean =>
 /** Whether the move was aborted and the source region is unfenced. The rollback itself can fail. */
 export const wasRolledBack = (status: DRExecutionStatus): boolean =>
   wasAborted(status) &&
-  (status.steps ?? []).every(({ kind, phase }) => kind !== 'Reopen' || phase === 'Succeeded');
+  (status.steps ?? []).every(({ kind, phase }) =>
+    kind === 'Revert' ? phase !== 'Failed' : kind !== 'Reopen' || phase === 'Succeeded',
+  );
 
 /** Returns why it is too late to cancel the execution, or undefined if it can be cancelled. */
 export function tooLateToCancel(status: DRExecutionStatus): string | undefined {

@@ -5,7 +5,7 @@
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, toRfc3339 } from '../time.ts';
 import { isCancelled, isOpen, isWaived, type Request } from './control.ts';
-import { pendingStep, STEP_KINDS, type StepKind } from './step-kinds.ts';
+import { pendingStep, STEP_KINDS, type StepKind, subjectOf } from './step-kinds.ts';
 
 type Steps = readonly StepStatus[];
 
@@ -25,7 +25,7 @@ const mayHaveSwitched = (dnsStep: StepStatus): boolean =>
 export function isCommitted(steps: Steps): boolean {
   if (steps.some((step) => step.kind === 'DNS' && mayHaveSwitched(step))) return true;
   const needed = steps.filter(
-    ({ kind, aside }) => ['Open', 'Check', 'DNS'].includes(kind) || (kind === 'Restore' && !aside),
+    ({ kind, aside }) => ['Open', 'Promote', 'Check', 'DNS'].includes(kind) || (kind === 'Restore' && !aside),
   );
   return needed.every((step) => step.phase === 'Succeeded' || isWaived(step));
 }
@@ -41,7 +41,11 @@ export const canStillRollBack = (steps: Steps): boolean => !has(steps, 'Reopen')
 export function effectiveRequest(steps: Steps, request: Request): Request {
   if (!has(steps, 'Close')) return request;
   if (has(steps, 'Reopen'))
-    return { skip: (request.skip ?? []).filter(({ step }) => step === STEP_KINDS.Withdraw.id) };
+    return {
+      skip: (request.skip ?? []).filter(
+        ({ step }) => step === STEP_KINDS.Withdraw.id || step.startsWith(STEP_KINDS.Revert.id),
+      ),
+    };
   return request.cancelled === true && !mayRollBack(steps)
     ? { ...request, cancelled: false, paused: false }
     : request;
@@ -59,6 +63,9 @@ export function withRollback(steps: Steps, now: Instant): Steps {
   return [
     ...steps.map((step) => (isOpen(step) && step.kind !== 'Resume' ? { ...step, ...aborted } : step)),
     ...(hasBegun(steps, 'Open') ? [pendingStep('Withdraw')] : []),
+    ...steps
+      .filter(({ kind, startedAt }) => kind === 'Demote' && startedAt !== undefined)
+      .map((step) => pendingStep('Revert', subjectOf(step))),
     ...(hasBegun(steps, 'Close') ? [pendingStep('Reopen')] : []),
   ];
 }
@@ -66,6 +73,11 @@ export function withRollback(steps: Steps, now: Instant): Steps {
 /** Describes where the application runs after an aborted planned move. */
 export function describeRollback(steps: Steps, source: string): string {
   if (!has(steps, 'Reopen')) return `nothing was fenced, and the application is still running in ${source}`;
+  const unreverted = steps
+    .filter(({ kind, phase }) => kind === 'Revert' && phase === 'Failed')
+    .map(subjectOf);
+  if (unreverted.length > 0)
+    return `the rollback is incomplete: replicator ${unreverted.join(', ')} may be read-only in ${source}. Promote it there manually`;
   return steps.some(({ kind, phase }) => kind === 'Reopen' && phase === 'Succeeded')
     ? `rolled back: ${source} is unfenced with all its data, and no DNS record was switched`
     : `the rollback is incomplete: ${source} may still be fenced. Check the DRScenario's Fenced condition`;

@@ -41,7 +41,22 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     ...STEP_TIMEOUT,
     id: 'close',
     doing: 'fencing the source region',
-    needs: after('Prepare', 'Suspend'),
+    needs: after('Prepare', 'Suspend', 'PrepareDemotion'),
+  },
+  PrepareDemotion: {
+    ...STEP_TIMEOUT,
+    id: 'prepare-demotion/',
+    doing: 'preparing the demotion of',
+    needs: after('Prepare'),
+  },
+  Demote: { ...STEP_TIMEOUT, id: 'demote/', doing: 'demoting', needs: after('Close') },
+  Promote: { ...STEP_TIMEOUT, id: 'promote/', doing: 'promoting', needs: listedNeeds },
+  Clone: { ...STEP_TIMEOUT, id: 'clone/', doing: 'testing the replica of', needs: after('Prepare') },
+  Revert: {
+    ...STEP_TIMEOUT,
+    id: 'revert/',
+    doing: 'rolling back the promotion of',
+    needs: after('Withdraw'),
   },
   Capture: { ...STEP_TIMEOUT, id: 'capture', doing: 'taking the final capture', needs: after('Close') },
   Clear: {
@@ -66,7 +81,12 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     ...STEP_TIMEOUT,
     id: 'reopen',
     doing: 'rolling back: unfencing the source region',
-    needs: after('Withdraw'),
+    // A replicator that cannot be reverted must not keep the rest of the application down.
+    needs: (_, candidates) =>
+      candidates.filter(
+        ({ kind, phase }) =>
+          kind === 'Withdraw' || (kind === 'Revert' && (phase === 'Pending' || phase === 'Running')),
+      ),
   },
   Restore: { ...STEP_TIMEOUT, id: 'restore/', doing: 'restoring', needs: listedNeeds },
   DNS: {
@@ -79,7 +99,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
       step.needs === undefined
         ? candidates.filter(
             ({ kind, aside }) =>
-              ['Prepare', 'Open', 'Check'].includes(kind) || (kind === 'Restore' && !aside),
+              ['Prepare', 'Open', 'Promote', 'Check'].includes(kind) || (kind === 'Restore' && !aside),
           )
         : listedNeeds(step, candidates),
   },
@@ -88,7 +108,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     doing: 'checking whether',
     limit: 'check',
     limitField: 'verification.checks',
-    needs: after('Prepare', 'Open', 'Restore'),
+    needs: after('Prepare', 'Open', 'Promote', 'Clone', 'Restore'),
   },
   Cleanup: {
     ...STEP_TIMEOUT,
@@ -112,9 +132,9 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   },
 };
 
-/** Creates the step for a kind that occurs once per execution. */
-export const pendingStep = (kind: StepKind): StepStatus => ({
-  id: STEP_KINDS[kind].id,
+/** @param subject for a kind that occurs more than once per execution */
+export const pendingStep = (kind: StepKind, subject = ''): StepStatus => ({
+  id: `${STEP_KINDS[kind].id}${subject}`,
   kind,
   phase: 'Pending',
 });

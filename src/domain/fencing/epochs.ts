@@ -21,13 +21,16 @@ export interface Moving {
   readonly startedAt: string;
 }
 
+export const placementEpoch = (stage: Stage, { epoch }: Pick<MovePlan, 'epoch'>): number =>
+  epoch + STAGES[stage];
+
 export function placementAt(
   stage: Stage,
   { move: { epoch, from, to, earlier }, execution, startedAt }: Moving,
 ): Placement {
   const sides = stage === 'over' ? { active: to, left: from } : { active: from, left: to };
   return {
-    epoch: epoch + STAGES[stage],
+    epoch: placementEpoch(stage, { epoch }),
     state: 'Moving',
     execution,
     startedAt,

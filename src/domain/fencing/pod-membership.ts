@@ -2,6 +2,7 @@
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
 import type { Kind } from '../graph/kind-names.ts';
 import { kindMatcher } from '../graph/kind-names.ts';
@@ -10,6 +11,9 @@ import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
 
 /** VolSync's movers are exempt from the fence, because the final capture and reverse replication need them. */
 export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsync' } as const;
+
+/** A CloudNativePG Pooler is a client of its Cluster, even if it inherits the Cluster's labels. */
+export const POOLER_LABEL = 'cnpg.io/poolerName';
 
 /** Common kinds that own no Pods, so excluding them does not change what a fence must cover. */
 const PODLESS_KINDS: readonly Kind[] = [
@@ -84,6 +88,7 @@ export function belongsTo({ namespaces, members }: Side): (object: KubeObject) =
   const known = members && new Set(members);
   return ({ kind, metadata: { namespace = '', name, labels = {}, ownerReferences = [] } }) => {
     if (!namespaces.includes(namespace) || labels[MOVER_LABEL.name] === MOVER_LABEL.value) return false;
+    if (labels[FENCE_EXEMPT_LABEL] === 'true' && labels[POOLER_LABEL] === undefined) return false;
     if (known === undefined) return true;
     const has = (memberKind: string, memberName: string) =>
       known.has(`${memberKind}/${namespace}/${memberName}`);

@@ -3,10 +3,12 @@
  * swapped, and names are mapped to that region. Users therefore need not edit the spec after a move, and the capture
  * and restore code is unaware of the direction. Pure.
  */
+
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { Placement, Reversed } from '../../api/v1alpha1/placement.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
+import { reversedReplicator } from '../replicators/subjects.ts';
 
 type Direction = Pick<Placement, 'reversed'> | undefined;
 
@@ -52,6 +54,9 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
     replication: {
       ...replication,
       transforms: replication.transforms.flatMap(inverse).toReversed(),
+      ...(replication.replicators && {
+        replicators: replication.replicators.map((each) => reversedReplicator(each, mapName, mapKey)),
+      }),
       hooks: replication.hooks.map((hook) => ({ ...hook, namespace: mapNamespace(hook.namespace) })),
       volumes: {
         ...volumes,

@@ -31,6 +31,7 @@ export function select(
   objects: readonly KubeObject[],
   resources: Resources,
   lookup: KindLookup = NO_LOOKUP,
+  isReplicated: (object: KubeObject) => boolean = () => false,
 ): Selection {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   const excluded = exclusionMatcher(resources, lookup);
@@ -41,7 +42,11 @@ export function select(
   const notChosen: KubeObject[] = [];
   const leftOut: LeftOut[] = [];
   for (const [key, object] of [...byKey].toSorted(([a], [b]) => compareText(a, b))) {
-    const reason = excluded(refOf(object)) ? 'ExcludedByUser' : reasonOf(object);
+    const reason = excluded(refOf(object))
+      ? 'ExcludedByUser'
+      : isReplicated(object)
+        ? 'Replicated'
+        : reasonOf(object);
     if (reason !== undefined) leftOut.push({ key, reason });
     else if (isChosen(object)) included.push(object);
     else notChosen.push(object);

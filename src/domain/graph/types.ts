@@ -116,6 +116,7 @@ export type LeftOutReason =
   | 'NotChosen' // does not match the selected labels or kinds, and no copied object needs it or is served by it
   | 'NotReadable' // a copied object refers to it, but the operator's ServiceAccount cannot read it in the source
   | 'CopiedSeparately' // PersistentVolumes and snapshots: volume data is replicated separately
+  | 'Replicated' // a replicator maintains it in both regions
   | 'Bookkeeping'; // Antipode's own objects
 
 export type Readiness =

@@ -157,6 +157,11 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
   InvalidTask: ['the mover image does not match the operator', 'Upgrade the chart in the region'],
   OutOfMemory: ['the mover ran out of memory', 'Raise the chart value mover.memory in the region'],
   NotStarted: ['the mover Pod did not start', `See kubectl -n ${MOVER_NAMESPACE} get events in the region`],
+  RcloneFailed: ['rclone failed', 'Check both buckets and their credentials'],
+  BucketPromoted: [
+    'the target bucket was promoted by a later move',
+    'Complete that move, or use another bucket',
+  ],
   ResticFailed: ['restic failed', 'Check the bucket and its credentials'],
 };
 

@@ -100,6 +100,32 @@ export const moverTask = z.object({
 });
 export type MoverTask = z.infer<typeof moverTask>;
 
+const remoteBucket = z.object({
+  /** `bucket` or `bucket/prefix`. */
+  path: z.string(),
+  region: z.string(),
+  endpoint: z.string().optional(),
+  isPathStyle: z.boolean(),
+  credentials: connection.shape.credentials,
+  caCertificate: z.string().optional(),
+});
+export type RemoteBucket = z.infer<typeof remoteBucket>;
+
+/** In a replicated bucket, the folder that is never copied. It has deleted objects and the file below. */
+export const REPLICATOR_FOLDER = 'antipode-replicator';
+/** Holds the epoch in which the bucket was last promoted. A copy from an earlier epoch must not overwrite it. */
+export const EPOCH_KEY = `${REPLICATOR_FOLDER}/epoch`;
+
+export const bucketTask = z.object({
+  version: z.literal(1),
+  from: remoteBucket,
+  to: remoteBucket,
+  epoch: z.int(),
+  maxDeletions: z.int(),
+  bytesPerSecond: z.number().optional(),
+});
+export type BucketTask = z.infer<typeof bucketTask>;
+
 const failureReason = z.enum([
   'WrongKey',
   'NoRepository',
@@ -113,6 +139,8 @@ const failureReason = z.enum([
   'OutOfMemory',
   'NotStarted',
   'ResticFailed',
+  'RcloneFailed',
+  'BucketPromoted',
 ]);
 export type FailureReason = z.infer<typeof failureReason>;
 
@@ -130,6 +158,7 @@ export const moverResult = z.discriminatedUnion('kind', [
     discard,
   }),
   z.object({ kind: z.literal('Restored'), snapshot: snapshotId, bytesWritten: z.int() }),
+  z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),
   z.object({ kind: z.literal('Pruned'), forgotten: z.int(), remaining: z.int() }),
   z.object({ kind: z.literal('Failed'), reason: failureReason, detail: z.string(), discard }),
 ]);

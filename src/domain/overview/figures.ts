@@ -1,5 +1,7 @@
 /** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
+
 import { currentAsOf, type DatedPoint, isAhead } from '../protection/point-age.ts';
+import { oldestSafeTime } from '../replicators/lag.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../time.ts';
 import { isLost, isMoved, type ScenarioFacts } from './facts.ts';
 
@@ -72,9 +74,9 @@ function recoveryOf({ now, scenario, running }: ScenarioFacts): number | undefin
   return Math.max(predicted ?? 0, elapsed(began, now));
 }
 
-/** @returns undefined if the point's timestamp is in the future because of clock skew */
+/** @returns undefined if the point's timestamp is in the future because of clock skew, or a replicator's lag is unknown */
 export function lossWith(point: DatedPoint, facts: ScenarioFacts): Millis | undefined {
-  const current = currentAsOf(point);
+  const current = oldestSafeTime(currentAsOf(point), facts.scenario.status.replicators);
   if (current === undefined || isAhead(elapsed(current, facts.now))) return undefined;
   return millis(Math.max(0, elapsed(current, lossEnds(facts))));
 }

@@ -13,6 +13,7 @@ import { admit, type RegionFacts, type ScenarioFacts } from '../execution/admit.
 import type { PointFacts } from '../execution/choose-point.ts';
 import { tooSoonAfter } from '../execution/failover-cooldown.ts';
 import { canTakeOver } from '../health/takeover.ts';
+import { describeLagging } from '../replicators/lag.ts';
 import type { Instant } from '../time.ts';
 import { elapsed, formatDuration, fromRfc3339, instant } from '../time.ts';
 import { allowedDataLoss } from './allowed-data-loss.ts';
@@ -38,6 +39,7 @@ export interface FailoverFacts {
   readonly points: readonly PointFacts[];
   /** PVCs that would unintentionally be restored empty. */
   readonly atRisk?: readonly string[];
+  readonly replicators?: ScenarioFacts['replicators'];
   /** Describes a mass deletion in the source that has not been confirmed. */
   readonly vanished?: string | undefined;
   readonly moved?: ScenarioFacts['moved'];
@@ -116,7 +118,7 @@ function obstaclesInAdvance(facts: FailoverFacts): readonly string[] {
   ].filter((text) => text !== undefined);
 }
 
-function pointObstacle({ spec, points, source, now }: FailoverFacts): string | undefined {
+function pointObstacle({ spec, points, source, replicators, now }: FailoverFacts): string | undefined {
   const [newest] = newestFirst(points.filter((point) => isVerifiedFor(point, spec.recovery.region)));
   if (newest === undefined) return 'there is no verified recovery point';
   // An unreachable region may be about to be marked Failed, and the loss then counts only until it stopped serving.
@@ -124,7 +126,7 @@ function pointObstacle({ spec, points, source, now }: FailoverFacts): string | u
   const allowed = allowedDataLoss(spec);
   return elapsed(currentAsOf(newest) ?? instant(0), until) > allowed
     ? `the newest recovery point is older than the ${formatDuration(allowed)} that failover.maxDataLoss allows`
-    : undefined;
+    : describeLagging(replicators, allowed, until, now);
 }
 
 /** A failover that fails this often has a cause other than its recovery region. */
@@ -184,6 +186,7 @@ function admitFailover(facts: FailoverFacts, start: Start): FailoverDecision {
       activeRegion: facts.activeRegion,
       points: facts.points,
       atRisk: facts.atRisk ?? [],
+      replicators: facts.replicators,
       vanished: facts.vanished,
       moved: facts.moved,
       unfinished: facts.unfinished,

@@ -9,6 +9,7 @@ import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts
 import { firstLines } from '../first-few.ts';
 import { ruleProblems } from '../graph/user-rules/compiled.ts';
 import { describeProblem } from '../graph/user-rules/problems.ts';
+import { replicatorProblems } from '../replicators/validate.ts';
 import { parseDuration } from '../time.ts';
 import { compileTransforms, describeTransformProblem } from '../transforms/compile.ts';
 import { timeZoneProblem } from './exclusion-windows.ts';
@@ -65,6 +66,7 @@ export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
     checkTransforms(spec),
     rejectAll('InvalidSpec', hookProblems(spec)),
     rejectAll('InvalidSpec', veleroProblems(spec)),
+    rejectAll('InvalidSpec', replicatorProblems(spec)),
   ].filter((rejection) => rejection !== undefined);
 }
 

@@ -2,6 +2,7 @@
  * Collects all source objects that belong to a scenario: the selected objects in its namespaces, their transitive
  * dependencies, and the RBAC bindings that grant them permissions. Used by both capture and verification.
  */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
@@ -19,6 +20,7 @@ import {
 import type { Inclusion, LeftOut, Reference } from '../../domain/graph/types.ts';
 import { unknownNameWarnings } from '../../domain/graph/unknown-names.ts';
 import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
+import { replicatedMatcher } from '../../domain/replicators/subjects.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { SizeBudget } from '../../memory/size-limits.ts';
 import { directReader } from '../source/direct-reader.ts';
@@ -103,6 +105,7 @@ export async function collectFrom(
     [...listed.objects.values()].map(({ object }) => object),
     resources,
     kinds.lookup,
+    replicatedMatcher(spec),
   );
   const chosen = new Map(selection.included.flatMap((object) => entryOf(listed, object)));
   const {

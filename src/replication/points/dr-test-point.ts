@@ -162,9 +162,11 @@ const addressesIn = (
   );
 
 const servicesIn = ({ manifest }: OpenPoint, namesOf: NamesOf) =>
-  manifest.objects.flatMap(({ key }) => {
-    const { group, kind, namespace, name } = parseRefKey(key) ?? {};
-    return group === '' && kind === 'Service' && namespace !== undefined && name !== undefined
-      ? namesOf(namespace).map((alias) => ({ namespace: alias, name }))
-      : [];
-  });
+  [...manifest.objects, ...manifest.leftOut.filter(({ reason }) => reason === 'Replicated')].flatMap(
+    ({ key }) => {
+      const { group, kind, namespace, name } = parseRefKey(key) ?? {};
+      return group === '' && kind === 'Service' && namespace !== undefined && name !== undefined
+        ? namesOf(namespace).map((alias) => ({ namespace: alias, name }))
+        : [];
+    },
+  );

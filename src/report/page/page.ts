@@ -103,9 +103,17 @@ function results({
 const card = (name: string, value: string, objective: ReportObjective | undefined): Markup =>
   html`<li>${name}<strong>${value}</strong>${objective && against(objective)}</li>`;
 
-function checks({ checks: all, claims, objectives: { rpo } }: ExecutionRecord): Markup | undefined {
+function checks({
+  checks: all,
+  claims,
+  replicators = [],
+  objectives: { rpo },
+}: ExecutionRecord): Markup | undefined {
   const rows = [
     ...all.map(({ name, result, message }) => [name, result, message] as const),
+    ...replicators.map(
+      ({ name, method, lost }) => [`Replicator ${name}`, method, `data loss: ${lost}`] as const,
+    ),
     ...claims.map(({ claim, state, message, lost }) => {
       const objective = rpo === undefined ? '' : `, the objective was ${rpo.target}`;
       const age = lost === undefined ? '' : `; data loss: ${lost}${objective}`;

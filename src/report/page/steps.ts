@@ -13,6 +13,11 @@ const STEP_LABELS: Readonly<Record<string, string>> = {
   Capture: 'Capture the final recovery point',
   Clear: 'Remove leftover objects',
   Open: 'Unfence the target region',
+  PrepareDemotion: 'Prepare the demotion of',
+  Demote: 'Demote',
+  Promote: 'Promote',
+  Revert: 'Roll back the promotion of',
+  Clone: 'Test the replica of',
   Withdraw: 'Roll back: fence the target region',
   Reopen: 'Roll back: unfence the original region',
 };

@@ -35,7 +35,8 @@ export async function documentedExamples(): Promise<readonly Example[]> {
 export async function exampleFiles(): Promise<readonly Example[]> {
   const files = (await filesIn('examples', '.yaml')).filter((file) => !/\/(flux|argo-cd)\//.test(file));
   const examples = await Promise.all(files.map(async (file) => parseExamples(file, await read(file))));
-  return examples.flat();
+  // The replicator example has no resource of Antipode. test/kind applies it.
+  return examples.flat().filter(({ where }) => !where.includes('/replicators/'));
 }
 
 const read = (file: string): Promise<string> => readFile(path.join(ROOT, file), 'utf8');

@@ -2,6 +2,7 @@
  * Sets up a scenario with a verified recovery point on the lab's real clusters, with the operator's own components.
  * The test replaces only the loop that calls the reconciler, so it can kill the reconciler at any point.
  */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,6 +28,7 @@ import { seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { Key, Reconcile } from '../../../src/kube/reconciler.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
+import { NO_REPLICATOR_SERVICES } from '../../support/replicators.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { applyCrds } from '../api/kubectl.ts';
 import { connect, quiet } from '../connect.ts';
@@ -139,6 +141,7 @@ export async function setUp(
     engine: () => engine,
     store: () => directoryStore(store),
     storePlace: () => ({ filesystem: { path: store } }),
+    replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),

@@ -2,6 +2,7 @@
  * Runs the execution reconciler as a process that is killed after each new write to a cluster or the store, before it
  * receives the response. The next process starts with no state except what was written.
  */
+
 import { arrayAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { systemClock as clock } from '../../../src/clock.ts';
@@ -19,6 +20,7 @@ import { KubeError } from '../../../src/kube/errors.ts';
 import type { Key } from '../../../src/kube/reconciler.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import type { Store } from '../../../src/store/store.ts';
+import { NO_REPLICATOR_SERVICES } from '../../support/replicators.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { quiet } from '../connect.ts';
 
@@ -145,6 +147,7 @@ function depsOf(
     engine: () => engine,
     store: () => store,
     storePlace: () => ({ filesystem: { path: world.storeDir } }),
+    replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),

@@ -15,6 +15,7 @@ import type { Store } from '../../../src/store/store.ts';
 import { manifestOf } from '../execution/manifest.ts';
 import { partialEngine } from '../partial-engine.ts';
 import { partialCluster } from '../region.ts';
+import { NO_REPLICATOR_SERVICES } from '../replicators.ts';
 import { silent } from '../silent-log.ts';
 
 export const scenarioSpec = drScenarioSpec.parse({
@@ -138,6 +139,7 @@ export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => (
   storePlace: ({ replication: { store } }) =>
     store.s3 === undefined ? { filesystem: store.filesystem ?? { path: '/points' } } : { s3: store.s3 },
   store: () => EMPTY_STORE,
+  replicatorServices: NO_REPLICATOR_SERVICES,
   announcer: { announce: unexpected },
   authority: { ask: unexpected, claims: unexpected },
   resolveHost: unexpected,

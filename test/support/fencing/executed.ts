@@ -21,7 +21,10 @@ export const journalOf = (
 
 /** Builds the journal of a planned move with two DNS records, in which step `id` is the last to have started. */
 export function journalAt(id: string, state: Partial<StepStatus>): readonly StepStatus[] {
-  const steps = journalOf((['Close', 'Capture', 'Open'] as const).map(pendingStep), ['dns/a', 'dns/b']);
+  const steps = journalOf(
+    (['Close', 'Capture', 'Open'] as const).map((kind) => pendingStep(kind)),
+    ['dns/a', 'dns/b'],
+  );
   const at = steps.findIndex((step) => step.id === id);
   return steps.map((step, index) =>
     index > at ? step : { ...step, phase: 'Succeeded', startedAt: STARTED_AT, ...(index === at && state) },

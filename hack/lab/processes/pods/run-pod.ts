@@ -68,7 +68,7 @@ async function runContainer(
   if (isolated === undefined) return NOT_STARTED;
   let component: Component;
   try {
-    const container = await withImage(place.container);
+    const container = await withImage(place.container, place.pod.metadata.name);
     const command = commandOf(container);
     component = launch(
       host,

@@ -47,6 +47,9 @@ export const drExecutionReasons = {
     'The automatic failover is queued because of the hourly limit. The message gives its position.',
   WaitsForApproval: 'The execution is waiting for approval. The message gives the command.',
   Cancelled: 'The execution was cancelled. The message lists what was left in place.',
+  ReplicaNotReady: 'A Switchover or Failback needs every replicator to be replicating.',
+  ReplicaNewerThanPoint:
+    'The Failover names an older recovery point, but replicators can promote only their newest data.',
   ReadingRecoveryPoint: 'The recovery point is being downloaded.',
   OtherTestsRunning: 'The scheduled DR test is queued behind other tests.',
   StoreUnavailable: 'The recovery point cannot be read at the moment. Antipode keeps retrying.',

@@ -24,6 +24,17 @@ export const drScenarioReasons = {
     'The newest verified recovery point has a timestamp in the future, so its age is unknown until the next capture.',
   NoRecoveryPoint: 'There is no verified recovery point yet whose data the recovery region can use.',
   FailedOver: 'The application runs in the recovery region and is not protected there yet.',
+  ReplicatorLagging: "A replicator's lag is unknown or exceeds the RPO. The message names it.",
+  // ReplicatorsReady
+  ReplicatorsCurrent: 'Every replicator has a replica and a measured lag.',
+  ReplicatorInitializing: 'A replica is being created or rebuilt, so it cannot be promoted yet.',
+  ReplicatorStalled:
+    'A replicator has stopped, does not respond or gives invalid responses. The message names it.',
+  NoHistory: 'A database has neither a WAL archive nor snapshots, so its replica cannot undo a mistake.',
+  ReplicaOutdated: "A change to a database's settings or credentials could not be applied to its replica.",
+  DeletionsHeld: 'More objects were deleted from a bucket than maxDeletions allows, so its copy keeps them.',
+  RetrievalTooSlow:
+    'The copy of a bucket has archived objects, and retrieving them takes longer than the RTO.',
   // Proven
   ProofSucceeded: 'The last DR test passed.',
   ProofFailed: 'The last DR test failed. The message gives the cause.',

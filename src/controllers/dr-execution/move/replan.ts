@@ -10,6 +10,8 @@ import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
 import { membersOf } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { emptyVolumes, isDataRequested } from '../../../domain/protection/data-at-risk.ts';
+import { afterReplicators } from '../../../domain/replicators/steps.ts';
+import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import type { ActWorld } from '../gather.ts';
@@ -38,10 +40,18 @@ export function replan(
   const needs = dnsDependenciesOf(acceptedSpec.dns.records, wanted, 'AfterReady');
   const planned = planSteps({ name: `recovery point ${name}`, units, edges }, [], needs);
   if (planned.kind === 'unplannable') return { kind: 'failed', message: planned.message };
-  const restores = planned.steps.filter(({ kind }) => kind === 'Restore');
+  const names = new Set(plan.replicators?.map((replicator) => replicator.name));
+  if (replicatorsOf(acceptedSpec).some((replicator) => !names.has(replicator.name)))
+    return {
+      kind: 'failed',
+      message: 'a replicator was added during the move: try again once it is replicating',
+    };
+  const restores = afterReplicators(planned.steps, acceptedSpec, wanted, { isPlanned: true }).filter(
+    ({ kind }) => kind === 'Restore',
+  );
   const others = steps.filter(({ kind }) => kind !== 'Restore');
-  // A rollback needs two more steps.
-  if (others.length + restores.length + 2 > MAX_STEPS)
+  // A rollback needs two more steps, and one for each replicator.
+  if (others.length + restores.length + 2 + names.size > MAX_STEPS)
     return {
       kind: 'failed',
       message: `a planned move is limited to ${MAX_STEPS} steps: split the scenario into several`,

@@ -8,6 +8,7 @@ import { resume, suspend } from './deployers.ts';
 import { dns } from './dns.ts';
 import { close, open, reopen, withdraw } from './fencing.ts';
 import { prepare } from './prepare.ts';
+import { clone, demote, prepareDemotion, promote, revert } from './replicators.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';
 import type { StepActions } from './step.ts';
@@ -22,6 +23,11 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Open: open,
   Withdraw: withdraw,
   Reopen: reopen,
+  PrepareDemotion: prepareDemotion,
+  Demote: demote,
+  Promote: promote,
+  Revert: revert,
+  Clone: clone,
   Restore: restore,
   DNS: dns,
   Check: check,

@@ -32,6 +32,7 @@ export function failoverFacts(
     points: inputs.points.offered,
     atRisk: summarizePvcData(inputs.parsed.status, spec).atRisk,
     vanished: unconfirmedDeletion(inputs.parsed.status),
+    replicators: inputs.parsed.status.replicators,
     moved: lastEndedMove(inputs.executions, inputs.object.metadata.uid),
     rights: accessContextOf(inputs),
     unfinished: unfinishedOf(inputs.executions, inputs.object.metadata.uid, spec.recovery.region),

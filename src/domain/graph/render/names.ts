@@ -65,6 +65,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ExcludedByUser: 'excluded by spec.resources',
   NotChosen: 'not selected by spec.resources and not a dependency',
   NotReadable: "not readable by the operator's ServiceAccount",
+  Replicated: 'maintained by a replicator',
   CopiedSeparately: 'volume data, replicated separately',
   Bookkeeping: 'internal to Antipode',
 };

@@ -5,6 +5,7 @@ import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { moverPod, type PodRequest, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import {
+  type BucketTask,
   failure,
   type MoverResult,
   type MoverTask,
@@ -56,7 +57,7 @@ async function letBind({ mover, region }: MoverAccess, name: string, signal: Abo
   }
 }
 
-/** The Pod is created first and owns its Secret, so that no credentials are ever left behind. @throws KubeError */
+/** @throws KubeError */
 export async function startPod(access: MoverAccess, job: MoverJob, signal: AbortSignal): Promise<KubeObject> {
   for (const claim of [job.pod.volume?.claim, job.pod.seed])
     if (claim !== undefined) await letBind(access, claim, signal);
@@ -67,7 +68,7 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     access.settings,
     uniqueName(access.mover, job.pod.name),
   );
-  const pod = await access.region.create(manifest, signal);
+
   const task: MoverTask = {
     version: 1,
     connection,
@@ -76,6 +77,17 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     bytesPerSecond: job.bytesPerSecond,
     memoryBytes: parseQuantity(access.settings.memory),
   };
+  return createPod(manifest, task, access.region, signal);
+}
+
+/** The Pod is created first and owns its Secret, so that no credentials are ever left behind. @throws KubeError */
+export async function createPod(
+  manifest: KubeObject,
+  task: MoverTask | BucketTask,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  const pod = await region.create(manifest, signal);
   const { name, uid = '' } = pod.metadata;
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid }];
   const secret = {
@@ -85,7 +97,7 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     immutable: true,
     stringData: { [TASK_FILE]: JSON.stringify(task) },
   };
-  await createIfAbsent(secret, access.region, signal);
+  await createIfAbsent(secret, region, signal);
   return pod;
 }
 

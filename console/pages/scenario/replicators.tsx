@@ -1,0 +1,53 @@
+/** The replicators of a scenario, with their lag. */
+import type { ReplicatorStatus } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
+import { describeLag } from '../../../src/domain/replicators/lag.ts';
+import type { Instant } from '../../../src/domain/time.ts';
+import { formatMessage } from '../../parts/names.ts';
+import { CollapsibleSection } from '../../parts/section.tsx';
+import { State } from '../../parts/state.tsx';
+import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+
+const isHealthy = ({ state, warning }: ReplicatorStatus): boolean =>
+  state === 'Replicating' && warning === undefined;
+
+export const Replicators = ({
+  replicators,
+  now,
+}: {
+  replicators: readonly ReplicatorStatus[];
+  now: Instant;
+}) =>
+  replicators.length === 0 ? null : (
+    <CollapsibleSection
+      summary={replicators.map((status) => `${status.name}: lag ${describeLag(status, now)}`).join(', ')}
+      needsAttention={!replicators.every(isHealthy)}
+      id="replicators"
+      title="Replicators"
+    >
+      <Table
+        label="Replicators and their lag"
+        class="compact"
+        head={['Replicator', 'State', 'Lag', 'Details']}
+      >
+        <Body>
+          {replicators.map((status) => (
+            <Row key={status.name}>
+              <RowName>
+                <b>{status.name}</b> <span class="quiet">{status.method}</span>
+              </RowName>
+              <Cell label="State">
+                <State mark={isHealthy(status) ? 'ok' : status.state === 'Initializing' ? 'wait' : 'warn'}>
+                  {status.state}
+                </State>
+              </Cell>
+              <Cell label="Lag">{describeLag(status, now)}</Cell>
+              <Cell class="wide">
+                <bdi>{formatMessage(status.warning?.message ?? status.message)}</bdi>
+                {status.history !== undefined && <div class="quiet">History: {status.history}</div>}
+              </Cell>
+            </Row>
+          ))}
+        </Body>
+      </Table>
+    </CollapsibleSection>
+  );

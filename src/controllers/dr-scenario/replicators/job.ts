@@ -1,0 +1,103 @@
+/** Runs each replicator as its own background job, so that one that hangs delays no other. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import { nextReplicatorStatus } from '../../../domain/replicators/status.ts';
+import { replicatorMethodOf, replicatorsOf } from '../../../domain/replicators/subjects.ts';
+import { between, type Millis, millis, seconds, type Tick, toRfc3339 } from '../../../domain/time.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { after, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
+import {
+  type Observed,
+  type Replicator,
+  type ReplicatorDeps,
+  stalled,
+} from '../../../replicators/replicator.ts';
+import { openReplicator } from '../../../replicators/replicators.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { explainFailure } from '../explain-failure.ts';
+import type { ReplicatorRequest } from './request.ts';
+
+export interface ReplicatorJobs {
+  /** Runs these replicators of the scenario and stops its others. @returns what each has last observed */
+  start(key: Key, requests: readonly ReplicatorRequest[]): readonly ReplicatorStatus[];
+  cancel(key: Key): void;
+  readonly reconcile: Reconcile;
+}
+
+interface Run {
+  readonly request: ReplicatorRequest;
+  readonly replicator: Replicator;
+  readonly status: ReplicatorStatus;
+  readonly endedAt: Tick;
+  readonly again: Millis;
+}
+
+const DEFAULT_INTERVAL = seconds(2);
+const CALL_DEADLINE = seconds(30);
+/** No name contains it. */
+const SEPARATOR = ':';
+
+export function createReplicatorJobs(deps: ReplicatorDeps & JobQueues): ReplicatorJobs {
+  const { clock } = deps;
+  const remaining = ({ endedAt, again }: Run): Millis => millis(again - between(endedAt, clock.tick()));
+  const jobs = createBackgroundJobs<ReplicatorRequest, Run>({
+    queue: deps.queue,
+    callers: { add: (key) => deps.callers.add(key.slice(0, key.lastIndexOf(SEPARATOR))) },
+    work: async (request, before, signal) => {
+      const same = isDeepStrictEqual(before?.request, request) ? before : undefined;
+      return same !== undefined && remaining(same) > 0 ? same : run(request, same, deps, signal);
+    },
+    // The lag changes with every run, and is published with the scenario's next reconcile.
+    isNews: (before, result) => summaryOf(before) !== summaryOf(result),
+    next: (result) => after(millis(Math.max(1, result === undefined ? DEFAULT_INTERVAL : remaining(result)))),
+  });
+  const running = new Map<string, readonly string[]>();
+  const start: ReplicatorJobs['start'] = (key, requests) => {
+    const keyOf = (name: string): Key => ({ ...key, name: `${key.name}${SEPARATOR}${name}` });
+    const names = requests.map(({ name }) => name);
+    for (const name of running.get(keyText(key)) ?? []) if (!names.includes(name)) jobs.cancel(keyOf(name));
+    if (names.length === 0) running.delete(keyText(key));
+    else running.set(keyText(key), names);
+    return requests.flatMap((request) => jobs.start(keyOf(request.name), request)?.status ?? []);
+  };
+  return { start, cancel: (key) => void start(key, []), reconcile: jobs.reconcile };
+}
+
+const summaryOf = (result: Run | undefined): string =>
+  JSON.stringify([
+    result?.status.state,
+    result?.status.warning?.reason,
+    result?.status.safeAsOf === undefined,
+  ]);
+
+async function run(
+  request: ReplicatorRequest,
+  before: Run | undefined,
+  deps: ReplicatorDeps,
+  signal: AbortSignal,
+): Promise<Run | undefined> {
+  const { clock } = deps;
+  const { name, spec, standby } = request;
+  const settings = replicatorsOf(spec).find((each) => each.name === name);
+  const replicator = before?.replicator ?? openReplicator(request, deps);
+  if (settings === undefined || replicator === undefined) return undefined;
+  const {
+    safeAsOf,
+    again = DEFAULT_INTERVAL,
+    ...observed
+  } = await withinDeadline(clock, CALL_DEADLINE, signal, (bounded) =>
+    replicator.replicate(standby, bounded),
+  ).catch((error: unknown): Observed => {
+    signal.throwIfAborted();
+    return stalled(error instanceof DeadlineExceededError ? error.message : explainFailure(error));
+  });
+  const status = nextReplicatorStatus(before?.status, {
+    name,
+    method: replicatorMethodOf(settings),
+    primary: spec.source.region,
+    ...observed,
+    ...(safeAsOf !== undefined && { safeAsOf: toRfc3339(safeAsOf) }),
+    observedAt: toRfc3339(clock.now()),
+  });
+  return { request, replicator, status, endedAt: clock.tick(), again };
+}

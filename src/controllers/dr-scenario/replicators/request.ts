@@ -1,0 +1,53 @@
+/** Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region. Pure. */
+import { hasBegun } from '../../../domain/execution/rollback.ts';
+import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
+import type { Standby, Subject } from '../../../replicators/replicator.ts';
+import type { Decision } from '../decide.ts';
+import { isMoving } from '../fencing/request.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+
+export interface ReplicatorRequest extends Subject {
+  readonly standby: Standby;
+}
+
+/** Why replicators are not running. A failed source is no reason, because databases and buckets may outlive it. */
+export function whyReplicatorsPause(
+  inputs: ScenarioInputs,
+  { capture, activeRegion, effectiveSpec }: Decision,
+): string | undefined {
+  if (isMoving(inputs)) return 'an execution is moving the application';
+  if (activeRegion !== effectiveSpec?.source.region)
+    return 'replication has not been reversed since the failover';
+  const isHeld =
+    capture.kind === 'held' && (capture.reason === 'Suspended' || capture.reason === 'AccessDenied');
+  return isHeld ? capture.message : undefined;
+}
+
+export function replicatorRequestsOf(
+  inputs: ScenarioInputs,
+  decision: Decision,
+): readonly ReplicatorRequest[] {
+  const { effectiveSpec: spec } = decision;
+  if (spec === undefined || whyReplicatorsPause(inputs, decision) !== undefined) return [];
+  const epoch = inputs.parsed.status.placement?.epoch ?? 0;
+  const common = {
+    scenario: identityOf(inputs),
+    spec,
+    epoch,
+    standby: standbyOf(inputs, spec.recovery.region, epoch),
+  };
+  return replicatorsOf(spec).map(({ name }) => ({ ...common, name }));
+}
+
+function standbyOf({ parsed, executions, object }: ScenarioInputs, region: string, epoch: number): Standby {
+  const { placement, attemptedPlacement, gates = [] } = parsed.status;
+  const wasPromoted = executions.some(
+    ({ status: { plan, steps = [] } }) =>
+      plan?.scenarioUid === object.metadata.uid &&
+      (plan?.move?.epoch ?? 0) > epoch &&
+      hasBegun(steps, 'Promote'),
+  );
+  if (wasPromoted || attemptedPlacement !== undefined) return 'InDoubt';
+  if (placement?.left?.region !== region) return 'Unused';
+  return gates.some((gate) => gate.region === region && gate.state === 'Closed') ? 'Fenced' : 'InDoubt';
+}

@@ -1,0 +1,45 @@
+/**
+ * Measures the lag of a PostgreSQL replica on the operator's clock. The primary's WAL position is sampled, and the data
+ * is safe as of the newest sample that the replica has received. That is also right for an idle database. Pure.
+ */
+import { z } from 'zod';
+import type { Instant } from '../time.ts';
+
+/** The response of an instance manager to `/pg/status`. */
+export const instanceStatus = z.object({
+  isPrimary: z.boolean(),
+  systemID: z.string(),
+  currentLsn: z.string().optional(),
+  receivedLsn: z.string().optional(),
+  isWalReceiverActive: z.boolean().optional(),
+});
+export type InstanceStatus = z.infer<typeof instanceStatus>;
+
+export function parseLsn(text: string | undefined): bigint | undefined {
+  const [, high, low] = /^([0-9A-F]{1,8})\/([0-9A-F]{1,8})$/i.exec(text ?? '') ?? [];
+  return high === undefined || low === undefined
+    ? undefined
+    : (BigInt(`0x${high}`) << 32n) + BigInt(`0x${low}`);
+}
+
+export interface Sample {
+  /** No later than when the position was read. */
+  readonly at: Instant;
+  readonly lsn: bigint;
+}
+
+/** Dropping samples can only make the lag look larger. */
+const MAX_SAMPLES = 1000;
+
+/** @param samples oldest first. @returns the samples to keep, and undefined as `safeAsOf` if none has been reached */
+export function measureLag(
+  samples: readonly Sample[],
+  received: bigint,
+): { readonly safeAsOf: Instant | undefined; readonly pending: readonly Sample[] } {
+  const reached = samples.findLastIndex(({ lsn }) => lsn <= received);
+  const pending = samples.slice(reached + 1);
+  return {
+    safeAsOf: samples[reached]?.at,
+    pending: pending.length > MAX_SAMPLES ? pending.filter((_, index) => index % 2 === 0) : pending,
+  };
+}

@@ -1,0 +1,27 @@
+/** The admission rules that concern replicators. Pure. */
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { replicatorStatuses } from './status.ts';
+
+/** @returns why a planned move could not hand over every replicator, or undefined if it can */
+export function describeUnreadyReplica(
+  spec: DRScenarioSpec,
+  statuses: readonly ReplicatorStatus[] | undefined,
+): string | undefined {
+  const unready = replicatorStatuses(spec, statuses).find(({ state }) => state !== 'Replicating');
+  return unready && `replicator ${unready.name} is ${unready.state}: ${unready.message}`;
+}
+
+/** Whoever names an older point wants to go back in time, which a promotion does not do. Undefined without replicators. */
+export function describeOlderPoint(
+  point: string,
+  spec: DRScenarioSpec,
+  statuses: readonly ReplicatorStatus[] | undefined,
+): string | undefined {
+  const names = replicatorStatuses(spec, statuses).map(
+    ({ name, history }) => `${name} (history: ${history ?? 'none'})`,
+  );
+  return names.length === 0
+    ? undefined
+    : `${point} is not the newest recovery point, but these replicators would be promoted with their newest data, including recent mistakes: ${names.join(', ')}. To accept that, use --skip-preflight (spec.skipPreflight)`;
+}

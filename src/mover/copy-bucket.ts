@@ -1,0 +1,127 @@
+/**
+ * Copies a bucket with rclone. Deletions are a separate step: `rclone sync --max-delete` would delete up to its limit
+ * in every pass, and `--backup-dir` removes an object before its new version has arrived.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createReadStream, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { rootCertificates } from 'node:tls';
+import {
+  type BucketTask,
+  EPOCH_KEY,
+  failure,
+  type MoverResult,
+  REPLICATOR_FOLDER,
+  type RemoteBucket,
+} from '../domain/mover/task.ts';
+import { toRfc3339 } from '../domain/time.ts';
+import type { MoverContext } from './restic.ts';
+
+interface RcloneRun {
+  readonly isOk: boolean;
+  /** The ends of both streams. */
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+const OUTPUT_LIMIT = 500;
+
+export async function copyBucket(
+  task: BucketTask,
+  scratch: string,
+  context: MoverContext,
+): Promise<MoverResult> {
+  const rclone = createRclone(task, scratch, context);
+  const [from, to] = [`from:${task.from.path}`, `to:${task.to.path}`];
+  const marker = await rclone('cat', `${to}/${EPOCH_KEY}`);
+  if (!marker.isOk) return failure('RcloneFailed', marker.stderr);
+  if (Number(marker.stdout) > task.epoch) return failure('BucketPromoted', `epoch ${marker.stdout}`);
+  const extraFile = join(scratch, 'extra');
+  const copied = await rclone(
+    'copy',
+    from,
+    to,
+    '--checksum',
+    '--metadata',
+    `--exclude=/${REPLICATOR_FOLDER}/**`,
+    `--missing-on-src=${extraFile}`,
+  );
+  if (!copied.isOk) return failure('RcloneFailed', copied.stderr);
+  let extra = 0;
+  for await (const _ of createInterface({ input: createReadStream(extraFile) })) extra += 1;
+  if (extra === 0 || extra > task.maxDeletions) return { kind: 'BucketCopied', heldDeletions: extra };
+  const trash = `${to}/${REPLICATOR_FOLDER}/deleted/${toRfc3339(context.clock.now()).replaceAll(/[-:]|\.\d+/g, '')}`;
+  const moved = await rclone('move', to, trash, '--no-traverse', `--files-from-raw=${extraFile}`);
+  return moved.isOk ? { kind: 'BucketCopied', heldDeletions: 0 } : failure('RcloneFailed', moved.stderr);
+}
+
+function createRclone(
+  task: BucketTask,
+  scratch: string,
+  { environment, signal }: MoverContext,
+): (...args: string[]) => Promise<RcloneRun> {
+  // rclone refuses to start if this is set.
+  const { AWS_CA_BUNDLE: _, ...inherited } = environment;
+  const env = {
+    ...inherited,
+    HOME: scratch,
+    TMPDIR: scratch,
+    ...remoteOf('FROM', task.from),
+    ...remoteOf('TO', task.to),
+  };
+  // The operator repeats a failed pass. A retry here would list each deletion again.
+  const flags = [
+    '--config=',
+    '--retries=1',
+    '--low-level-retries=3',
+    '--contimeout=10s',
+    '--timeout=1m',
+    '--transfers=16',
+    '--checkers=16',
+    '--log-level=ERROR',
+  ];
+  if (task.bytesPerSecond !== undefined) flags.push(`--bwlimit=${Math.ceil(task.bytesPerSecond)}B`);
+  const authorities = [task.from, task.to].flatMap(({ caCertificate }) => caCertificate ?? []);
+  if (authorities.length > 0) {
+    writeFileSync(join(scratch, 'ca.crt'), [...authorities, ...rootCertificates].join('\n'));
+    flags.push(`--ca-cert=${join(scratch, 'ca.crt')}`);
+  }
+  return async (...args) => {
+    const child = spawn('rclone', [...args, ...flags], { cwd: scratch, env, signal });
+    const output = { stdout: '', stderr: '' };
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream].on('data', (chunk: Buffer) => {
+        output[stream] = `${output[stream]}${chunk.toString()}`.slice(-OUTPUT_LIMIT);
+      });
+    await once(child, 'close');
+    return {
+      isOk: child.exitCode === 0,
+      stdout: output.stdout.trim(),
+      stderr: output.stderr.trim().split('\n').at(-1) ?? '',
+    };
+  };
+}
+
+function remoteOf(
+  name: string,
+  { region, endpoint, isPathStyle, credentials }: RemoteBucket,
+): NodeJS.ProcessEnv {
+  const options = {
+    TYPE: 's3',
+    PROVIDER: endpoint === undefined ? 'AWS' : 'Other',
+    REGION: region,
+    ENDPOINT: endpoint ?? '',
+    FORCE_PATH_STYLE: String(isPathStyle),
+    LIST_VERSION: '2',
+    NO_CHECK_BUCKET: 'true',
+    ENV_AUTH: String(credentials === undefined),
+    ACCESS_KEY_ID: credentials?.accessKeyId ?? '',
+    SECRET_ACCESS_KEY: credentials?.secretAccessKey ?? '',
+    SESSION_TOKEN: credentials?.sessionToken ?? '',
+  };
+  return Object.fromEntries(
+    Object.entries(options).map(([option, value]) => [`RCLONE_CONFIG_${name}_${option}`, value]),
+  );
+}

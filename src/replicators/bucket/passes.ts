@@ -1,0 +1,107 @@
+/** Runs the passes of a bucket copy as mover Pods in the standby region. The Pods are the only record of a pass. */
+import type { KubeObject } from '../../api/object.ts';
+import { distinctName } from '../../api/ownership.ts';
+import type { BucketLocation, BucketSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { moverPod } from '../../domain/mover/pod.ts';
+import { MOVER_NAMESPACE, notEnabledIn } from '../../domain/mover/settings.ts';
+import type { RemoteBucket } from '../../domain/mover/task.ts';
+import { fromRfc3339, type Instant, instant, toRfc3339 } from '../../domain/time.ts';
+import { removeExactly } from '../../fencing/requests.ts';
+import { PODS } from '../../kube/resource-types.ts';
+import { settingsIn } from '../../replication/volumes/mover/access.ts';
+import { MOVER_LABEL } from '../../replication/volumes/mover/marks.ts';
+import { createPod } from '../../replication/volumes/mover/pods.ts';
+import { readSettings } from '../../store/s3-access.ts';
+import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
+
+const PASS_ANNOTATION = 'antipode.dev/pass';
+const STARTED_ANNOTATION = 'antipode.dev/started-at';
+
+/** The pass copies everything that was written before this time. */
+export const startOfPass = ({ metadata }: KubeObject): Instant =>
+  fromRfc3339(metadata.annotations?.[STARTED_ANNOTATION] ?? '') ?? instant(0);
+
+/** All methods throw KubeError and StoreError. */
+export interface Passes {
+  /** Returns the Pod of this kind of pass, and deletes all others. `isAlone` is false until those are gone. */
+  only(
+    kind: 'regular' | 'final' | 'none',
+    signal: AbortSignal,
+  ): Promise<{ readonly pod: KubeObject | undefined; readonly isAlone: boolean }>;
+  /** @returns why it cannot start */
+  start(kind: 'regular' | 'final', signal: AbortSignal): Promise<string | undefined>;
+  remove(pod: KubeObject, signal: AbortSignal): Promise<void>;
+}
+
+export function bucketPasses(
+  settings: BucketSpec,
+  { scenario, spec, name, epoch }: Subject,
+  deps: ReplicatorDeps,
+): Passes {
+  const { secrets, random } = deps.replicatorServices;
+  const region = () => clusterOf(spec.recovery.region, deps);
+  const id = distinctName(`bucket-${name}`, [scenario.namespace, scenario.name, name], 56);
+  const markOf = (kind: string): string =>
+    distinctName(`${kind}-${epoch}`, [JSON.stringify([settings.source, settings.recovery])], 63);
+  const remove = async (pod: KubeObject, signal: AbortSignal): Promise<void> => {
+    deps.assertLeading();
+    await removeExactly(region(), PODS, pod, signal);
+  };
+  const remoteOf = async (
+    location: BucketLocation,
+    side: string,
+    signal: AbortSignal,
+  ): Promise<RemoteBucket> => {
+    const { credentials, authority } = await readSettings(
+      location,
+      secrets,
+      signal,
+      `replicators[${name}].bucket.${side}.credentialsSecret`,
+    );
+    const { bucket, prefix, endpoint, forcePathStyle: isPathStyle } = location;
+    return {
+      path: prefix === undefined ? bucket : `${bucket}/${prefix}`,
+      region: location.region,
+      endpoint,
+      isPathStyle,
+      credentials,
+      caCertificate: authority,
+    };
+  };
+  return {
+    remove,
+    only: async (kind, signal) => {
+      const { items } = await region().list(
+        PODS,
+        { namespace: MOVER_NAMESPACE, labelSelector: `${MOVER_LABEL}=${id}` },
+        signal,
+      );
+      const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+      const pod = live.find(({ metadata }) => metadata.annotations?.[PASS_ANNOTATION] === markOf(kind));
+      for (const other of live) if (other !== pod) await remove(other, signal);
+      return { pod, isAlone: items.every((item) => item === pod) };
+    },
+    start: async (kind, signal) => {
+      const mover = await settingsIn(region(), signal);
+      if (mover === undefined) return notEnabledIn(spec.recovery.region);
+      const [from, to] = await Promise.all([
+        remoteOf(settings.source, 'source', signal),
+        remoteOf(settings.recovery, 'recovery', signal),
+      ]);
+      const podName = `${id}-${Math.floor(random() * 36 ** 6).toString(36)}`;
+      const marks = {
+        labels: { [MOVER_LABEL]: id },
+        annotations: { [PASS_ANNOTATION]: markOf(kind), [STARTED_ANNOTATION]: toRfc3339(deps.clock.now()) },
+      };
+      const bytesPerSecond = mover.bytesPerSecond && mover.bytesPerSecond / mover.maxPods;
+      deps.assertLeading();
+      await createPod(
+        moverPod({ name: podName, marks }, mover, podName),
+        { version: 1, from, to, epoch, maxDeletions: settings.maxDeletions, bytesPerSecond },
+        region(),
+        signal,
+      );
+      return undefined;
+    },
+  };
+}

@@ -1,0 +1,88 @@
+/**
+ * Retires a former primary, which cannot follow the new one because their timelines have diverged. Its volumes and
+ * Secrets are kept, and its manifest is saved so that it can be created again as a replica.
+ */
+import { fieldsAt, parseJson, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { linkName } from '../../domain/cloudnative-pg/manifests.ts';
+import { keptUntil, retirePvc } from '../../fencing/divergence/kept-volumes.ts';
+import { removeExactly } from '../../fencing/requests.ts';
+import { CONFIG_MAPS, PVCS, SECRETS } from '../../kube/resource-types.ts';
+import type { ReplicatorDeps, Subject } from '../replicator.ts';
+import { CNPG_CLUSTERS, type Site } from './site.ts';
+
+const MANIFEST_KEY = 'cluster.json';
+
+const savedIn = ({ namespace, name }: Site) => ({ namespace, name: linkName(name) });
+
+/** Idempotent. The Cluster is deleted only once all its volumes are retained. @throws KubeError */
+export async function retireCluster(
+  cluster: KubeObject,
+  site: Site,
+  { scenario, spec, name }: Subject,
+  { clock, assertLeading }: ReplicatorDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const api = site.api();
+  const labels = { [REPLICATOR_LABEL]: name };
+  const annotations = Object.fromEntries(
+    Object.entries(cluster.metadata.annotations ?? {}).filter(([key]) => !key.startsWith('cnpg.io/fenced')),
+  );
+  const saved = JSON.stringify({ labels: cluster.metadata.labels, annotations, spec: cluster['spec'] });
+  const configMap = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { ...savedIn(site), labels },
+    data: { [MANIFEST_KEY]: saved },
+  };
+  assertLeading();
+  await api.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
+  const { items: secrets } = await api.list(
+    SECRETS,
+    {
+      namespace: site.namespace,
+      keep: ({ metadata }) =>
+        metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid) === true,
+    },
+    signal,
+  );
+  for (const { metadata } of secrets)
+    await api.mergePatch(SECRETS, metadata, { metadata: { labels, ownerReferences: null } }, signal);
+  const isLive = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp === undefined;
+  for (const pvc of await site.list(PVCS, signal))
+    await retirePvc({ cluster: api, scenario, assertLeading }, pvc, keptUntil(spec, clock.now()), signal);
+  if (!(await site.list(PVCS, signal)).some(isLive)) await removeExactly(api, CNPG_CLUSTERS, cluster, signal);
+}
+
+/** Returns the saved manifest of a retired Cluster. @throws KubeError */
+export async function retiredCluster(site: Site, signal: AbortSignal): Promise<KubeObject | undefined> {
+  const saved = parseJson(
+    textAt(await site.api().get(CONFIG_MAPS, savedIn(site), signal), 'data', MANIFEST_KEY) ?? '',
+  );
+  const spec = fieldsAt(saved, 'spec');
+  const texts = (field: string): Record<string, string> =>
+    Object.fromEntries(
+      Object.entries(fieldsAt(saved, field) ?? {}).map(([key, value]) => [key, String(value)]),
+    );
+  const metadata = {
+    namespace: site.namespace,
+    name: site.name,
+    labels: texts('labels'),
+    annotations: texts('annotations'),
+  };
+  return (
+    spec && {
+      apiVersion: `${CNPG_CLUSTERS.group}/${CNPG_CLUSTERS.version}`,
+      kind: CNPG_CLUSTERS.kind,
+      metadata,
+      spec,
+    }
+  );
+}
+
+/** @throws KubeError */
+export async function forgetRetired(site: Site, signal: AbortSignal): Promise<void> {
+  await site.api().remove(CONFIG_MAPS, savedIn(site), signal);
+}

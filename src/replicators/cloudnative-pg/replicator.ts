@@ -1,0 +1,72 @@
+/** The replicator for a CloudNativePG Cluster. */
+import type { CloudNativePGSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { describePhase } from '../../domain/cloudnative-pg/cluster.ts';
+import { cloneOpening, testClone } from '../../domain/cloudnative-pg/manifests.ts';
+import { drTestIdentity, drTestNamespace } from '../../domain/dr-test/namespace-names.ts';
+import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
+import { namespaceMapper } from '../../domain/namespace-mapping.ts';
+import { namespacedName } from '../../domain/replicators/subjects.ts';
+import { apiServers } from '../../dr-test/isolate.ts';
+import { createIfAbsent } from '../../kube/create-if-absent.ts';
+import {
+  failed,
+  finished,
+  type Progress,
+  type Replicator,
+  type ReplicatorDeps,
+  type Subject,
+  waiting,
+} from '../replicator.ts';
+import { copyCertificates, copyReferences } from './credentials.ts';
+import type { Pair } from './pair.ts';
+import { replication } from './replicate.ts';
+import { demote, prepareDemotion, promote } from './roles.ts';
+import { siteIn } from './site.ts';
+
+export function cloudNativePGReplicator(
+  settings: CloudNativePGSpec,
+  subject: Subject,
+  deps: ReplicatorDeps,
+): Replicator {
+  const { spec } = subject;
+  const key = namespacedName(settings.cluster, spec);
+  const from = siteIn(spec.source.region, key, deps);
+  const to = siteIn(spec.recovery.region, { ...key, namespace: namespaceMapper(spec)(key.namespace) }, deps);
+  const pair = { from, to, settings, subject };
+  return {
+    replicate: replication(pair, deps),
+    prepareDemotion: (signal) => prepareDemotion(pair, signal),
+    demote: ({ isRollback }, signal) => demote(pair, isRollback, deps.clock, signal),
+    promote: (promotion, signal) => promote(pair, promotion, deps.clock, signal),
+    test: (drTestId, signal) => cloneForTest(pair, drTestId, deps, signal),
+  };
+}
+
+/** The clone is removed with the DR test's namespace. @throws KubeError */
+async function cloneForTest(
+  { from, to, subject }: Pair,
+  drTestId: string,
+  deps: ReplicatorDeps,
+  signal: AbortSignal,
+): Promise<Progress> {
+  const namespace = drTestNamespace(drTestId, from.namespace);
+  const site = siteIn(to.region, { namespace, name: to.name }, deps);
+  const clone = await site.read(signal);
+  if (clone !== undefined)
+    return conditionOf(clone, 'Ready')?.status === 'True'
+      ? finished(`${site.title} is a running clone of the replica`)
+      : waiting(`${site.title}: ${describePhase(clone)}`);
+  const replica = await to.read(signal);
+  if (replica === undefined) return failed(`there is no replica: ${to.title} does not exist`);
+  const wanted = testClone(replica, namespace);
+  await createIfAbsent(
+    cloneOpening(replica, namespace, await apiServers(to.api(), signal)),
+    to.api(),
+    signal,
+  );
+  await copyReferences(wanted, to, site, subject, signal, drTestIdentity(drTestId));
+  if (!(await copyCertificates(replica, to, site, subject, signal)))
+    return waiting(`${to.title} has no certificates yet`);
+  await createIfAbsent(wanted, to.api(), signal);
+  return waiting(`cloning ${to.title}`);
+}
