@@ -2,10 +2,12 @@
  * Decides which live objects are never copied, either because the recovery cluster creates them itself or because
  * a copy would do harm: duplicate Pods, a migration that runs twice, a new snapshot of an empty volume.
  */
+
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
 import { FENCE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
+import { isImportHelper, isRevisionInUse } from '../kubevirt/generated-objects.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { VOLSYNC_API } from '../volumes/volsync.ts';
 import { isAccountToken, isGeneratedToken, tokenServiceAccountOf } from './account-token.ts';
@@ -79,7 +81,8 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
   if (object.metadata.deletionTimestamp !== undefined) return 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
-  if (isGenerated(object, kind)) return 'GeneratedByController';
+  if (isRevisionInUse(object, neighbours)) return undefined;
+  if (isGenerated(object, kind) || isImportHelper(object)) return 'GeneratedByController';
   if (isFinished(object)) return 'Completed';
   return VOLUME_KINDS.has(kind) ? 'CopiedSeparately' : undefined;
 }

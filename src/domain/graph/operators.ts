@@ -3,8 +3,10 @@
  * produce, and which they recreate. infer/operators.ts and omitted-objects.ts read the tables, so supporting
  * another operator takes only a new row. Run-once kinds are in operators/run-once.ts.
  */
+import { DATA_VOLUME, VM, VMI } from '../kubevirt/kinds.ts';
 import { dataReferences } from './operators/data.ts';
 import { deliveryReferences } from './operators/delivery.ts';
+import { kubevirtReferences } from './operators/kubevirt.ts';
 import { monitoringReferences } from './operators/monitoring.ts';
 import type { OperatorProduct, OperatorReference } from './operators/reference.ts';
 import { secretReferences } from './operators/secrets.ts';
@@ -53,6 +55,7 @@ export const operatorReferences: readonly OperatorReference[] = [
   ...secretReferences,
   ...monitoringReferences,
   ...dataReferences,
+  ...kubevirtReferences,
   ...ANY_CUSTOM_KIND,
 ];
 
@@ -126,6 +129,10 @@ export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = ne
   ['HorizontalPodAutoscaler.autoscaling', ['ScaledObject.keda.sh']],
   ['StrimziPodSet.core.strimzi.io', ['Kafka.kafka.strimzi.io', 'KafkaConnect.kafka.strimzi.io']],
   ['AnalysisRun.argoproj.io', ['Rollout.argoproj.io', 'Experiment.argoproj.io']],
+  [VMI, [VM, 'VirtualMachineInstanceReplicaSet.kubevirt.io']],
+  ...['Import', 'Upload', 'Clone'].map(
+    (source) => [`Volume${source}Source.cdi.kubevirt.io`, [DATA_VOLUME]] as const,
+  ),
   // Rook records its daemons and their disks in these. If they were restored, it would wait for ones that are
   // gone.
   ...['ConfigMap', 'Deployment.apps', 'Secret', 'Service'].map(

@@ -3,8 +3,11 @@
  * uses this module, so a kind is added only once. Custom kinds need no entry, because their pod templates are
  * recognised by structure.
  */
-import { arrayAt, type Fields, fieldsAt, isFields, numberAt } from '../../api/fields.ts';
+
+import { arrayAt, type Fields, fieldsAt, isFields, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
+import { VM } from '../kubevirt/kinds.ts';
+import { runStrategyOf } from '../kubevirt/run-state.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { type Labels, labelsAt } from './labels.ts';
 
@@ -48,6 +51,7 @@ export function podTemplatesOf(object: KubeObject): readonly PodTemplate[] {
 }
 
 function findTemplates(object: KubeObject): readonly PodTemplate[] {
+  if (kindOf(object) === VM) return launcherTemplates(object);
   const path = TEMPLATE_PATHS.get(kindOf(object));
   if (path === undefined) return isCustom(groupOf(object.apiVersion)) ? embeddedTemplates(object) : [];
   const spec = fieldsAt(object, ...path, 'spec');
@@ -56,12 +60,25 @@ function findTemplates(object: KubeObject): readonly PodTemplate[] {
   return [{ spec, path: SPEC_PATHS.get(kindOf(object)) ?? '', labels }];
 }
 
+/** A VM's launcher Pod has the labels of its template, and two that KubeVirt adds. */
+function launcherTemplates(vm: KubeObject): readonly PodTemplate[] {
+  const spec = fieldsAt(vm, 'spec', 'template', 'spec');
+  if (spec === undefined) return [];
+  const labels = {
+    ...labelsAt(vm, 'spec', 'template', 'metadata', 'labels'),
+    'kubevirt.io': 'virt-launcher',
+    'vm.kubevirt.io/name': textAt(spec, 'hostname') ?? vm.metadata.name,
+  };
+  return [{ spec, path: 'spec.template.spec', labels }];
+}
+
 /**
  * Whether a workload has running pods whenever it is ready. A ready Job's pods have finished, and a CronJob has
  * pods only occasionally.
  */
 export function keepsPodsRunning(object: KubeObject): boolean {
   const kind = kindOf(object);
+  if (kind === VM) return runStrategyOf(object) !== 'Halted';
   return kind !== 'Job.batch' && kind !== 'CronJob.batch' && numberAt(object, 'spec', 'replicas') !== 0;
 }
 

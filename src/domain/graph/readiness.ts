@@ -8,10 +8,13 @@
  *
  * A user's readiness rule that matches the object takes precedence.
  */
+
 import { groupOf, type KubeObject } from '../../api/object.ts';
+import { DATA_VOLUME, VM } from '../kubevirt/kinds.ts';
 import { isAccountToken } from './account-token.ts';
 import { WEBHOOK_KINDS } from './infer/extension.ts';
 import { isCustom, kindOf } from './kinds.ts';
+import { dataVolume, virtualMachine } from './readiness/kubevirt.ts';
 import { daemonSet, deployment, replicaSet, statefulSet } from './readiness/replicas.ts';
 import {
   apiService,
@@ -30,7 +33,7 @@ import { webhooks } from './readiness/webhooks.ts';
 import type { Readiness, ReadinessContext, ReadinessRule } from './types.ts';
 import { readinessByRules } from './user-rules/readiness.ts';
 
-/** The readiness rule for some built-in kinds. docs/reference/readiness.md is generated from these. */
+/** The readiness rule for some well-known kinds. docs/reference/readiness.md is generated from these. */
 export interface KindReadiness {
   /** Kinds with their group, such as `Deployment.apps`. */
   readonly kinds: readonly string[];
@@ -108,6 +111,17 @@ export const kindReadiness: readonly KindReadiness[] = [
     rule: webhooks,
     description:
       'The Service of each webhook has a ready endpoint. Webhooks with `failurePolicy: Ignore` and Services that do not exist are not waited for.',
+  },
+  {
+    kinds: [VM],
+    rule: virtualMachine,
+    description:
+      'It is `Ready` or halted. With `runStrategy: Manual`, it is also ready if it was not running in the source.',
+  },
+  {
+    kinds: [DATA_VOLUME],
+    rule: dataVolume,
+    description: 'It exists; its PVC is waited for instead. A DataVolume in phase `Failed` has failed.',
   },
 ];
 

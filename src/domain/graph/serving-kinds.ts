@@ -2,6 +2,7 @@
  * Lists the kinds that can serve an object without being referenced by it, and the inference rules that link them.
  * A capture lists these kinds even if they were not selected.
  */
+import { VMI } from '../kubevirt/kinds.ts';
 import { WEBHOOK_KINDS } from './infer/extension.ts';
 import { inferenceRules } from './infer/rules.ts';
 import { WORKLOAD_KINDS } from './pod-template.ts';
@@ -52,4 +53,6 @@ export const NAMESPACED_SERVING_KINDS: ReadonlySet<string> = new Set([
   'Service',
   'NetworkPolicy.networking.k8s.io',
   'PersistentVolumeClaim',
+  // An instance is not replicated, but it has the MAC addresses and the run state of its VM.
+  VMI,
 ]);

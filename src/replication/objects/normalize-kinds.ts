@@ -69,7 +69,22 @@ const RULES: Readonly<Record<string, Partial<KindRule>>> = {
       ]),
   },
   'Job.batch': { labels: JOB_LABELS, body: job },
+  'ControllerRevision.apps': { body: (body) => edit(body, ['data'], withSortedKeys) },
 };
+
+/**
+ * The data of a ControllerRevision is immutable and compared byte for byte. Server-side apply sorts its keys, so only
+ * a revision that was created with sorted keys can be applied again. Digests do not depend on the order.
+ */
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  if (!isFields(value)) return value;
+  return Object.fromEntries(
+    Object.keys(value)
+      .toSorted()
+      .map((key) => [key, withSortedKeys(value[key])]),
+  );
+}
 
 /** Old servers write `creationTimestamp: null` into templates. */
 function template(body: Fields, path: readonly string[]): Fields {

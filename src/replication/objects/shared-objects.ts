@@ -49,6 +49,8 @@ const CHECKS: Readonly<Record<string, FitCheck>> = {
   'PriorityClass.scheduling.k8s.io': always,
   'RuntimeClass.node.k8s.io': always,
   'DeviceClass.resource.k8s.io': always,
+  'VirtualMachineClusterInstancetype.instancetype.kubevirt.io': always,
+  'VirtualMachineClusterPreference.instancetype.kubevirt.io': always,
   'CSIDriver.storage.k8s.io': always,
   'APIService.apiregistration.k8s.io': always,
   'FlowSchema.flowcontrol.apiserver.k8s.io': always,

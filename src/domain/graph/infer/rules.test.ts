@@ -223,7 +223,7 @@ describe('the catalogue', () => {
   it('has a test case in these tables for every rule about built-in kinds', () => {
     const operators = new Set(operatorReferences.map(({ rule }) => rule));
     const elsewhere =
-      /^(service-name-in-|named-in-|judged-by-webhook$|state-first$|istio-|argo-sync-wave$|pod-affinity$)/;
+      /^(service-name-in-|named-in-|judged-by-webhook$|state-first$|istio-|kubevirt-|argo-sync-wave$|pod-affinity$)/;
     const covered = new Set(tables.flatMap(({ rows }) => rows.map(({ rule }) => rule)));
 
     const bare = ruleCatalogue.filter(({ name }) => !operators.has(name) && !elsewhere.test(name));

@@ -1,4 +1,5 @@
 /** The registry of inference rules. To add a family of references, create a file in this folder and list it here. */
+
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import { accessRules } from './access.ts';
@@ -6,6 +7,7 @@ import { admissionRule } from './admission.ts';
 import { affinityRule } from './affinity.ts';
 import { extensionRules } from './extension.ts';
 import { istioRules } from './istio.ts';
+import { kubevirtRules } from './kubevirt.ts';
 import { settingRules } from './named-in-settings.ts';
 import { networkRules } from './network.ts';
 import { operatorRules } from './operators.ts';
@@ -32,6 +34,7 @@ export const inferenceRules: readonly Rule[] = [
   ...settingRules,
   ...operatorRules,
   ...istioRules,
+  ...kubevirtRules,
   waveRule,
 ];
 

@@ -4,7 +4,9 @@
  * data that it finds, and otherwise generates new ones. This runs after the other rules, because it needs their
  * edges to know what the operator's workloads use.
  */
+
 import { controllerOf, groupOf, type KubeObject, refKey } from '../../../api/object.ts';
+import { DATA_VOLUME } from '../../kubevirt/kinds.ts';
 import { type Inventory, perInventory } from '../inventory.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import type { ObjectEdge } from '../types.ts';
@@ -26,9 +28,9 @@ const STATE_KINDS: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'Persis
 
 /**
  * The Sealed Secrets controller rejects a Secret that it does not own yet and soon stops retrying. It recreates an
- * identical Secret anyway.
+ * identical Secret anyway. A DataVolume comes before its PVC: see kubevirt.ts.
  */
-const SEALED_SECRET_KIND = 'SealedSecret.bitnami.com';
+const OWNER_FIRST_KINDS: readonly string[] = ['SealedSecret.bitnami.com', DATA_VOLUME];
 
 /** @param inferred the edges of all rules, which show what the operator's workloads use */
 export function stateEdges(inventory: Inventory, inferred: readonly ObjectEdge[]): readonly ObjectEdge[] {
@@ -93,5 +95,5 @@ function controllerKey(object: KubeObject, inventory: Inventory): string | undef
   const { namespace } = object.metadata;
   const namespacedRef = namespace === undefined ? ref : { ...ref, namespace };
   const key = [refKey(namespacedRef), refKey(ref)].find((candidate) => inventory.objects.has(candidate));
-  return key?.startsWith(`${SEALED_SECRET_KIND}/`) ? undefined : key;
+  return OWNER_FIRST_KINDS.some((kind) => key?.startsWith(`${kind}/`)) ? undefined : key;
 }

@@ -36,6 +36,11 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   'core.libopenstorage.org': ['StorageNode'],
   'topolvm.io': ['LogicalVolume'],
   'topolvm.cybozu.com': ['LogicalVolume'],
+  // KubeVirt would repeat these operations. A repeated VirtualMachineRestore would replace the restored disks.
+  'kubevirt.io': ['VirtualMachineInstanceMigration'],
+  'clone.kubevirt.io': ['*'],
+  'export.kubevirt.io': ['*'],
+  'snapshot.kubevirt.io': ['*'],
   // Leases of the coordination library of Akka and Pekko.
   'akka.io': ['Lease'],
   'pekko.apache.org': ['Lease'],
