@@ -158,8 +158,8 @@ velero:
 
 # part=source, part=recovery: for scenarios with replication.hooks.
 hooks:
-  # Grants pods/exec in all namespaces, which gives access to everything those Pods can access. Without it,
-  # hooks fail with a permission error.
+  # Grants pods/exec in all namespaces, which gives access to everything those Pods can access, and allows
+  # freezing KubeVirt guests. Without it, hooks fail with a permission error.
   enabled: false
 
 # part=source, part=recovery: for scenarios with replication.replicators. See docs/configure/replicators.md.

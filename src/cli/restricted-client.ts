@@ -39,5 +39,6 @@ export function restrictedClient(
     mergePatch: (type, key, patch, signal) =>
       type === changeable ? cluster.mergePatch(type, key, patch, signal) : refuse(),
     remove: refuse,
+    putSubresource: refuse,
   };
 }

@@ -85,6 +85,7 @@ export function localObjective({
     remove: unsupported,
     exec: unsupported,
     proxyToService: unsupported,
+    putSubresource: unsupported,
     time: unsupported,
     raw: unsupported,
     informer: unsupported,

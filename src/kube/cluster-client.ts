@@ -1,9 +1,10 @@
 /** Implements the Cluster interface by mapping object operations to API requests, which `transport.ts` sends. */
+
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { type Instant, instant } from '../domain/time.ts';
 import type { ApiRequest } from './api-request.ts';
-import type { ApplyOptions, RemoveOptions, ResourceType } from './cluster.ts';
+import type { ApplyOptions, RemoveOptions, ResourceType, SubresourceRequest } from './cluster.ts';
 import { createDiscovery, type Discovery } from './discovery.ts';
 import { KubeError } from './errors.ts';
 import { exec } from './exec.ts';
@@ -60,6 +61,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     replace: (object, signal) => replace(client, object, signal),
     mergePatch: (type, key, patch, signal) => mergePatch(client, type, key, patch, signal),
     remove: (type, key, signal, how) => remove(client, type, key, how ?? {}, signal),
+    putSubresource: (type, key, request, signal) => putSubresource(client, type, key, request, signal),
     throttledResponses: () => transport.throttledResponses(),
     exec: (pod, request, signal) => exec({ ...options, transport }, pod, request, signal),
     proxyToService: (request, signal) => proxyToService(transport, request, signal),
@@ -187,6 +189,28 @@ function mergePatch(
       ...subject(type, key),
       body: { contentType: 'application/merge-patch+json', text: JSON.stringify(patch) },
       repeat: 'repeatable',
+    },
+    signal,
+  );
+}
+
+async function putSubresource(
+  { transport }: Client,
+  type: ResourceType,
+  key: Key,
+  { subresource, body, timeout }: SubresourceRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  await transport.call(
+    {
+      verb: 'update',
+      method: 'PUT',
+      path: `${objectPath(type, key)}/${subresource}`,
+      ...subject(type, key),
+      accept: '*/*',
+      body: { contentType: 'application/json', text: JSON.stringify(body) },
+      repeat: 'repeatable',
+      ...(timeout === undefined ? {} : { deadline: timeout }),
     },
     signal,
   );

@@ -78,6 +78,13 @@ export interface RemoveOptions {
   readonly propagation?: Propagation;
 }
 
+export interface SubresourceRequest {
+  readonly subresource: string;
+  readonly body: object;
+  /** Default: the client's deadline for a call. */
+  readonly timeout?: Millis;
+}
+
 export interface ExecRequest {
   readonly container: string;
   /** Program and arguments; no shell. */
@@ -148,6 +155,13 @@ export interface Cluster {
   mergePatch(type: ResourceType, key: Key, patch: object, signal: AbortSignal): Promise<KubeObject>;
   /** @returns false if the object does not exist or fails a precondition in `options`. */
   remove(type: ResourceType, key: Key, signal: AbortSignal, options?: RemoveOptions): Promise<boolean>;
+  /** PUTs to a subresource that performs an idempotent action and returns no object. @throws KubeError */
+  putSubresource(
+    type: ResourceType,
+    key: Key,
+    request: SubresourceRequest,
+    signal: AbortSignal,
+  ): Promise<void>;
   /** Counts the 429 and 503 responses so far, including those to calls that succeeded on a retry. */
   throttledResponses(): number;
   /**

@@ -34,6 +34,9 @@ export const CRON_JOBS = namespaced('batch', 'CronJob');
 export const JOBS = namespaced('batch', 'Job');
 export const LEASES = namespaced('coordination.k8s.io', 'Lease');
 export const CRDS = clusterScoped('apiextensions.k8s.io', 'CustomResourceDefinition');
+/** KubeVirt's aggregated API, which serves only subresources such as `start` and `freeze`. */
+export const VM_ACTIONS = namespaced('subresources.kubevirt.io', 'VirtualMachine');
+export const VMI_ACTIONS = namespaced('subresources.kubevirt.io', 'VirtualMachineInstance');
 export const ADMISSION_POLICIES = clusterScoped(
   ADMISSION,
   'ValidatingAdmissionPolicy',

@@ -31,6 +31,7 @@ export function partialCluster(name: string, calls: Partial<Cluster>): Cluster {
     throttledResponses: () => 0,
     exec: unexpected,
     proxyToService: unexpected,
+    putSubresource: unexpected,
     time: unexpected,
     raw: unexpected,
     informer: unexpected,

@@ -28,6 +28,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     verbs: [get, create]
+  # For hooks with freezeGuest.
+  - apiGroups: [subresources.kubevirt.io]
+    resources: [virtualmachineinstances/freeze, virtualmachineinstances/unfreeze]
+    verbs: [update]
   {{- end }}
   {{- if and (or .Values.volumes.snapshots (include "antipode.hasMover" .)) (not $restores) }}
   # Volume snapshots are created, protected from deletion with their namespace (patch), and deleted with their
@@ -78,6 +82,10 @@ rules:
   - apiGroups: {{ concat $groups $custom | uniq | toJson }}
     resources: ["*"]
     verbs: [create, patch]
+  # A KubeVirt VM with runStrategy Manual that was running in the source is started after it is restored.
+  - apiGroups: [subresources.kubevirt.io]
+    resources: [virtualmachines/start]
+    verbs: [update]
   {{- if .Values.bothWays }}
   # The fence is updated by compare-and-swap. Failback replaces PVCs and retains their volumes.
   - apiGroups: [admissionregistration.k8s.io]

@@ -242,8 +242,21 @@ const hook = z.object({
     .array(z.string().max(4096))
     .min(1)
     .max(64)
+    .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Command and arguments, run without a shell.'),
+  freezeGuest: z
+    .object({
+      unfreezeTimeout: durationText('1s')
+        .default('5m')
+        .describe(
+          'KubeVirt unfreezes the guest after this time, even if Antipode does not. The hook fails if the snapshots take longer.',
+        ),
+    })
+    .optional()
+    .describe(
+      'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.',
+    ),
   timeout: durationText('1s').default('30s').describe('Timeout for each Pod.'),
   onFailure: z
     .enum(['Fail', 'Continue'])
@@ -253,7 +266,17 @@ const hook = z.object({
 export type HookSpec = z.infer<typeof hook>;
 
 export const hooks = z
-  .array(hook)
+  .array(
+    hook.meta({
+      'x-kubernetes-validations': [
+        { rule: 'has(self.command) != has(self.freezeGuest)', message: 'set either command or freezeGuest' },
+        {
+          rule: "!has(self.freezeGuest) || self.when == 'BeforeCapture'",
+          message: 'freezeGuest needs when: BeforeCapture; the guest is unfrozen automatically',
+        },
+      ],
+    }),
+  )
   .max(32)
   .default([])
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });

@@ -250,22 +250,29 @@ const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
 
 /** Each problem names the field and the remedy. */
 function hookProblems({ replication, resources }: DRScenarioSpec): readonly string[] {
-  return replication.hooks.flatMap(({ name, namespace, podSelector, timeout }) => {
-    const problems: string[] = [];
-    const addProblem = (field: string, message: string) =>
-      problems.push(`spec.replication.hooks[${name}].${field} ${message}`);
-    // Permission to create a scenario must not grant permission to run commands anywhere in the cluster.
-    if (!resources.namespaces.includes(namespace))
-      addProblem(
-        'namespace',
-        `is ${namespace}, which is not protected: use one of spec.resources.namespaces, by its name in the source region`,
-      );
-    for (const [label, value] of Object.entries(podSelector))
-      if (!LABEL_NAME.test(label) || !LABEL_VALUE.test(value))
-        addProblem('podSelector', `has "${label}: ${value}", which is not a valid label: correct it`);
-    const limit = parseDuration(timeout);
-    if (limit === undefined || limit <= 0)
-      addProblem('timeout', `is "${timeout}": use a positive duration such as 30s`);
-    return problems;
-  });
+  return replication.hooks.flatMap(
+    ({ name, when, namespace, podSelector, command, freezeGuest, timeout }) => {
+      const problems: string[] = [];
+      const addProblem = (field: string, message: string) =>
+        problems.push(`spec.replication.hooks[${name}].${field} ${message}`);
+      // Permission to create a scenario must not grant permission to run commands anywhere in the cluster.
+      if (!resources.namespaces.includes(namespace))
+        addProblem(
+          'namespace',
+          `is ${namespace}, which is not protected: use one of spec.resources.namespaces, by its name in the source region`,
+        );
+      for (const [label, value] of Object.entries(podSelector))
+        if (!LABEL_NAME.test(label) || !LABEL_VALUE.test(value))
+          addProblem('podSelector', `has "${label}: ${value}", which is not a valid label: correct it`);
+      // The CRD has these rules too, but the CLI also reads scenarios from files.
+      if ((command === undefined) === (freezeGuest === undefined))
+        addProblem('command', 'and freezeGuest are both set or both missing: set one of them');
+      if (freezeGuest !== undefined && when !== 'BeforeCapture')
+        addProblem('when', `is ${when}: freezeGuest needs BeforeCapture`);
+      const limit = parseDuration(timeout);
+      if (limit === undefined || limit <= 0)
+        addProblem('timeout', `is "${timeout}": use a positive duration such as 30s`);
+      return problems;
+    },
+  );
 }

@@ -3,12 +3,15 @@
  * system, always run: even if a BeforeCapture hook failed, the copy failed, or the operator is stopping. They are
  * also retried for a while, because an application that stays frozen is down until the next capture.
  */
+
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { expiredFreezes, withUnfreezeHooks } from '../../domain/kubevirt/freeze.ts';
 import { between, type Clock, type Millis, millis, minutes, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
 import { describeError, type Log } from '../../kube/log.ts';
 import {
+  failed,
   type HookOutcome,
   type HookProgress,
   isRetryableOutcome,
@@ -49,13 +52,20 @@ export async function withCaptureHooks<T>(
   if (!hasCaptureHooks(hooks)) return { kind: 'done', value: await work(), warnings: [] };
   let before: readonly HookOutcome[] = [];
   let workResult: WorkResult<T> | undefined;
+  const since = deps.clock.tick();
   try {
     before = await runHooks('BeforeCapture', hooks, source, signal);
     if (failuresIn(before).length === 0) workResult = { kind: 'value', value: await work() };
   } catch (error) {
     workResult = { kind: 'thrown', error };
   }
-  const after = await runAfterCapture({ hooks, source, clock: deps.clock, progress: noProgress() }, signal);
+  const expired =
+    workResult?.kind === 'value' ? expiredFreezes(hooks, between(since, deps.clock.tick())) : [];
+  before = [...before, ...expired.map(({ hook, problem }) => failed(hook, problem, false))];
+  const after = await runAfterCapture(
+    { hooks: withUnfreezeHooks(hooks), source, clock: deps.clock, progress: noProgress() },
+    signal,
+  );
   const failures = [...failuresIn(before), ...failuresIn(after)];
   if (signal.aborted && failures.length > 0)
     deps.log.warn({ cluster: source.name, failures }, 'hooks failed during a cancelled capture');

@@ -3,6 +3,7 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { controllerNamed, VMI } from '../../domain/kubevirt/kinds.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { PODS } from '../../kube/resource-types.ts';
 
@@ -19,12 +20,16 @@ export interface HookExecTarget {
   readonly container: string;
   /** Whether the Pod is being deleted. */
   readonly isTerminating: boolean;
+  /** For a KubeVirt launcher Pod: the name of its VirtualMachineInstance. */
+  readonly instance?: string | undefined;
 }
 
 /** `again`: a matching Pod may appear later. */
 interface NoPods {
   readonly problem: string;
   readonly again: boolean;
+  /** Whether no matching Pod is running. */
+  readonly isIdle?: true;
 }
 
 type HookSelector = Pick<HookSpec, 'namespace' | 'podSelector' | 'when' | 'container'>;
@@ -51,12 +56,14 @@ export async function podsFor(
     return {
       problem: `no Pod in ${where} has the labels ${labelSelector}: correct its podSelector or namespace, or remove the hook`,
       again,
+      isIdle: true,
     };
   const running = items.filter((pod) => isRunning(pod) && (when === 'AfterCapture' || !isTerminating(pod)));
   if (running.length === 0)
     return {
       problem: `none of the ${podsText(items.length)} with the labels ${labelSelector} in ${where} is running (${phasesOf(items)})`,
       again: true,
+      isIdle: true,
     };
   const pods = running.flatMap((pod) => execTargetIn(pod, hook.container) ?? []);
   if (pods.length > 0) return { pods };
@@ -94,5 +101,12 @@ function execTargetIn(pod: KubeObject, requested: string | undefined): HookExecT
   const { namespace = '', name, uid = name } = pod.metadata;
   return container === undefined
     ? undefined
-    : { namespace, name, uid, container, isTerminating: isTerminating(pod) };
+    : {
+        namespace,
+        name,
+        uid,
+        container,
+        isTerminating: isTerminating(pod),
+        instance: controllerNamed(pod, VMI),
+      };
 }

@@ -2,12 +2,14 @@
  * Runs the user's hook commands, around a capture or after a restore, in every matching running Pod and reports the
  * outcome of each hook. The effects of a hook that fails partway are not undone.
  */
+
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstLines } from '../../domain/first-few.ts';
 import { formatDuration, type Millis, millis, parseDuration, seconds } from '../../domain/time.ts';
 import type { Cluster, ExecResult } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
+import { freezeOrUnfreeze } from './freeze-guest.ts';
 import { type HookExecTarget, MAX_LISTED_HOOK_PODS, podsFor, podsText } from './pods.ts';
 
 export type When = HookSpec['when'];
@@ -86,6 +88,8 @@ async function runHook(
   let results: readonly PodResult[];
   try {
     const selection = await podsFor(hook, cluster, signal);
+    if ('problem' in selection && selection.isIdle && hook.freezeGuest !== undefined)
+      return withoutGuests(hook, selection.problem);
     if ('problem' in selection) return failed(hook, selection.problem, selection.again);
     results = await inParallel(selection.pods, CONCURRENCY, async (pod) => {
       const key = `${keyOf(hook)} ${pod.uid}`;
@@ -100,6 +104,12 @@ async function runHook(
   }
   return summarise(hook, results);
 }
+
+/** A stopped VM has nothing to freeze, so it must not fail the capture. The warning reveals a wrong selector. */
+const withoutGuests = ({ name, when }: HookSpec, problem: string): HookOutcome =>
+  when === 'BeforeCapture'
+    ? { kind: 'warning', message: `hook ${name}: no guest was frozen, because ${problem}`, again: false }
+    : { kind: 'succeeded', message: `hook ${name}: no guest is running` };
 
 function summarise(hook: HookSpec, results: readonly PodResult[]): HookOutcome {
   const hasLivePod = results.some(({ isTerminating }) => !isTerminating);
@@ -122,7 +132,7 @@ function timeoutOf({ timeout }: HookSpec, maxCommandTimeout: Millis | undefined)
   return maxCommandTimeout === undefined ? configured : millis(Math.min(configured, maxCommandTimeout));
 }
 
-function failed({ name, onFailure }: HookSpec, problem: string, again: boolean): HookOutcome {
+export function failed({ name, onFailure }: HookSpec, problem: string, again: boolean): HookOutcome {
   const message = `hook ${name}: ${problem}`;
   return { kind: onFailure === 'Continue' ? 'warning' : 'failed', message, again };
 }
@@ -136,12 +146,15 @@ interface PodResult {
 
 async function runIn(
   pod: HookExecTarget,
-  { command }: HookSpec,
+  hook: HookSpec,
   timeout: Millis,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<PodResult> {
   const { namespace, name, container, isTerminating } = pod;
+  const { command } = hook;
+  if (command === undefined)
+    return { ...(await freezeOrUnfreeze(pod, hook, timeout, cluster, signal)), isTerminating };
   try {
     const result = await cluster.exec({ namespace, name }, { container, command, timeout }, signal);
     return { problem: problemOf(pod, result, timeout), again: false, isTerminating };

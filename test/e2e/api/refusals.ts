@@ -17,6 +17,12 @@ const rules = (...list: readonly object[]): Manifest => scenario({ dependencies:
 const readiness = (...list: readonly object[]): Manifest => scenario({ dependencies: { readiness: list } });
 const objectives = (rpo: string, rto: string): Manifest => scenario({ objectives: { rpo, rto } });
 const resources = (fields: object): Manifest => scenario({ resources: { namespaces: ['shop'], ...fields } });
+const hook = (fields: object): Manifest =>
+  scenario({
+    replication: {
+      hooks: [{ name: 'h', when: 'BeforeCapture', namespace: 'shop', podSelector: { app: 'db' }, ...fields }],
+    },
+  });
 const server = (address: string): Manifest => scenario({ dns: { authoritativeServers: [address] } });
 const probes = (...list: readonly object[]): Manifest => region({ probes: list });
 const failure = (fields: object): Manifest => region({ failure: fields });
@@ -59,6 +65,18 @@ export const scenarioRefusals: readonly Refusal[] = [
     }),
     'spec.notify[0]',
     'order AfterNames is only allowed for webhooks',
+  ),
+  refusal(
+    'a hook without an action',
+    hook({}),
+    'spec.replication.hooks[0]',
+    'set either command or freezeGuest',
+  ),
+  refusal(
+    'a guest freeze after the capture',
+    hook({ when: 'AfterCapture', freezeGuest: {} }),
+    'spec.replication.hooks[0]',
+    'freezeGuest needs when: BeforeCapture',
   ),
   refusal(
     'a receiver with a password in its URL',

@@ -262,6 +262,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
         container: 'db',
         command: ['reindex'],
         timeout: '30s',
+        freezeGuest: { unfreezeTimeout: '5m' },
         onFailure: 'Continue',
       },
     ],

@@ -114,8 +114,19 @@ export const sourcePermissions: Permissions = {
 
 /** A source region with hooks enabled. */
 export const hookPermissions: Permissions = {
-  allowed: [...reading, 'get pods/exec shop', 'create pods/exec shop'],
-  denied: ['get pods/proxy shop', 'get nodes/proxy', 'create pods/portforward shop', 'create pods shop'],
+  allowed: [
+    ...reading,
+    'get pods/exec shop',
+    'create pods/exec shop',
+    'update virtualmachineinstances.subresources.kubevirt.io/freeze shop',
+  ],
+  denied: [
+    'get virtualmachineinstances.subresources.kubevirt.io/console shop',
+    'get pods/proxy shop',
+    'get nodes/proxy',
+    'create pods/portforward shop',
+    'create pods shop',
+  ],
 };
 
 /** A source region with the mover. */

@@ -969,6 +969,16 @@ spec:
                             minItems: 1
                             maxItems: 64
                             x-kubernetes-list-type: atomic
+                          freezeGuest:
+                            description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
+                            type: object
+                            properties:
+                              unfreezeTimeout:
+                                description: KubeVirt unfreezes the guest after this time, even if Antipode does not. The hook fails if the snapshots take longer.
+                                type: string
+                                minLength: 2
+                                maxLength: 16
+                                pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                           timeout:
                             description: Timeout for each Pod.
                             type: string
@@ -986,7 +996,6 @@ spec:
                           - when
                           - namespace
                           - podSelector
-                          - command
                       maxItems: 32
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:

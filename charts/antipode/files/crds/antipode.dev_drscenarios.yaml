@@ -1205,6 +1205,11 @@ spec:
                       default: []
                       type: array
                       items:
+                        x-kubernetes-validations:
+                          - rule: has(self.command) != has(self.freezeGuest)
+                            message: set either command or freezeGuest
+                          - rule: '!has(self.freezeGuest) || self.when == ''BeforeCapture'''
+                            message: 'freezeGuest needs when: BeforeCapture; the guest is unfrozen automatically'
                         type: object
                         properties:
                           name:
@@ -1254,6 +1259,21 @@ spec:
                             minItems: 1
                             maxItems: 64
                             x-kubernetes-list-type: atomic
+                          freezeGuest:
+                            description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
+                            type: object
+                            properties:
+                              unfreezeTimeout:
+                                description: KubeVirt unfreezes the guest after this time, even if Antipode does not. The hook fails if the snapshots take longer.
+                                default: 5m
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                    message: must be 1s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
                           timeout:
                             description: Timeout for each Pod.
                             default: 30s
@@ -1277,7 +1297,6 @@ spec:
                           - when
                           - namespace
                           - podSelector
-                          - command
                       maxItems: 32
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
@@ -3634,6 +3653,16 @@ spec:
                                 minItems: 1
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
+                              freezeGuest:
+                                description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
+                                type: object
+                                properties:
+                                  unfreezeTimeout:
+                                    description: KubeVirt unfreezes the guest after this time, even if Antipode does not. The hook fails if the snapshots take longer.
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                               timeout:
                                 description: Timeout for each Pod.
                                 type: string
@@ -3651,7 +3680,6 @@ spec:
                               - when
                               - namespace
                               - podSelector
-                              - command
                           maxItems: 32
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
