@@ -45,6 +45,16 @@ const pointObject = z.object({
       note: z.string(),
     })
     .optional(),
+  /** For a VirtualMachine: the state of its instance that its spec does not determine (domain/kubevirt). */
+  instance: z
+    .object({
+      /** By interface name. */
+      macAddresses: z.record(z.string(), z.string()).optional(),
+      uuid: z.string().optional(),
+      serial: z.string().optional(),
+      running: z.boolean().optional(),
+    })
+    .optional(),
   /** The field managers that wrote it, excluding status writers. Absent in format 1. */
   makers: z.array(z.string()).optional(),
 });

@@ -2,11 +2,15 @@
  * Tracks the readiness baselines of a scenario's objects from one capture to the next (see domain/readiness-baseline),
  * and decides when unchanged objects must be evaluated again.
  */
+
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
+import { kindOf } from '../../domain/graph/kinds.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
+import { type InstanceState, instanceStateOf } from '../../domain/kubevirt/instance-state.ts';
+import { siblingKey, VM, VMI } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest, PointObject } from '../../domain/protection/point.ts';
 import {
   type BaselineCheck,
@@ -26,20 +30,33 @@ export interface ScenarioBaselines {
   readonly isKnown: boolean;
   /** Whether the region was Healthy at the last check. */
   readonly wasHealthy: boolean;
+  /** The instance state of VMs, by refKey. Like a baseline, it outlasts an outage or a fence. */
+  readonly instances: ReadonlyMap<string, InstanceState>;
 }
 
-export const NO_BASELINES: ScenarioBaselines = { objects: new Map(), isKnown: false, wasHealthy: false };
+export const NO_BASELINES: ScenarioBaselines = {
+  objects: new Map(),
+  isKnown: false,
+  wasHealthy: false,
+  instances: new Map(),
+};
 
 /** Loads the baselines from a point. @param region the current source; baselines from another region are ignored */
 export function baselinesFromManifest(
   manifest: PointManifest | undefined,
   region: string,
 ): ScenarioBaselines {
-  if (manifest?.isStandingKnown !== true || manifest.sourceRegion !== region) return NO_BASELINES;
+  if (manifest?.sourceRegion !== region) return NO_BASELINES;
+  const instances = new Map(
+    manifest.objects.flatMap(({ key, instance }) =>
+      instance === undefined ? [] : [[key, instance] as const],
+    ),
+  );
+  if (manifest.isStandingKnown !== true) return { ...NO_BASELINES, instances };
   const objects = manifest.objects.map(({ key, stood, worseSince, shown, ran }) => {
     return [key, { stood, worseSince, shown, ran }] as const;
   });
-  return { objects: new Map(objects), isKnown: true, wasHealthy: false };
+  return { objects: new Map(objects), isKnown: true, wasHealthy: false, instances };
 }
 
 export function updateBaselines(
@@ -55,8 +72,15 @@ export function updateBaselines(
     const baseline = nextBaseline(observed, before.objects.get(key), observation);
     return baseline === undefined ? [] : [[key, baseline] as const];
   });
+  const instances = [...collection.included].flatMap(([key, { object }]) => {
+    if (kindOf(object) !== VM) return [];
+    const instance = collection.listed.get(siblingKey(object, VMI))?.object;
+    const state = instanceStateOf(object, { ...observation, instance, before: before.instances.get(key) });
+    return state === undefined ? [] : [[key, state] as const];
+  });
   return {
     objects: new Map(objects),
+    instances: new Map(instances),
     isKnown: before.isKnown || observation.isHealthy,
     wasHealthy: observation.isHealthy,
   };

@@ -75,6 +75,7 @@ export function draftOf({
     objects: [...included].map(([key, found]) => ({
       ...pointObject(key, found, why.get(key)),
       ...baselineFields(baselines.objects.get(key) ?? { shown: readinessSignalsOf(found.object) }),
+      ...(baselines.instances.has(key) && { instance: baselines.instances.get(key) }),
     })),
     ...(baselines.isKnown ? { isStandingKnown: true } : {}),
     ...leftOutOf(collection),

@@ -81,9 +81,10 @@ function areSameObjects({ objects: now }: Content, { objects: earlier }: Content
   return (
     now.length === earlier.length &&
     now.every((object, index) => {
-      const { key, apiVersion, digest, why, stood, ran, shown = [] } = earlier[index] ?? {};
+      const { key, apiVersion, digest, why, stood, ran, instance, shown = [] } = earlier[index] ?? {};
       const isSameMetadata =
-        JSON.stringify([object.why, object.stood, object.ran]) === JSON.stringify([why, stood, ran]);
+        JSON.stringify([object.why, object.stood, object.ran, object.instance]) ===
+        JSON.stringify([why, stood, ran, instance]);
       const isSame = object.key === key && object.apiVersion === apiVersion && object.digest === digest;
       const isKnown = (object.shown ?? []).every((sign) => shown.includes(sign));
       return isSame && isKnown && isSameMetadata;

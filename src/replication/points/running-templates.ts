@@ -2,12 +2,16 @@
  * A view of a recovery point in which workloads use the Pod template that was actually running in the source. It
  * applies where the captured spec would start a different template or, if paused, none. The stored point is unchanged.
  */
+
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { RunningTemplate } from '../../domain/readiness-baseline/running-template.ts';
 import type { OpenPoint } from '../engine.ts';
+import { withInstanceStates } from './virtual-machines.ts';
 
-export function withRunningTemplates(point: OpenPoint): OpenPoint {
+/** Also gives VMs the identity of the instance that was running. */
+export function withRunningTemplates(stored: OpenPoint): OpenPoint {
+  const point = withInstanceStates(stored);
   const started = new Map(
     point.manifest.objects.flatMap(({ key, ran }) => {
       const object = ran === undefined ? undefined : point.object(key);

@@ -2,6 +2,7 @@
  * Restores one object: looks up the target's object of the same name, decides who owns it, and then writes, accepts or
  * waits.
  */
+
 import type { KubeObject } from '../../api/object.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/account-token.ts';
 import { owningCustomResource } from '../../domain/operator-managed.ts';
@@ -13,6 +14,7 @@ import { decideInTarget } from './decide-in-target.ts';
 import { avoidSecondDefault } from './default-class.ts';
 import { completeNamespace } from './existing-namespace.ts';
 import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
+import { awaitImporter, isOwnedByDataVolume } from './kubevirt.ts';
 import { checkPrunedFields } from './pruned-fields.ts';
 import { awaitOperator } from './wait-for-operators.ts';
 import { complement, create, takeOver, update } from './write.ts';
@@ -74,7 +76,8 @@ async function reconcileObject(
   const { key, captured, type } = desired;
   const { overwrites } = options;
   // An operator may have created the object since the target was listed.
-  const isOperatorManaged = owningCustomResource(captured, point) !== undefined;
+  const isOperatorManaged =
+    owningCustomResource(captured, point) !== undefined || isOwnedByDataVolume(captured);
   if (
     !isOperatorManaged &&
     overwrites === undefined &&
@@ -94,6 +97,8 @@ async function reconcileObject(
   }
   if (existing !== undefined && isLeftover(replay, captured, existing))
     return takeOver(replay, desired, existing, signal);
+  const imported = await awaitImporter(replay, desired, existing, signal);
+  if (imported !== undefined) return imported;
   const decision = await decideInTarget(
     { cluster, point, scenario },
     key,

@@ -2,12 +2,14 @@
  * Restores a point's objects concurrently. object.ts checks ownership and writes each object, objects/object-order.ts
  * orders them, and cluster-limits.ts limits the requests per cluster.
  */
+
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
 import { blockerFromError, type RestoreBlocker } from './blockers.ts';
 import type { RestoreContext } from './context.ts';
+import { startIfManual } from './kubevirt.ts';
 import { OBJECT_REFUSALS, restoreObject } from './object.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
@@ -52,7 +54,8 @@ async function restoreOne(replay: RestoreContext, key: string, signal: AbortSign
   const outcome = await restoreObject(replay, key, captured, signal);
   if (outcome.kind !== 'applied') return outcome;
   replay.operatorTimers?.begin(key);
-  return adoptEarlier(replay, key, outcome, signal);
+  const object = await startIfManual(replay, key, outcome.object, signal);
+  return adoptEarlier(replay, key, { ...outcome, object }, signal);
 }
 
 /** Adds owner references to the objects that had to be restored before this owner. @throws KubeError */

@@ -5,6 +5,8 @@
  */
 
 import type { KubeObject } from '../../../api/object.ts';
+import { kindOf } from '../../../domain/graph/kinds.ts';
+import { DATA_VOLUME } from '../../../domain/kubevirt/kinds.ts';
 import { owningCustomResource } from '../../../domain/operator-managed.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { StoreError } from '../../../store/store.ts';
@@ -55,11 +57,12 @@ export async function restore(
 }
 
 /**
- * Whether the object may need changes before it is created: an operator manages it, or it is marked as a default and
- * the cluster may have another.
+ * Whether the object may need changes before it is created: an operator manages it, it is marked as a default and
+ * the cluster may have another, or it is a DataVolume, which would import its disk again.
  */
 const needsDecision = (object: KubeObject | undefined, point: OpenPoint): boolean =>
-  object !== undefined && (owningCustomResource(object, point) !== undefined || isDefault(object));
+  object !== undefined &&
+  (owningCustomResource(object, point) !== undefined || isDefault(object) || kindOf(object) === DATA_VOLUME);
 
 /** Limits the warnings reported per object. */
 const MAX_WARNINGS_PER_OBJECT = 3;

@@ -2,12 +2,25 @@
  * Builds the PVCs that a restore writes to a region. Each gets the recovery point's data, its own volume, or a new
  * one, and never an unrelated volume that happens to be available.
  */
+
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
+import {
+  asPopulated,
+  asPrePopulated,
+  hasAnnotation,
+  isDataVolumePvc,
+  POPULATED_FOR,
+  PRE_POPULATED,
+} from '../../../domain/kubevirt/disks.ts';
+import { DATA_VOLUME, siblingKey } from '../../../domain/kubevirt/kinds.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
+import { withoutInitAnnotations } from '../../../domain/volumes/init-annotations.ts';
+import { PVCS } from '../../../kube/resource-types.ts';
 import { omit } from '../../objects/editing.ts';
+import { normalize } from '../../objects/normalize.ts';
 import type { OwnerMetadata } from '../kinds.ts';
 import type { PreparedPvc, ProvideContext } from '../methods/method.ts';
 import { methodOf } from '../methods/methods.ts';
@@ -26,7 +39,7 @@ export interface PvcPreparer {
   /**
    * @param object the object to write, of any kind
    * @param existing our existing object that is being updated
-   * @returns undefined if the object is not a PVC. @throws KubeError
+   * @returns undefined if the object is neither a PVC nor a DataVolume. @throws KubeError
    */
   placed(
     key: string,
@@ -44,16 +57,55 @@ export function createPvcPreparer(deps: PvcPreparerDeps): PvcPreparer {
   const volumes = new Map((deps.point.manifest.volumes ?? []).map((volume) => [volume.claim, volume]));
   return {
     placed: async (key, object, existing, signal) => {
+      if (kindOf(object) === DATA_VOLUME) {
+        const volume = volumes.get(siblingKey(object, 'PersistentVolumeClaim'));
+        const hasData = await hasDiskData(deps, volume, object, existing, signal);
+        return { object: hasData ? asPrePopulated(object) : withoutInitAnnotations(object).claim };
+      }
       if (kindOf(object) !== 'PersistentVolumeClaim') return undefined;
       const volume = volumes.get(key);
       const method = methodOf(volume);
       if (volume !== undefined && method !== undefined)
-        return method.provide(volume, object, existing, deps, signal);
+        return method.provide(volume, withData(deps, key, object), existing, deps, signal);
       return existing === undefined
         ? prepareNew(deps, key, volume, object, signal)
-        : prepareExisting(deps, volume, object, existing, signal);
+        : prepareExisting(
+            deps,
+            volume,
+            hasAnnotation(existing, POPULATED_FOR) ? withData(deps, key, object) : object,
+            existing,
+            signal,
+          );
     },
   };
+}
+
+/** Marks a PVC that has its data, if it is the disk of a DataVolume. */
+function withData({ point }: PvcPreparerDeps, key: string, claim: KubeObject): KubeObject {
+  const isDisk = isDataVolumePvc(point.object(key) ?? claim, (owner) => point.object(owner));
+  return isDisk ? asPopulated(claim) : claim;
+}
+
+/** Whether the PVC of a DataVolume has or will get a volume with data. @throws KubeError */
+async function hasDiskData(
+  { point, target, lists, request }: PvcPreparerDeps,
+  volume: PointVolume | undefined,
+  dataVolume: KubeObject,
+  existing: KubeObject | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (methodOf(volume) !== undefined) return true;
+  const live = await target.get(PVCS, dataVolume.metadata, signal);
+  if (live !== undefined) return hasAnnotation(live, POPULATED_FOR) || hasAnnotation(existing, PRE_POPULATED);
+  const captured = point.object(siblingKey(dataVolume, 'PersistentVolumeClaim'));
+  if (captured === undefined) return false;
+  const { placement } = await predictVolumeBinding(
+    { claim: normalize(captured), volume, request },
+    lists,
+    signal,
+  );
+  // This includes a PVC that is blocked by an unrelated volume, which an import would overwrite.
+  return placement.kind !== 'new';
 }
 
 async function prepareNew(
@@ -65,14 +117,15 @@ async function prepareNew(
 ): Promise<PreparedPvc> {
   const { point, target, lists, request } = deps;
   const { placement, volumes } = await predictVolumeBinding({ claim, volume, request }, lists, signal);
+  const filled = withData(deps, key, withoutSource(claim));
   switch (placement.kind) {
     case 'own':
-      return { object: boundTo(withoutSource(claim), placement.volume) };
+      return { object: boundTo(filled, placement.volume) };
     case 'restored':
-      return withRecreatedVolume(deps, volume, withoutSource(claim), volumes);
+      return withRecreatedVolume(deps, volume, filled, volumes);
     case 'waits': {
       const name = volume?.volume?.name ?? textAt(point.object(key), 'spec', 'volumeName');
-      return { object: waitingFor(withoutSource(claim), name) };
+      return { object: waitingFor(filled, name) };
     }
     case 'given-another':
       return blockedByExistingVolume(claim, placement.volume, target);

@@ -1,0 +1,76 @@
+/** The two steps of a restore that need KubeVirt's controllers: importing a disk again, and starting a manual VM. */
+import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
+import { kindOf } from '../../domain/graph/kinds.ts';
+import { hasAnnotation, PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
+import { needsStartRequest } from '../../domain/kubevirt/instance-state.ts';
+import { CDI_GROUP, controllerNamed, DATA_VOLUME, siblingKey, VM } from '../../domain/kubevirt/kinds.ts';
+import { seconds } from '../../domain/time.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { VM_ACTIONS } from '../../kube/resource-types.ts';
+import type { ApplyOutcome } from '../apply-outcome.ts';
+import { methodOf } from '../volumes/methods/methods.ts';
+import type { DesiredObject, RestoreContext } from './context.ts';
+
+/** Counted from the creation of the DataVolume. After that the PVC is created empty, like any other. */
+const IMPORTER_TIMEOUT = seconds(30);
+
+export const isOwnedByDataVolume = (object: KubeObject): boolean =>
+  kindOf(object) === 'PersistentVolumeClaim' && controllerNamed(object, DATA_VOLUME) !== undefined;
+
+/**
+ * Leaves a DataVolume's PVC that has no data to CDI, which only imports into a PVC that it has created.
+ * @returns undefined if the object should be restored normally
+ * @throws KubeError
+ */
+export async function awaitImporter(
+  { target: { cluster }, point, operatorTimers: timers }: RestoreContext,
+  { key, captured }: DesiredObject,
+  existing: KubeObject | undefined,
+  signal: AbortSignal,
+): Promise<ApplyOutcome | undefined> {
+  if (!isOwnedByDataVolume(captured)) return undefined;
+  if (methodOf(point.manifest.volumes?.find(({ claim }) => claim === key)) !== undefined) return undefined;
+  const type = await cluster.typeFor({ group: CDI_GROUP, kind: 'DataVolume' }, signal);
+  const dataVolume = type && (await cluster.get(type, captured.metadata, signal));
+  if (dataVolume === undefined || hasAnnotation(dataVolume, PRE_POPULATED)) return undefined;
+  const owner = siblingKey(captured, DATA_VOLUME);
+  if (existing !== undefined) {
+    const isImported =
+      controllerOf(existing)?.uid === dataVolume.metadata.uid &&
+      existing.metadata.deletionTimestamp === undefined;
+    const note = `has no data in the recovery point, so it is left to CDI, which imports it from the source of ${owner}`;
+    return isImported ? { kind: 'applied', object: existing, note } : undefined;
+  }
+  if (timers === undefined || timers.elapsed(owner) >= IMPORTER_TIMEOUT) return undefined;
+  const cause = `waiting for CDI to create it for ${owner} in ${cluster.name}`;
+  const remedy = 'Antipode creates it empty if that does not happen soon';
+  return { kind: 'awaited', key, message: `${key}: ${cause}; ${remedy}`, why: { cause, remedy } };
+}
+
+/**
+ * Starts a restored VM with `runStrategy: Manual` that was running in the source. Idempotent.
+ * @returns the object in its current state
+ * @throws KubeError
+ */
+export async function startIfManual(
+  { target: { cluster }, point, scenario, options }: RestoreContext,
+  key: string,
+  live: KubeObject,
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  if (kindOf(live) !== VM || !isOurs(live, scenario)) return live;
+  const { name, objects } = point.manifest;
+  // A selective restore does not start a VM that it found and left unchanged.
+  const isWritten = live.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === name;
+  if (options.overwrites !== undefined && !isWritten) return live;
+  if (!needsStartRequest(live, objects.find((entry) => entry.key === key)?.instance)) return live;
+  try {
+    await cluster.putSubresource(VM_ACTIONS, live.metadata, { subresource: 'start', body: {} }, signal);
+  } catch (error) {
+    // KubeVirt responds with a conflict if the VM is already starting.
+    if (!(error instanceof KubeError && error.code === 'Conflict')) throw error;
+  }
+  const type = await cluster.typeFor(live, signal);
+  return (type && (await cluster.get(type, live.metadata, signal))) ?? live;
+}
