@@ -10,7 +10,7 @@ import { FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts'
 import { FENCE_EXEMPT_LABEL } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
-import { GENERATED, MOVER_LABEL, POOLER_LABEL } from '../domain/fencing/pod-membership.ts';
+import { GENERATED, MOVER_LABEL, POOLER_LABEL, SAME_NAME } from '../domain/fencing/pod-membership.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
@@ -104,6 +104,7 @@ const IS_DEPLOYED = `object.kind != 'Pod' && !has(object.metadata.ownerReference
 
 const IS_OWNED_BY_MEMBER = [
   isMember('o.kind', 'o.name'),
+  `o.kind == '${SAME_NAME.made}' && ${isMember(`'${SAME_NAME.by}'`, 'o.name')}`,
   ...GENERATED.map(
     ({ made, by, suffix }) =>
       `o.kind == '${made}' && o.name.matches('${suffix}') && ${isMember(`'${by}'`, "o.name.substring(0, o.name.lastIndexOf('-'))")}`,

@@ -77,6 +77,8 @@ function reasonToOmit(object: KubeObject, allowed: ReadonlySet<string>): string 
   for (const { spec } of podTemplatesOf(object)) {
     if (spec['hostNetwork'] === true)
       return 'its Pods use the host network, which a NetworkPolicy cannot isolate';
+    if (arrayAt(spec, 'networks').some((network) => fieldsAt(network, 'multus') !== undefined))
+      return 'it would join a Multus network with the MAC address of the production VM, which a NetworkPolicy cannot isolate';
     const foreign = arrayAt(spec, 'volumes').flatMap(foreignVolume);
     if (foreign.length > 0) return `its Pods mount volumes that are not cloned: ${foreign.join(', ')}`;
   }

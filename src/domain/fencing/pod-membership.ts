@@ -94,6 +94,7 @@ export function belongsTo({ namespaces, members }: Side): (object: KubeObject) =
       known.has(`${memberKind}/${namespace}/${memberName}`);
     const isMemberOwner = (owner: { readonly kind: string; readonly name: string }) =>
       has(owner.kind, owner.name) ||
+      (owner.kind === SAME_NAME.made && has(SAME_NAME.by, owner.name)) ||
       GENERATED.some(({ made, by, suffix }) => {
         const end = new RegExp(suffix);
         return owner.kind === made && end.test(owner.name) && has(by, owner.name.replace(end, ''));
@@ -101,6 +102,9 @@ export function belongsTo({ namespaces, members }: Side): (object: KubeObject) =
     return has(kind, name) || ownerReferences.some(isMemberOwner);
   };
 }
+
+/** The owner of a KubeVirt launcher Pod is in no recovery point, but it has the name of its VM. */
+export const SAME_NAME = { made: 'VirtualMachineInstance', by: 'VirtualMachine' } as const;
 
 /** Matches the alphabet that Kubernetes uses for generated names. */
 const HASH = '-[bcdfghjklmnpqrstvwxz2456789]{5,10}$';

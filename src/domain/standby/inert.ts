@@ -2,7 +2,9 @@
  * Converts an object to its inert standby form, which exists in the recovery region but runs nothing, and back.
  * The original values are recorded in an annotation on the object.
  */
+
 import type { KubeObject } from '../../api/object.ts';
+import type { Setting } from '../external-effects.ts';
 import { formatPointer, parsePointer, valueAt } from '../json-pointer.ts';
 import { isSame } from '../transforms/patch.ts';
 import { type Change, changesOf, STANDBY_ANNOTATION, withStandbyAnnotation } from './annotation.ts';
@@ -24,9 +26,14 @@ export function inert(input: KubeObject, crd?: KubeObject): Inert {
   const object = revert(input);
   const reason = reasonToHoldBack(object, crd);
   if (reason !== undefined) return { kind: 'held-back', reason };
+  return withSettings(object, settingsFor(object, crd));
+}
+
+/** Applies the settings, and records the original values in the standby annotation. */
+export function withSettings(object: KubeObject, settings: readonly Setting[]): Inert {
   let current = object;
   const changes: Change[] = [];
-  for (const { path, value } of settingsFor(object, crd)) {
+  for (const { path, value } of settings) {
     const was = valueAt(current, path);
     if (value === undefined ? was === undefined : isSame(was, value)) continue;
     changes.push(was === undefined ? { field: formatPointer(path) } : { field: formatPointer(path), was });

@@ -1,8 +1,12 @@
 /** Builds the patch that stops a running workload. It uses the standby rules, so the change can be undone. */
+
 import type { KubeObject } from '../../api/object.ts';
+import { kindOf } from '../graph/kinds.ts';
 import { parsePointer, valueAt } from '../json-pointer.ts';
+import { VM } from '../kubevirt/kinds.ts';
+import { haltSetting } from '../kubevirt/run-state.ts';
 import { isStandby, STANDBY_ANNOTATION, withStandbyAnnotation } from './annotation.ts';
-import { inert } from './inert.ts';
+import { inert, withSettings } from './inert.ts';
 
 export type StopPlan =
   /** A JSON merge patch. */
@@ -14,7 +18,8 @@ export type StopPlan =
 /** Changes only `spec`. The finalizers of a live object belong to the controllers that added them. */
 export function planStop(live: KubeObject): StopPlan {
   if (isStandby(live)) return { kind: 'at-rest' };
-  const standby = inert(live);
+  // A standby holds VMs back, because even a halted one imports its disks. An existing one can be halted.
+  const standby = kindOf(live) === VM ? withSettings(live, [haltSetting(live)]) : inert(live);
   if (standby.kind === 'held-back') return { kind: 'unknown' };
   const changes = standby.changes.filter(({ field }) => field.startsWith('/spec/'));
   if (changes.length === 0) return { kind: 'at-rest' };

@@ -3,9 +3,12 @@
  * unfenced, so workloads are stopped, PVCs with old data are retired, and objects that were deleted in the meantime
  * are deleted here too. Only objects with the scenario's label are changed.
  */
-import { objectKey, parseRefKey } from '../../api/object.ts';
+
+import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { podTemplatesOf } from '../../domain/graph/pod-template.ts';
+import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
+import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
@@ -92,6 +95,7 @@ export async function clear(
     const user = await freePvc(place, object, pods, signal);
     if (user !== undefined)
       return `${key} is used by Pod ${user.metadata.name}, which does not belong to the scenario`;
+    await preventImport(place, object, signal);
     if (object.metadata.deletionTimestamp === undefined) await retirePvc(place, object, until, signal);
     return `${key} is being deleted`;
   });
@@ -105,4 +109,13 @@ export async function clear(
     if (ref?.kind === 'Pod')
       await cluster.remove(POD_TEMPLATES, { ...ref, name: parkedName(ref.name) }, signal);
   return [];
+}
+
+/** Marks the DataVolume of a PVC that is about to be deleted, or CDI would recreate the PVC. @throws KubeError */
+async function preventImport({ cluster }: FenceTarget, pvc: KubeObject, signal: AbortSignal): Promise<void> {
+  const name = controllerNamed(pvc, DATA_VOLUME);
+  if (name === undefined) return;
+  const patch = { metadata: { annotations: { [PRE_POPULATED]: name } } };
+  for (const { type, object } of await liveObjects(cluster, [siblingKey(pvc, DATA_VOLUME, name)], signal))
+    await cluster.mergePatch(type, object.metadata, patch, signal);
 }

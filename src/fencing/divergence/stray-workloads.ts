@@ -9,6 +9,7 @@ import type { Side } from '../../api/v1alpha1/placement.ts';
 import { belongsTo } from '../../domain/fencing/pod-membership.ts';
 import { isCustom } from '../../domain/graph/kinds.ts';
 import { isFinished } from '../../domain/graph/omitted-objects.ts';
+import { KUBEVIRT_GROUP } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
 import { CRON_JOBS, DEPLOYMENTS, JOBS, POD_CONTROLLERS, POD_TEMPLATES } from '../../kube/resource-types.ts';
@@ -30,7 +31,8 @@ export async function stopStrayWorkloads(
   const ofOthers = (object: KubeObject): boolean =>
     object.metadata.labels?.[SCENARIO_LABEL] !== undefined && !isOurs(object, scenario);
   const notes: string[] = [];
-  for (const type of WORKLOAD_TYPES) {
+  const vms = await cluster.typeFor({ group: KUBEVIRT_GROUP, kind: 'VirtualMachine' }, signal);
+  for (const type of vms === undefined ? WORKLOAD_TYPES : [...WORKLOAD_TYPES, vms]) {
     const objects = await listIn(cluster, type, side, signal);
     for (const object of objects.filter(
       (candidate) => isStray(candidate, isMember, known) && !ofOthers(candidate),
