@@ -973,6 +973,272 @@ spec:
                                 type: string
                                 maxLength: 1024
                               maxProperties: 32
+                    replicators:
+                      description: Databases, buckets and other data that are replicated continuously instead of being captured.
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: '(has(self.cloudNativePG) ? 1 : 0) + (has(self.bucket) ? 1 : 0) + (has(self.job) ? 1 : 0) + (has(self.webhook) ? 1 : 0) == 1'
+                            message: set exactly one of cloudNativePG, bucket, job and webhook
+                        type: object
+                        properties:
+                          name:
+                            description: Unique name of the replicator.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          cloudNativePG:
+                            description: Streams a CloudNativePG Cluster to a replica.
+                            type: object
+                            properties:
+                              cluster:
+                                description: The Cluster in the source region, as `namespace/name`.
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9][-a-z0-9]{0,62}/[a-z0-9][-a-z0-9]{0,49}$')
+                                    message: must be namespace/name of a CloudNativePG Cluster, e.g. shop-data/orders
+                                type: string
+                                minLength: 1
+                                maxLength: 114
+                              addresses:
+                                description: 'Your own routes between the regions. Default: an internal LoadBalancer Service in each.'
+                                type: object
+                                properties:
+                                  source:
+                                    description: Where the recovery region reaches the source region's Cluster.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?$')
+                                        message: must be a host with an optional port, e.g. orders.eu-west.example.com:5432
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 260
+                                  recovery:
+                                    description: Where the source region reaches the recovery region's Cluster.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?$')
+                                        message: must be a host with an optional port, e.g. orders.eu-west.example.com:5432
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 260
+                                required:
+                                  - source
+                                  - recovery
+                              serviceAnnotations:
+                                description: 'Annotations of those Services. Default: the ones that make them internal on AWS, Azure and GCP.'
+                                type: object
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 4096
+                                maxProperties: 32
+                              history:
+                                description: 'Snapshots of the replica''s volume, taken unless the Cluster archives its WAL. Default: 24, hourly.'
+                                type: object
+                                properties:
+                                  every:
+                                    description: Time between snapshots.
+                                    default: 1h
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                        message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                      - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1m'')'
+                                        message: must be 1m or longer
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                  keep:
+                                    description: Number of snapshots to keep. With 0, none are taken.
+                                    default: 24
+                                    type: integer
+                                    minimum: 0
+                                    maximum: 1000
+                                    format: int32
+                            required:
+                              - cluster
+                          bucket:
+                            description: Replicates an S3 bucket.
+                            type: object
+                            properties:
+                              source:
+                                description: The bucket that the application uses in the source region.
+                                type: object
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$')
+                                        message: 'must be the name of a bucket: 3 to 63 lower-case letters, digits, ''-'' and ''.'''
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  region:
+                                    description: Region of the bucket.
+                                    default: us-east-1
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  endpoint:
+                                    description: Address of an S3 server that is not AWS.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^https?://([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$')
+                                        message: must be the URL of an S3 server without a path, e.g. https://s3.example.com or http://10.0.0.5:9000
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                  forcePathStyle:
+                                    description: Use path-style addressing, which most S3 servers other than AWS require.
+                                    default: false
+                                    type: boolean
+                                  credentialsSecret:
+                                    description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                  caSecret:
+                                    description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                  prefix:
+                                    description: 'The folder to replicate. Default: the whole bucket.'
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(/[A-Za-z0-9][-A-Za-z0-9_.]*)*$')
+                                        message: 'must be a folder in the bucket such as dr/antipode: no ''/'' at its start or end, no empty or hidden parts'
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 256
+                                required:
+                                  - bucket
+                              recovery:
+                                description: The bucket that it uses in the recovery region. It must exist.
+                                type: object
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$')
+                                        message: 'must be the name of a bucket: 3 to 63 lower-case letters, digits, ''-'' and ''.'''
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  region:
+                                    description: Region of the bucket.
+                                    default: us-east-1
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  endpoint:
+                                    description: Address of an S3 server that is not AWS.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^https?://([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$')
+                                        message: must be the URL of an S3 server without a path, e.g. https://s3.example.com or http://10.0.0.5:9000
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                  forcePathStyle:
+                                    description: Use path-style addressing, which most S3 servers other than AWS require.
+                                    default: false
+                                    type: boolean
+                                  credentialsSecret:
+                                    description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                  caSecret:
+                                    description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                  prefix:
+                                    description: 'The folder to replicate. Default: the whole bucket.'
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(/[A-Za-z0-9][-A-Za-z0-9_.]*)*$')
+                                        message: 'must be a folder in the bucket such as dr/antipode: no ''/'' at its start or end, no empty or hidden parts'
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 256
+                                required:
+                                  - bucket
+                              mode:
+                                description: 'Copy: a mover Pod copies with rclone. Watch: Antipode measures the server''s own replication.'
+                                default: Copy
+                                type: string
+                                enum:
+                                  - Copy
+                                  - Watch
+                              maxDeletions:
+                                description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy.'
+                                default: 1000
+                                type: integer
+                                minimum: 0
+                                format: int64
+                            required:
+                              - source
+                              - recovery
+                          job:
+                            description: Runs your Job for each request of the replicator contract.
+                            type: object
+                            properties:
+                              template:
+                                description: A PodTemplate in both regions, as `namespace/name`. A name alone is in the first protected namespace.
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([a-z0-9][-a-z0-9]{0,62}/)?[a-z0-9][-a-z0-9.]{0,252}$')
+                                    message: must be the name or namespace/name of a PodTemplate, e.g. shop/queue-mirror
+                                type: string
+                                minLength: 1
+                                maxLength: 317
+                            required:
+                              - template
+                          webhook:
+                            description: Sends each request of the replicator contract to your server.
+                            type: object
+                            properties:
+                              url:
+                                description: Requests are POSTed to this URL. It must not depend on either region.
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^https?://[^\s/@\\]+(/[^\s\\]*)?$')
+                                    message: must be an http or https URL without user and password, e.g. https://hooks.example.com/dr
+                                type: string
+                                minLength: 1
+                                maxLength: 2048
+                              secretName:
+                                description: Secret in the scenario's namespace whose `key` signs the requests (Standard Webhooks).
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                            required:
+                              - url
+                          clients:
+                            description: 'The workloads that wait for the promotion, as `Kind/namespace/name`. Default: those that refer to the Cluster or bucket, or else all.'
+                            type: array
+                            items:
+                              type: string
+                              minLength: 3
+                              maxLength: 512
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - name
+                      maxItems: 16
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     transforms:
                       description: Changes applied to objects in the recovery region.
                       default: []
@@ -3414,6 +3680,223 @@ spec:
                                     type: string
                                     maxLength: 1024
                                   maxProperties: 32
+                        replicators:
+                          description: Databases, buckets and other data that are replicated continuously instead of being captured.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Unique name of the replicator.
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              cloudNativePG:
+                                description: Streams a CloudNativePG Cluster to a replica.
+                                type: object
+                                properties:
+                                  cluster:
+                                    description: The Cluster in the source region, as `namespace/name`.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 114
+                                    pattern: ^[a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9]{0,49}$
+                                  addresses:
+                                    description: 'Your own routes between the regions. Default: an internal LoadBalancer Service in each.'
+                                    type: object
+                                    properties:
+                                      source:
+                                        description: Where the recovery region reaches the source region's Cluster.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 260
+                                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?$
+                                      recovery:
+                                        description: Where the source region reaches the recovery region's Cluster.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 260
+                                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?$
+                                    required:
+                                      - source
+                                      - recovery
+                                  serviceAnnotations:
+                                    description: 'Annotations of those Services. Default: the ones that make them internal on AWS, Azure and GCP.'
+                                    type: object
+                                    additionalProperties:
+                                      type: string
+                                      maxLength: 4096
+                                    maxProperties: 32
+                                  history:
+                                    description: 'Snapshots of the replica''s volume, taken unless the Cluster archives its WAL. Default: 24, hourly.'
+                                    type: object
+                                    properties:
+                                      every:
+                                        description: Time between snapshots.
+                                        type: string
+                                        minLength: 2
+                                        maxLength: 16
+                                        pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                      keep:
+                                        description: Number of snapshots to keep. With 0, none are taken.
+                                        type: integer
+                                        minimum: 0
+                                        maximum: 1000
+                                        format: int32
+                                required:
+                                  - cluster
+                              bucket:
+                                description: Replicates an S3 bucket.
+                                type: object
+                                properties:
+                                  source:
+                                    description: The bucket that the application uses in the source region.
+                                    type: object
+                                    properties:
+                                      bucket:
+                                        description: Name of the bucket.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                        pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
+                                      region:
+                                        description: Region of the bucket.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                      endpoint:
+                                        description: Address of an S3 server that is not AWS.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
+                                      forcePathStyle:
+                                        description: Use path-style addressing, which most S3 servers other than AWS require.
+                                        type: boolean
+                                      credentialsSecret:
+                                        description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                      caSecret:
+                                        description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                      prefix:
+                                        description: 'The folder to replicate. Default: the whole bucket.'
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 256
+                                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                    required:
+                                      - bucket
+                                  recovery:
+                                    description: The bucket that it uses in the recovery region. It must exist.
+                                    type: object
+                                    properties:
+                                      bucket:
+                                        description: Name of the bucket.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                        pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
+                                      region:
+                                        description: Region of the bucket.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                      endpoint:
+                                        description: Address of an S3 server that is not AWS.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
+                                      forcePathStyle:
+                                        description: Use path-style addressing, which most S3 servers other than AWS require.
+                                        type: boolean
+                                      credentialsSecret:
+                                        description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                      caSecret:
+                                        description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                      prefix:
+                                        description: 'The folder to replicate. Default: the whole bucket.'
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 256
+                                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                    required:
+                                      - bucket
+                                  mode:
+                                    description: 'Copy: a mover Pod copies with rclone. Watch: Antipode measures the server''s own replication.'
+                                    type: string
+                                    enum:
+                                      - Copy
+                                      - Watch
+                                  maxDeletions:
+                                    description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy.'
+                                    type: integer
+                                    minimum: 0
+                                    format: int64
+                                required:
+                                  - source
+                                  - recovery
+                              job:
+                                description: Runs your Job for each request of the replicator contract.
+                                type: object
+                                properties:
+                                  template:
+                                    description: A PodTemplate in both regions, as `namespace/name`. A name alone is in the first protected namespace.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                    pattern: ^([a-z0-9][-a-z0-9]{0,62}\/)?[a-z0-9][-a-z0-9.]{0,252}$
+                                required:
+                                  - template
+                              webhook:
+                                description: Sends each request of the replicator contract to your server.
+                                type: object
+                                properties:
+                                  url:
+                                    description: Requests are POSTed to this URL. It must not depend on either region.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 2048
+                                    pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
+                                  secretName:
+                                    description: Secret in the scenario's namespace whose `key` signs the requests (Standard Webhooks).
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                required:
+                                  - url
+                              clients:
+                                description: 'The workloads that wait for the promotion, as `Kind/namespace/name`. Default: those that refer to the Cluster or bucket, or else all.'
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 3
+                                  maxLength: 512
+                                maxItems: 64
+                                x-kubernetes-list-type: atomic
+                            required:
+                              - name
+                          maxItems: 16
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
                         transforms:
                           description: Changes applied to objects in the recovery region.
                           type: array
@@ -5085,6 +5568,89 @@ spec:
                     - edges
                     - leftOut
                     - longestPath
+                replicators:
+                  description: State and lag of each replicator.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the replicator.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      method:
+                        description: How it replicates.
+                        type: string
+                        enum:
+                          - CloudNativePG
+                          - Bucket
+                          - Job
+                          - Webhook
+                      primary:
+                        description: The region that it replicates from.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      state:
+                        description: 'Initializing: there is no usable replica yet. Stalled: the lag is growing or cannot be measured.'
+                        type: string
+                        enum:
+                          - Initializing
+                          - Replicating
+                          - Stalled
+                      safeAsOf:
+                        description: 'The replica has everything that was written before this time. Absent: the lag is unknown.'
+                        type: string
+                        format: date-time
+                        maxLength: 40
+                      observedAt:
+                        description: When the state was observed.
+                        type: string
+                        format: date-time
+                        maxLength: 40
+                      estimated:
+                        description: The lag is that of a test object; others may arrive later.
+                        type: boolean
+                      history:
+                        description: Where earlier states of the data are kept.
+                        type: string
+                        maxLength: 256
+                      message:
+                        description: Details of the state.
+                        type: string
+                        maxLength: 4096
+                      warning:
+                        description: A risk that the lag does not show.
+                        type: object
+                        properties:
+                          reason:
+                            description: Machine-readable reason. See the reasons reference.
+                            type: string
+                            enum:
+                              - NoHistory
+                              - ReplicaOutdated
+                              - DeletionsHeld
+                              - RetrievalTooSlow
+                          message:
+                            description: The risk and the fix.
+                            type: string
+                            maxLength: 4096
+                        required:
+                          - reason
+                          - message
+                    required:
+                      - name
+                      - method
+                      - primary
+                      - state
+                      - message
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 transfers:
                   description: Copies of volume data that are in progress.
                   type: array

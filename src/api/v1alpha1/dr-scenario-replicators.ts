@@ -35,6 +35,7 @@ const cloudNativePG = z.object({
   serviceAnnotations: z
     .record(z.string().max(317), z.string().max(4096))
     .optional()
+    .meta({ maxProperties: 32 })
     .describe(
       'Annotations of those Services. Default: the ones that make them internal on AWS, Azure and GCP.',
     ),

@@ -123,15 +123,22 @@ function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
       event: 'RPOMissed',
       since: protection.since,
       summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
-      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${replicated.message}. See the next step with: kubectl dr status ${commandTarget(scenario)}`,
+      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${(isReplicatorLagging(scenario, protection.reason) ? conditionOf(scenario, 'ReplicatorsReady') : replicated).message}. See the next step with: kubectl dr status ${commandTarget(scenario)}`,
     }),
   ];
 }
 
+/** A replicator that has not yet had a replica in this direction is expected to have no lag. */
+const isReplicatorLagging = (scenario: KubeObject, reason: string | undefined): boolean =>
+  reason === ('ReplicatorLagging' satisfies DRScenarioReason) &&
+  storedScenario(scenario).status?.replicators?.every(({ safeAsOf }) => safeAsOf !== undefined) === true;
+
 /** A new scenario that has no recovery point yet does not miss its RPO, but one that has lost all its points does. */
 function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof conditionOf>): boolean {
   if (reason !== ('NoRecoveryPoint' satisfies DRScenarioReason))
-    return reason === ('RecoveryPointTooOld' satisfies DRScenarioReason);
+    return (
+      reason === ('RecoveryPointTooOld' satisfies DRScenarioReason) || isReplicatorLagging(scenario, reason)
+    );
   const created = fromRfc3339(scenario.metadata.creationTimestamp ?? since);
   const lost = fromRfc3339(since);
   const rpo = parseDuration(storedScenario(scenario).spec?.objectives?.rpo ?? '');

@@ -144,7 +144,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 skipPreflight:
-                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it.'
+                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point.'
                   type: boolean
                 approval:
                   description: 'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.'
@@ -1000,6 +1000,41 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    replicators:
+                      description: The scenario's replicators, with their lag at the start.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the replicator.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          method:
+                            description: How it replicates.
+                            type: string
+                            enum:
+                              - CloudNativePG
+                              - Bucket
+                              - Job
+                              - Webhook
+                          safeAsOf:
+                            description: 'The replica has everything that was written before this time. Absent: the lag is unknown.'
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          estimated:
+                            description: The lag is that of a test object; others may arrive later.
+                            type: boolean
+                        required:
+                          - name
+                          - method
+                      maxItems: 16
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     move:
                       description: 'For a Failover, Switchover or Failback: the regions to fence and activate.'
                       type: object
@@ -1772,7 +1807,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -1794,6 +1829,11 @@ spec:
                           - Reopen
                           - Suspend
                           - Resume
+                          - PrepareDemotion
+                          - Demote
+                          - Promote
+                          - Revert
+                          - Clone
                       phase:
                         description: Step phase.
                         type: string
@@ -1848,6 +1888,10 @@ spec:
                           - TimedOut
                           - DependencyNotMet
                           - Cancelled
+                      token:
+                        description: 'For a replicator''s steps: the proof of the demotion, which the promotion needs.'
+                        type: string
+                        maxLength: 4096
                       waived:
                         description: The user's reason for skipping the step. Its dependents continue without it.
                         type: string
@@ -1951,6 +1995,42 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - claim
+                    replicators:
+                      description: Data loss of each replicator.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the replicator.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          method:
+                            description: How it replicates.
+                            type: string
+                            enum:
+                              - CloudNativePG
+                              - Bucket
+                              - Job
+                              - Webhook
+                          lost:
+                            description: Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown time`.
+                            type: string
+                            maxLength: 64
+                          lostMillis:
+                            description: 'Achieved RPO in milliseconds. Absent: unknown.'
+                            type: integer
+                            format: int64
+                        required:
+                          - name
+                          - method
+                          - lost
+                      maxItems: 16
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     criticalPath:
                       description: The chain of steps that determined the duration, in order. Limited to the 64 slowest.
                       type: array

@@ -368,6 +368,9 @@ spec:
                         description: Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.
                         default: false
                         type: boolean
+                      replicators:
+                        description: 'Whether they may use replicators, which run Jobs and manage CloudNativePG Clusters in those namespaces. Default: false.'
+                        type: boolean
                       patches:
                         description: Whether their transforms may patch objects restored here, including cluster-scoped objects.
                         default: false
