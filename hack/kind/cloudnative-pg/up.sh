@@ -7,7 +7,7 @@ OPERATOR=$MADE/cloudnative-pg:$VERSION
 POSTGRESQL=$MADE/postgresql:15
 context=$LAB/build/cnpg
 
-build() { CGO_ENABLED=0 GOBIN=$context nice -n 10 go install -trimpath -ldflags '-s -w' "$MODULE/cmd/manager@v$VERSION"; }
+build() { GOBIN=$context compile install "$MODULE/cmd/manager@v$VERSION"; }
 image_of() {
   image -q --target "$1" -t "$2" --build-arg DEBIAN="$(from "$DEBIAN")" --build-arg ARCHITECTURE="$(go env GOARCH)" \
     -f "$HERE/cloudnative-pg/Containerfile" "$context" >/dev/null

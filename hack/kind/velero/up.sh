@@ -11,7 +11,7 @@ while read -r name number path; do
   cp "$path" "$context"
 done < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts velero velero-plugin-for-aws)
 cp "$context/velero" "$LAB/bin"
-(cd "$ANTIPODE/hack/lab/binaries/velero" && CGO_ENABLED=0 nice -n 10 go build -trimpath -o "$context/cp-plugin" \
+(cd "$ANTIPODE/hack/lab/binaries/velero" && compile build -o "$context/cp-plugin" \
   github.com/vmware-tanzu/velero-plugin-for-aws/hack/cp-plugin)
 
 # provide TARGET IMAGE CLUSTER...: builds the image and loads it into the clusters

@@ -5,7 +5,7 @@ IMAGE=localhost/antipode-kind/volsync:0.14.0
 
 build() {
   local others='disable_rclone disable_restic disable_rsync disable_syncthing'
-  (cd "$HERE/volsync" && CGO_ENABLED=0 nice -n 10 go build -trimpath -ldflags '-s -w' -tags "$others" \
+  (cd "$HERE/volsync" && compile build -tags "$others" \
     -o "$LAB/bin/volsync" github.com/backube/volsync/cmd)
 }
 source=$(cd "$HERE/volsync" && go mod download -json github.com/backube/volsync | jq -r .Dir)
