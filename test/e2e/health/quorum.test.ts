@@ -105,7 +105,8 @@ describe('A scenario in mode Automatic', () => {
 
     await condition(acting, 'Protected').toMatchObject({ status: 'True' });
     await condition(acting, 'AutomaticFailover').toMatchObject({ reason: 'Armed' });
-    expect(await scenarioStatus(east)).toBe('');
+    // This is the CRD's default, so the observer has written nothing.
+    expect(JSON.parse(await scenarioStatus(east))).toEqual({ observedGeneration: -1 });
   });
 
   it('does not fail over when the acting cluster cannot reach the region and one observer is isolated', async () => {
