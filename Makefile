@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -40,7 +40,7 @@ test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts
 
-test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, Velero, VolSync; needs Docker or podman (an hour)
+test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (an hour)
 	@npx vitest run --project kind
 
 bench: node_modules/.installed ## Measure the performance figures in the README
@@ -51,6 +51,9 @@ bench-timing: node_modules/.installed ## Compare the times that tests record wit
 
 bench-data: node_modules/.installed ## Compare the mover with VolSync and Velero, on kind (ARGS="live peers" selects parts)
 	@node --import tsx test/bench/data.ts $(ARGS)
+
+bench-database: node_modules/.installed ## Compare a CloudNativePG failover with a promotion by kubectl, on kind (ARGS="5" for 5 rounds)
+	@node --import tsx test/bench/database.ts $(ARGS)
 
 bench-dr-test: node_modules/.installed ## Compare a DR test with a failover from the same recovery point (ARGS="500" for 500 objects)
 	@node --import tsx test/bench/dr-test.ts $(ARGS)

@@ -1,4 +1,5 @@
-/** Stand-ins for tests of controllers that use no replicator. */
+/** Builders and stand-ins for the tests of replicators. */
+import { type DRScenarioSpec, drScenarioSpec } from '../../src/api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorServices } from '../../src/replicators/replicator.ts';
 
 export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
@@ -7,3 +8,19 @@ export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
   allowedUrls: undefined,
   random: () => 0,
 };
+
+export const specWith = (replicators: readonly object[], replication: object = {}): DRScenarioSpec =>
+  drScenarioSpec.parse({
+    source: { region: 'eu-west' },
+    recovery: { region: 'eu-north' },
+    objectives: { rpo: '1m', rto: '10m' },
+    resources: { namespaces: ['shop'] },
+    replication: { replicators, ...replication },
+  });
+
+export const ORDERS = { name: 'orders', cloudNativePG: { cluster: 'shop/orders' } };
+export const INVOICES = {
+  name: 'invoices',
+  bucket: { source: { bucket: 'west' }, recovery: { bucket: 'north' } },
+};
+export const LEDGER = { name: 'ledger', webhook: { url: 'https://dr.example.com/' } };
