@@ -112,13 +112,13 @@ test('after the source is killed, nothing older than the reported lag is missing
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
   })();
-  const interrupted = expect(writing).rejects.toThrow(/ECONN|socket/);
+  const interrupted = writing.catch(String);
   await untilCopied(lab.source.name);
   await untilCopied(lab.source.name);
   await put(west, 'last');
   const killedAt = Date.now();
   await Promise.all([west.kill(), lab.source.kill()]);
-  await interrupted;
+  expect(await interrupted).toMatch(/ECONN|socket/);
 
   const { phase, plan, report } = await scenario.execute('lost', { kind: 'Failover' });
 
