@@ -4,10 +4,11 @@
  * provider. This module deletes nothing and never changes a Service that Antipode does not own.
  */
 import { createHash } from 'node:crypto';
-import { arrayAt, textAt } from '../api/fields.ts';
+import { textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { parseTarget, type Target } from '../domain/dns/address.ts';
+import { type AddressCheck, addressChecks } from '../domain/dns/address-check.ts';
 import {
   type Desired,
   type DnsRecord,
@@ -16,8 +17,9 @@ import {
   type Side,
   valuesOf,
 } from '../domain/dns/desired.ts';
+import { type Frontend, frontendAddresses, frontendOf } from '../domain/dns/frontend.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
-import { SERVICES } from '../kube/resource-types.ts';
+import { GATEWAYS, INGRESSES, SERVICES } from '../kube/resource-types.ts';
 
 /**
  * external-dns reads only one prefix: by default the first up to 0.21 and the second from 0.22, with no fallback.
@@ -40,8 +42,10 @@ export interface PublishRecordRequest {
   readonly side: Side;
   /** Name of that side's region. */
   readonly regionName: string;
-  /** That region's cluster, used to read the addresses of a LoadBalancer Service. */
+  /** That region's cluster, used to read the addresses of a Service, Ingress or Gateway. */
   readonly region: ClusterAccess;
+  /** Runs before published targets are replaced. @returns why they must not be replaced yet */
+  readonly check?: (checks: readonly AddressCheck[]) => Promise<string | undefined>;
 }
 
 export type PublishRecordResult =
@@ -53,7 +57,7 @@ export type PublishRecordResult =
       /** True if the targets changed, in which case DNS may still serve the previous ones. */
       readonly isChanged: boolean;
     }
-  /** No address is available yet, so the caller should retry. Nothing was written. */
+  /** No address is available or serving yet, so the caller should retry. Nothing was written. */
   | { readonly kind: 'waiting'; readonly message: string }
   /** The record cannot be published as specified. Nothing was written. */
   | { readonly kind: 'refused'; readonly message: string };
@@ -85,16 +89,14 @@ export async function resolveRecord(
   { record, side, region }: Pick<PublishRecordRequest, 'record' | 'side' | 'region'>,
   signal: AbortSignal,
 ): Promise<
-  | { readonly kind: 'desired'; readonly desired: Desired }
+  | { readonly kind: 'desired'; readonly desired: Desired; readonly frontend: KubeObject | undefined }
   | Exclude<PublishRecordResult, { kind: 'announced' }>
 > {
-  const { service, addresses: fixed } = record[side];
-  const resolved =
-    service === undefined
-      ? { kind: 'addresses' as const, addresses: fixed ?? [] }
-      : await loadBalancerAddresses(region, service, signal);
-  if (resolved.kind === 'waiting') return resolved;
-  const result = desiredOf(record, resolved.addresses);
+  const wanted = frontendOf(record[side]);
+  const frontend = wanted && (await readFrontend(region, wanted, signal));
+  if (typeof frontend === 'string') return { kind: 'waiting', message: frontend };
+  const result = desiredOf(record, frontend ? frontendAddresses(frontend) : (record[side].addresses ?? []));
+  if (result.kind === 'desired') return { ...result, frontend };
   return result.kind === 'empty' ? { kind: 'waiting', message: result.message } : result;
 }
 
@@ -115,12 +117,21 @@ async function publishRecord(
   ]);
   const problem = conflict(request, desired, existing, publishers.items);
   if (problem !== undefined) return { kind: 'refused', message: problem };
+  const isChanged =
+    existing !== undefined && valuesOf(publishedTargets(existing)) !== valuesOf(desired.targets);
+  if (isChanged || existing === undefined) {
+    const notServing = await request.check?.(addressChecks(request.record, desired.targets, result.frontend));
+    if (notServing !== undefined)
+      return {
+        kind: 'waiting',
+        message: `${desired.hostname} is not switched, because ${notServing}. If only the operator cannot reach it, set check.protocol to None in the record`,
+      };
+  }
   if (existing === undefined || !isUpToDate(existing, wanted)) {
     // Do not force when creating: a Service with this name that is created concurrently must not be overwritten.
     await objective.apply(wanted, { fieldManager: FIELD_MANAGER, force: existing !== undefined }, signal);
   }
-  const isChanged =
-    existing !== undefined && valuesOf(publishedTargets(existing)) !== valuesOf(desired.targets);
+
   return { kind: 'announced', desired, resource: `service/${scenario.namespace}/${name}`, isChanged };
 }
 
@@ -238,25 +249,17 @@ function publishedTargets(existing: KubeObject): readonly Target[] {
     .filter((target) => target !== undefined);
 }
 
-type LoadBalancerAddresses =
-  | { readonly kind: 'addresses'; readonly addresses: readonly string[] }
-  /** The Service has no address yet, does not exist yet, or its cluster is unavailable. */
-  | { readonly kind: 'waiting'; readonly message: string };
+const FRONTEND_TYPES = { Service: SERVICES, Ingress: INGRESSES, Gateway: GATEWAYS };
 
-/** @throws KubeError */
-async function loadBalancerAddresses(
+/** @returns the object if it has an address, and otherwise what is being waited for. @throws KubeError */
+async function readFrontend(
   region: ClusterAccess,
-  service: { readonly namespace: string; readonly name: string },
+  { kind, namespace, name }: Frontend,
   signal: AbortSignal,
-): Promise<LoadBalancerAddresses> {
-  if (region.kind === 'unavailable') return { kind: 'waiting', message: region.message };
-  const object = await region.cluster.get(SERVICES, service, signal);
-  const name = `Service ${service.namespace}/${service.name} in ${region.cluster.name}`;
-  if (object === undefined) return { kind: 'waiting', message: `${name} does not exist` };
-  const addresses = arrayAt(object, 'status', 'loadBalancer', 'ingress')
-    .map((ingress) => textAt(ingress, 'ip') ?? textAt(ingress, 'hostname'))
-    .filter((address) => address !== undefined);
-  return addresses.length > 0
-    ? { kind: 'addresses', addresses }
-    : { kind: 'waiting', message: `${name} has no load balancer address yet` };
+): Promise<KubeObject | string> {
+  if (region.kind === 'unavailable') return region.message;
+  const object = await region.cluster.get(FRONTEND_TYPES[kind], { namespace, name }, signal);
+  const title = `${kind} ${namespace}/${name} in ${region.cluster.name}`;
+  if (object === undefined) return `${title} does not exist`;
+  return frontendAddresses(object).length > 0 ? object : `${title} has no load balancer address yet`;
 }

@@ -32,6 +32,8 @@ export const DEPLOYMENTS = namespaced('apps', 'Deployment');
 export const STATEFUL_SETS = namespaced('apps', 'StatefulSet');
 export const CRON_JOBS = namespaced('batch', 'CronJob');
 export const JOBS = namespaced('batch', 'Job');
+export const INGRESSES = namespaced('networking.k8s.io', 'Ingress', 'ingresses');
+export const GATEWAYS = namespaced('gateway.networking.k8s.io', 'Gateway');
 export const LEASES = namespaced('coordination.k8s.io', 'Lease');
 export const CRDS = clusterScoped('apiextensions.k8s.io', 'CustomResourceDefinition');
 /** KubeVirt's aggregated API, which serves only subresources such as `start` and `freeze`. */

@@ -1,6 +1,6 @@
 /** `spec.dns` of a DRScenario: the DNS records to switch and their targets. */
 import { z } from 'zod';
-import { dnsLabel } from './common.ts';
+import { dnsLabel, objectName } from './common.ts';
 import { durationText, textMatching } from './text.ts';
 
 // The last label must start with a letter, so that a mistyped IP address is not accepted as a hostname.
@@ -18,6 +18,15 @@ const serverAddress = textMatching(
   'must be host:port with a port of 1 to 65535, e.g. 192.0.2.53:53, ns1.example.com:53 or [2001:db8::53]:53',
   { max: 261 },
 );
+
+const frontend = (kind: string) =>
+  z
+    .object({
+      namespace: dnsLabel.describe(`Namespace of the ${kind}.`),
+      name: objectName.describe(`Name of the ${kind}.`),
+    })
+    .optional()
+    .describe(`Use the addresses in the status of this ${kind} in the region.`);
 
 const dnsTarget = z
   .object({
@@ -44,15 +53,41 @@ const dnsTarget = z
       })
       .optional()
       .describe('Use the addresses in the status of this LoadBalancer Service in the region.'),
+    ingress: frontend('Ingress'),
+    gateway: frontend('Gateway'),
   })
   .meta({
     'x-kubernetes-validations': [
       {
-        rule: 'has(self.addresses) != has(self.service)',
-        message: 'set exactly one of addresses and service',
+        rule: '[has(self.addresses), has(self.service), has(self.ingress), has(self.gateway)].exists_one(isSet, isSet)',
+        message: 'set exactly one of addresses, service, ingress and gateway',
       },
     ],
   });
+
+const addressCheck = z
+  .object({
+    protocol: z
+      .enum(['TCP', 'HTTP', 'HTTPS', 'None'])
+      .describe(
+        "TCP: the address accepts a connection. HTTP, HTTPS: it answers a GET request for the record's hostname with a status below 400. None: no check.",
+      ),
+    port: z
+      .int()
+      .min(1)
+      .max(65535)
+      .optional()
+      .describe(
+        'Default: 80 for HTTP, 443 for HTTPS. For TCP, the port of the Service, Ingress or Gateway, or else 443.',
+      ),
+    path: textMatching(/^\/[!-~]*$/, 'must start with / and contain no spaces, e.g. /healthz', { max: 1024 })
+      .optional()
+      .describe('Path of the HTTP or HTTPS request. Default: `/`.'),
+  })
+  .optional()
+  .describe(
+    'How the operator checks each new address before it switches the record. Default: TCP for an Ingress or Gateway, otherwise None.',
+  );
 
 const bothAddressed = 'has(self.source.addresses) && has(self.recovery.addresses)';
 const haveIn = (side: string, family: string): string =>
@@ -69,6 +104,7 @@ const dnsRecord = z
       .describe('TTL in seconds. Clients may use the old address for this long after the cutover.'),
     source: dnsTarget.describe('Target while the source region is active.'),
     recovery: dnsTarget.describe('Target while the recovery region is active.'),
+    check: addressCheck,
   })
   .meta({
     'x-kubernetes-validations': [

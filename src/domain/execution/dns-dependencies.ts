@@ -1,10 +1,11 @@
 /**
- * Determines which units must be ready before each DNS record is switched. A Service target depends on the workloads
+ * Determines which units must be ready before each DNS record is switched. A Service, Ingress or Gateway depends on the workloads
  * behind it. An address target, or the Service of a shared ingress controller, depends on the backends of the routes
  * for that hostname. If the backends are unknown, the record waits for all long-running units. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { DnsRecordSpec, DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { frontendKey, frontendOf } from '../dns/frontend.ts';
 import { buildInventory } from '../graph/inventory.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { runOnceKinds } from '../graph/operators/run-once.ts';
@@ -33,9 +34,10 @@ export function dnsDependenciesOf(
   const { units } = point.manifest;
   const index = indexPoint(point);
   const found = records.flatMap(
-    ({ hostname, recovery: { service } }): readonly (readonly [string, readonly string[]])[] => {
-      if (moment === 'BeforeRestore' && service === undefined) return [[hostname, []]];
-      const target = service === undefined ? [] : [`Service/${service.namespace}/${service.name}`];
+    ({ hostname, recovery }): readonly (readonly [string, readonly string[]])[] => {
+      const frontend = frontendOf(recovery);
+      if (moment === 'BeforeRestore' && frontend === undefined) return [[hostname, []]];
+      const target = frontend === undefined ? [] : [frontendKey(frontend)];
       const entryPoints = [...target, ...routesTo(hostname, point, index)];
       const behind = unitsBehind(entryPoints, index);
       return behind === undefined ? [] : [[hostname, behind]];

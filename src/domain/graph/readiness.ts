@@ -20,6 +20,7 @@ import {
   apiService,
   crd,
   customResource,
+  ingress,
   job,
   namespace,
   pod,
@@ -28,10 +29,13 @@ import {
   secret,
   service,
 } from './readiness/rules.ts';
+import { readinessSignalsOf } from './readiness/signals.ts';
 import { progressing, ready } from './readiness/verdict.ts';
 import { webhooks } from './readiness/webhooks.ts';
 import type { Readiness, ReadinessContext, ReadinessRule } from './types.ts';
 import { readinessByRules } from './user-rules/readiness.ts';
+
+const INGRESS = 'Ingress.networking.k8s.io';
 
 /** The readiness rule for some well-known kinds. docs/reference/readiness.md is generated from these. */
 export interface KindReadiness {
@@ -94,6 +98,11 @@ export const kindReadiness: readonly KindReadiness[] = [
     description: 'It exists. A Service of type `LoadBalancer` must also have an address.',
   },
   {
+    kinds: [INGRESS],
+    rule: ingress,
+    description: 'It exists. If it had an address in the source, it must have one again. So must a Gateway.',
+  },
+  {
     kinds: ['Secret'],
     rule: secret,
     description: 'It exists. A ServiceAccount token Secret must also have been populated with a token.',
@@ -133,6 +142,7 @@ const RULES: ReadonlyMap<string, ReadinessRule> = new Map(
 export function hasReadiness(object: KubeObject): boolean {
   const kind = kindOf(object);
   if (kind === 'Secret') return isAccountToken(object);
+  if (kind === INGRESS) return readinessSignalsOf(object).length > 0;
   return RULES.has(kind) || isCustom(groupOf(object.apiVersion));
 }
 

@@ -9,6 +9,7 @@ import type { Inventory } from './inventory.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { labelsAt } from './labels.ts';
 import { WORKLOAD_KINDS } from './pod-template.ts';
+import { readinessSignalsOf } from './readiness/signals.ts';
 import type { ObjectEdge } from './types.ts';
 import { isByUserRule } from './user-rules/apply.ts';
 
@@ -84,6 +85,8 @@ function servingOf(key: string, inventory: Inventory, neighbours: Neighbours): S
     if (namespace === undefined || Object.keys(matchLabels).length === 0) return undefined;
     return { key, rank: 0, targets: inventory.workloadsMatching(namespace, { matchLabels }) };
   }
+  // An Ingress that waits for a load balancer must not hold up the dependants of its backend.
+  if (object !== undefined && readinessSignalsOf(object).length > 0) return undefined;
   const targets = neighbours.served.get(key);
   return targets === undefined ? undefined : { key, rank: 1, targets };
 }

@@ -294,13 +294,19 @@ export const dnsRefusals: readonly Refusal[] = [
     'a record with both addresses and a Service',
     record({ source: { addresses: ['192.0.2.1'], service: { namespace: 'shop', name: 'web' } } }),
     'spec.dns.records[0].source',
-    'set exactly one of addresses and service',
+    'set exactly one of addresses, service, ingress and gateway',
   ),
   refusal(
     'a record without a target',
     record({ recovery: {} }),
     'spec.dns.records[0].recovery',
-    'set exactly one of addresses and service',
+    'set exactly one of addresses, service, ingress and gateway',
+  ),
+  refusal(
+    'an address check whose path is not absolute',
+    record({ check: { protocol: 'HTTP', path: 'healthz' } }),
+    'spec.dns.records[0].check.path',
+    'must start with /',
   ),
   refusal(
     'a host name that is not fully qualified',

@@ -2,7 +2,9 @@
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { checkAddresses } from '../../../dns/check-addresses.ts';
 import { listPublishedRecords } from '../../../dns/external-dns.ts';
+import type { AddressCheck } from '../../../domain/dns/address-check.ts';
 import { aliasOf, type Hosts } from '../../../domain/dns/alias.ts';
 import {
   addressesServed,
@@ -50,7 +52,10 @@ export interface SwitchContext {
   readonly scenario: { readonly namespace: string; readonly name: string };
   readonly spec: DRScenarioSpec;
   readonly plan: ExecutionPlan;
-  readonly deps: Pick<ExecutionDeps, 'announcer' | 'authority' | 'clusters' | 'clock' | 'resolveHost'>;
+  readonly deps: Pick<
+    ExecutionDeps,
+    'announcer' | 'authority' | 'clusters' | 'clock' | 'resolveHost' | 'replicatorServices'
+  >;
   readonly cache: Pick<Cache, 'servedBefore'>;
   /** How long the step has been running. */
   readonly age: Millis;
@@ -72,8 +77,10 @@ export async function switchDnsRecord(
     return { kind: 'failed', message: `${hostname} is no longer in the scenario's spec.dns.records` };
   }
   const region = deps.clusters.region(plan.recoveryRegion);
+  const check = (checks: readonly AddressCheck[]) =>
+    checkAddresses(checks, { clock: deps.clock, allowedUrls: deps.replicatorServices.allowedUrls }, signal);
   const published = await deps.announcer.announce(
-    { scenario, record, side: 'recovery', regionName: plan.recoveryRegion, region },
+    { scenario, record, side: 'recovery', regionName: plan.recoveryRegion, region, check },
     signal,
   );
   const unfinished = step.appliedAt === undefined ? 'applied' : 'waiting';
@@ -128,7 +135,7 @@ async function hostsOf(
     hostOf(alias),
     before === undefined || before === alias ? undefined : hostOf(before),
   ]);
-  const isBalancer = record.recovery.service !== undefined;
+  const isBalancer = record.recovery.addresses === undefined;
   return { desired: host, left, before: cache.servedBefore.get(record.hostname), isBalancer };
 }
 

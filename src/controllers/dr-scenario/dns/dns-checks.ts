@@ -119,7 +119,7 @@ async function checkRecord(
           desired: { name: alias, found: await resolveHost(alias, signal) },
           left: undefined,
           before: undefined,
-          isBalancer: record[isAtSource ? 'source' : 'recovery'].service !== undefined,
+          isBalancer: record[isAtSource ? 'source' : 'recovery'].addresses === undefined,
         };
   const recovery = desiredOf(record, record.recovery.addresses ?? []);
   const next = isAtSource && recovery.kind === 'desired' ? aliasOf(recovery.desired) : undefined;

@@ -73,6 +73,12 @@ export const service: ReadinessRule = (object) => {
   return hasAddress ? ready : progressing('waiting for the address of its load balancer');
 };
 
+/** Some ingress controllers never report an address. */
+export const ingress: ReadinessRule = (object, context) => {
+  const missingSignal = describeMissingSignal(object, context.shown(objectKey(object)));
+  return missingSignal === undefined ? ready : progressing(missingSignal);
+};
+
 export const namespace: ReadinessRule = (object) =>
   textAt(object, 'status', 'phase') === 'Active' ? ready : progressing('not active yet');
 

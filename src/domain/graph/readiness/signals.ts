@@ -1,10 +1,10 @@
 /**
- * Checks the readiness signals of custom resources (known-signals.ts). A recovery point records which signals an
+ * Checks the readiness signals of Ingresses and custom resources (known-signals.ts). A recovery point records which signals an
  * object showed in the source, and the restore waits until it shows them again. This is needed because a restored
  * object has no status until its controller has seen it. Signals that it did not show in the source are not
  * required, since they may never appear.
  */
-import { at, numberAt } from '../../../api/fields.ts';
+import { arrayAt, at, numberAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { groupBy } from '../group-by.ts';
 import { isCustom, kindOf } from '../kinds.ts';
@@ -62,12 +62,24 @@ function fieldSignal({ path, values }: SignalField): Signal {
 const missing = (name: string): string =>
   `waiting for its controller to report ${name}, as it did in the source`;
 
+function addressSignal(...path: readonly string[]): Signal {
+  return {
+    name: ['status', ...path].join('.'),
+    whyMissing: (object) =>
+      arrayAt(object, 'status', ...path).length > 0
+        ? undefined
+        : 'waiting for the address of its load balancer, which it had in the source',
+  };
+}
+
 const COMMON_SIGNALS: readonly Signal[] = [observedSignal, ...SIGNAL_CONDITIONS.map(conditionSignal)];
 
 const SIGNALS_BY_KIND: ReadonlyMap<string, readonly (readonly [kind: string, sign: Signal])[]> = groupBy(
   [
     ...KIND_CONDITIONS.flatMap(({ kinds, conditions }) => pairs(kinds, conditions.map(conditionSignal))),
     ...SIGNAL_FIELDS.flatMap((field) => pairs(field.kinds, [fieldSignal(field)])),
+    ['Ingress.networking.k8s.io', addressSignal('loadBalancer', 'ingress')] as const,
+    ['Gateway.gateway.networking.k8s.io', addressSignal('addresses')] as const,
   ],
   ([kind]) => kind,
 );
@@ -76,10 +88,10 @@ function pairs(kinds: readonly string[], signals: readonly Signal[]): (readonly 
   return kinds.flatMap((kind) => signals.map((signal) => [kind, signal] as const));
 }
 
-const signalsFor = (object: KubeObject): readonly Signal[] =>
-  isCustom(groupOf(object.apiVersion))
-    ? [...COMMON_SIGNALS, ...(SIGNALS_BY_KIND.get(kindOf(object)) ?? []).map(([, signal]) => signal)]
-    : [];
+const signalsFor = (object: KubeObject): readonly Signal[] => [
+  ...(isCustom(groupOf(object.apiVersion)) ? COMMON_SIGNALS : []),
+  ...(SIGNALS_BY_KIND.get(kindOf(object)) ?? []).map(([, signal]) => signal),
+];
 
 /** Returns the names of the readiness signals that a live object shows. Recovery points record them. */
 export function readinessSignalsOf(object: KubeObject): readonly string[] {
