@@ -26,6 +26,7 @@ const registry = textMatching(
   { max: 253 },
 );
 const labelText = z.string().min(1).max(317);
+const literalText = z.string().min(1).max(1024);
 const expression = z.string().min(1).max(1024);
 const pointer = textMatching(
   /^(\/[^/]*)+$/,
@@ -87,6 +88,20 @@ const transformFields = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['key', 'from'] })
     .describe('Maps label values in node selectors, node affinity and volume topology.'),
+  text: z
+    .array(
+      z.object({
+        from: literalText.describe('Text in the source region. It is not a pattern.'),
+        to: literalText.describe('Text in the recovery region.'),
+      }),
+    )
+    .min(1)
+    .max(64)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['from'] })
+    .describe(
+      'Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.',
+    ),
   namespaces: mapping(dnsLabel, dnsLabel)
     .optional()
     .describe(
@@ -106,9 +121,9 @@ const transformFields = z.object({
 const transform = transformFields.meta({
   'x-kubernetes-validations': [
     {
-      rule: 'has(self.storageClasses) || has(self.ingressClasses) || has(self.images) || has(self.nodeLabels) || has(self.namespaces) || has(self.patch)',
+      rule: 'has(self.storageClasses) || has(self.ingressClasses) || has(self.images) || has(self.nodeLabels) || has(self.text) || has(self.namespaces) || has(self.patch)',
       message:
-        'a transform must change something: set storageClasses, ingressClasses, images, nodeLabels, namespaces or patch',
+        'a transform must change something: set storageClasses, ingressClasses, images, nodeLabels, text, namespaces or patch',
     },
     {
       rule: '!has(self.patch) || has(self.match)',

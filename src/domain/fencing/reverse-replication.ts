@@ -89,6 +89,7 @@ function inverse({
   ingressClasses,
   images,
   nodeLabels,
+  text,
   namespaces,
 }: TransformSpec): readonly TransformSpec[] {
   const mappings = {
@@ -96,6 +97,7 @@ function inverse({
     ...(ingressClasses && { ingressClasses: invertPairs(ingressClasses) }),
     ...(images && { images: invertPairs(images) }),
     ...(nodeLabels && { nodeLabels: invertPairs(nodeLabels) }),
+    ...(text && { text: invertPairs(text) }),
     ...(namespaces && { namespaces: invertPairs(namespaces) }),
   };
   const kept = Object.entries(mappings).filter(([, pairs]) => pairs.length > 0);

@@ -8,6 +8,7 @@ import type { Expression } from '../graph/user-rules/expression.ts';
 import { type Pointer, parsePointer } from '../json-pointer.ts';
 import type { LabelMapping, Mapping } from './names.ts';
 import type { Operation } from './patch.ts';
+import { PLACEHOLDER } from './text.ts';
 
 export interface CompiledTransform {
   readonly name: string;
@@ -17,6 +18,8 @@ export interface CompiledTransform {
   readonly ingressClasses: Mapping;
   readonly images: Mapping;
   readonly nodeLabels: LabelMapping;
+  /** Unlike the other mappings, it keeps a text that maps to itself, which protects it from shorter ones. */
+  readonly text: Mapping;
   readonly patch: readonly { readonly operation: Operation; readonly text: string }[];
 }
 
@@ -68,6 +71,13 @@ export function describeTransformProblem({ transform, field, message }: Transfor
 type ReportProblem = (field: string, message: string) => void;
 
 function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransform {
+  for (const field of ['images', 'nodeLabels', 'text'] as const)
+    for (const [index, { from, to }] of (spec[field] ?? []).entries())
+      if (to.startsWith(PLACEHOLDER))
+        report(
+          `${field}[${index}].to`,
+          `is the placeholder ${to}: write the value that replaces ${from} in the recovery region`,
+        );
   return {
     name: spec.name,
     match: spec.match === undefined ? undefined : compileMatch(spec.match, report),
@@ -75,6 +85,7 @@ function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransfo
     ingressClasses: mappingOf(spec.ingressClasses),
     images: mappingOf(spec.images),
     nodeLabels: labelMappingOf(spec.nodeLabels),
+    text: new Map(spec.text?.map(({ from, to }) => [from, to])),
     patch: (spec.patch ?? []).flatMap((operation, index) => {
       const compiled = compileOperation(operation, `patch[${index}]`, report);
       return compiled === undefined

@@ -68,15 +68,16 @@ export function replacementOf(
   return CLASS_KINDS[classType].has(kindOf(object)) ? mapping.get(object.metadata.name) : undefined;
 }
 
+export const isImageField = (name: string, path: Path): boolean =>
+  name === 'image' ||
+  name === 'imageName' ||
+  ((name === 'reference' || name === 'repository') && parentOf(path) === 'image');
+
 /** Rewrites the images of all container types and image volumes, in Pod templates and in custom resources. */
 export function images(mapping: Mapping): Rewriter {
   const renamed = imageRenamer(mapping);
   return ({ name, value, path }, report) => {
-    const isImage =
-      name === 'image' ||
-      name === 'imageName' ||
-      ((name === 'reference' || name === 'repository') && parentOf(path) === 'image');
-    if (!isImage || typeof value !== 'string') return undefined;
+    if (!isImageField(name, path) || typeof value !== 'string') return undefined;
     const to = renamed(value);
     if (to === undefined || to === value) return undefined;
     report(path, value, to);

@@ -22,6 +22,7 @@ import {
 import { namespaces, renamedMetadata } from './namespaces.ts';
 import { applyOperation, type Operation } from './patch.ts';
 import { type Path, pathText, type Report, type Rewriter, rewrite } from './rewrite.ts';
+import { MAX_GROWTH, replaceText } from './text.ts';
 
 export interface FieldChange {
   readonly transform: string;
@@ -101,6 +102,12 @@ function transformOnce(object: KubeObject, transform: CompiledTransform, changes
   current = classAnnotation(current, 'storage', storage, report);
   current = classAnnotation(current, 'ingress', ingress, report);
   current = volumeLabels(current, labels, report);
+  const replaced = replaceText(current, transform.text, report);
+  if (replaced === undefined) {
+    const reason = `text would add more than ${MAX_GROWTH} characters: use a more specific from, or add a match`;
+    return { kind: 'failed', transform: name, reason };
+  }
+  current = replaced;
   for (const { operation, text } of transform.patch) {
     const patched = patchOnce(current, operation);
     if ('reason' in patched) return { kind: 'failed', transform: name, reason: `${text} ${patched.reason}` };

@@ -81,6 +81,7 @@ export const transforms: Whole<Departure>['transforms'] = [
     ingressClasses: [{ from: 'alb', to: 'nginx' }],
     images: [{ from: 'registry.west.example', to: 'registry.north.example' }],
     nodeLabels: [{ key: 'topology.kubernetes.io/zone', from: 'eu-west-1a', to: 'eu-north-1a' }],
+    text: [{ from: 'queue.west.example', to: 'queue.north.example' }],
     namespaces: [{ from: 'shop', to: 'shop-dr' }],
     patch: [{ op: 'add', path: '/spec/tls', value: '[]' }],
   },
