@@ -17,6 +17,7 @@ import { hasPodEndpoints, isLeaderElection } from './leader-election.ts';
 import { isClusterSpecificKind } from './operators/cluster-specific.ts';
 import { type FinishSignal, runOnceKinds } from './operators/run-once.ts';
 import { GENERATED_BY_OPERATORS } from './operators.ts';
+import { platformReason } from './platform-objects.ts';
 import { conditionOf } from './readiness/verdict.ts';
 import type { LeftOutReason } from './types.ts';
 
@@ -81,6 +82,8 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
   if (object.metadata.deletionTimestamp !== undefined) return 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
+  const ofPlatform = platformReason(object, (key) => neighbours.get(key));
+  if (ofPlatform !== undefined) return ofPlatform;
   if (isRevisionInUse(object, neighbours)) return undefined;
   if (isGenerated(object, kind) || isImportHelper(object)) return 'GeneratedByController';
   if (isFinished(object)) return 'Completed';

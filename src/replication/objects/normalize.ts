@@ -15,6 +15,7 @@ import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { omit, withoutKeys } from './editing.ts';
 import { ruleFor } from './normalize-kinds.ts';
+import { withoutPlatformState } from './normalize-platforms.ts';
 
 /**
  * The next `kubectl apply` needs this annotation to remove fields that were deleted from its file, so it is preserved.
@@ -61,12 +62,19 @@ const STATE_LABELS: readonly string[] = [
 const BUILT_IN_FINALIZERS = /^(foregroundDeletion|orphan|kubernetes|([a-z0-9-]+\.)*kubernetes\.io\/.*)$/;
 
 /**
- * @param format the format of the point whose digests it is compared with; writes always use the newest
+ * @param format the format of the point whose digests it is compared with; absent for the form that is written,
+ *   which also lacks the state of platform controllers
  * @returns a new object; `object` is unchanged. `normalize(normalize(x))` equals `normalize(x)`.
  * Owner references keep the owner's name but get an empty uid. Every server rejects that, so a reference that was
  * accidentally not rebuilt cannot point at the wrong object.
  */
-export function normalize(object: KubeObject, format: PointFormat = POINT_FORMAT): KubeObject {
+export function normalize(object: KubeObject, format?: PointFormat): KubeObject {
+  return format === undefined
+    ? withoutPlatformState(digestForm(object, POINT_FORMAT))
+    : digestForm(object, format);
+}
+
+function digestForm(object: KubeObject, format: PointFormat): KubeObject {
   const rule = ruleFor(object);
   const body = rule.body(omit(object, ['apiVersion', 'kind', 'metadata', 'status']), format);
   const { name, namespace, labels, annotations, ownerReferences, finalizers } = object.metadata;

@@ -3,7 +3,7 @@
  * dry runs and comparisons need not know about transforms. The stored point is unchanged, and its digests are verified
  * before any transform runs.
  */
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { isPassive } from '../../domain/graph/standalone-objects.ts';
 import { valueAt } from '../../domain/json-pointer.ts';
@@ -20,6 +20,7 @@ import { transformObjects } from '../../domain/transforms/transform-objects.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
+import { withChosenHost } from '../objects/normalize-platforms.ts';
 
 /** An accepted spec contains an invalid transform, for example because an earlier version accepted it. */
 export class InvalidTransformsError extends Error {
@@ -119,12 +120,16 @@ export function describeFailure(key: string, failed: Extract<Transformed, { kind
  */
 export function transformForRecovery(objects: readonly KubeObject[], compiled: CompiledTransforms) {
   const { outcomes, warnings } = transformObjects(objects, compiled);
-  const checked = [...outcomes].map(([key, outcome]) => [key, rejectIneffectivePatch(outcome)] as const);
+  const originals = new Map(objects.map((object) => [objectKey(object), object]));
+  const checked = [...outcomes].map(([key, outcome]): readonly [string, Transformed] => {
+    const original = originals.get(key);
+    if (outcome.kind !== 'transformed' || original === undefined) return [key, outcome];
+    return [key, rejectIneffectivePatch({ ...outcome, object: withChosenHost(original, outcome.object) })];
+  });
   return { outcomes: new Map(checked), warnings };
 }
 
-function rejectIneffectivePatch(outcome: Transformed): Transformed {
-  if (outcome.kind !== 'transformed') return outcome;
+function rejectIneffectivePatch(outcome: Extract<Transformed, { kind: 'transformed' }>): Transformed {
   const patches = outcome.changes.filter(({ set }) => set !== undefined);
   if (patches.length === 0) return outcome;
   const written = normalize(outcome.object);

@@ -5,6 +5,7 @@
  */
 import { type KubeObject, type ObjectRef, objectKey } from '../../api/object.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
+import { isViewKind } from '../../domain/graph/platform-objects.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
@@ -81,6 +82,7 @@ export async function listKinds(
 
 /** Events are very numerous and Leases change constantly. Neither is ever replicated, so they are not even listed. */
 function isCopyable(type: ResourceType): boolean {
+  if (isViewKind(kindName(type.group, type.kind))) return false;
   const isEvent = type.kind === 'Event' && (type.group === '' || type.group === 'events.k8s.io');
   const isTransient = isEvent || type.group === 'coordination.k8s.io';
   return !isTransient && type.verbs.includes('list') && type.verbs.includes('create');

@@ -2,6 +2,7 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { kindName } from '../../../domain/graph/kinds.ts';
+import { isViewKind } from '../../../domain/graph/platform-objects.ts';
 import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
@@ -32,6 +33,7 @@ export async function listScenarioObjects(
       type.verbs.includes('list') &&
       type.verbs.includes('create') &&
       type.group !== 'events.k8s.io' &&
+      !isViewKind(kindName(type.group, type.kind)) &&
       (kinds === undefined || kinds.has(kindName(type.group, type.kind))),
   );
   const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(scenario)}`;

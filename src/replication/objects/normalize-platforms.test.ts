@@ -1,0 +1,76 @@
+import { describe, expect, it } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
+import { textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { compiledTransforms, transformForRecovery } from '../points/transformed-point.ts';
+import { canonicalJson, objectDigest, sha256 } from './digest.ts';
+import { normalize } from './normalize.ts';
+
+const GENERATED = { 'openshift.io/host.generated': 'true' };
+const route = (host: string, annotations: Record<string, string> = GENERATED) =>
+  anObject('Route', 'shop/web', {
+    apiVersion: 'route.openshift.io/v1',
+    metadata: { annotations },
+    spec: { host, to: { name: 'web' } },
+  });
+const generated = route('web-shop.apps.west.example');
+
+function restoredHost(object: KubeObject, ...transforms: readonly TransformSpec[]): string | undefined {
+  const [outcome] = transformForRecovery([object], compiledTransforms(transforms)).outcomes.values();
+  if (outcome?.kind !== 'transformed') throw new Error(JSON.stringify(outcome));
+  return textAt(normalize(outcome.object), 'spec', 'host');
+}
+
+describe("a Route's host", () => {
+  it('is generated again by the recovery cluster, also in a renamed namespace', () => {
+    expect(normalize(generated)).toEqual({
+      ...generated,
+      metadata: { name: 'web', namespace: 'shop' },
+      spec: { to: { name: 'web' } },
+    });
+    expect(restoredHost(generated, { name: 'a', namespaces: [{ from: 'shop', to: 'dr' }] })).toBeUndefined();
+  });
+
+  it('is kept if a user chose it, even with a stale annotation', () => {
+    expect(restoredHost(route('web-shop.example.com', {}))).toBe('web-shop.example.com');
+    expect(restoredHost(route('shop.example.com'))).toBe('shop.example.com');
+  });
+
+  it('is kept if a transform sets it', () => {
+    const host = 'web-shop.apps.north.example';
+    const patch = [{ op: 'replace' as const, path: '/spec/host', value: `"${host}"` }];
+
+    expect(restoredHost(generated, { name: 'a', match: 'true', patch })).toBe(host);
+    expect(restoredHost(generated, { name: 'a', text: [{ from: 'west', to: 'north' }] })).toBe(host);
+  });
+
+  it('stays in the digest, so that stored recovery points still verify', () => {
+    expect(objectDigest(generated)).toBe(sha256(canonicalJson(generated)));
+  });
+});
+
+it.each([
+  ['Ingress', 'ingress.kubernetes.io/url-map', 'ingress.kubernetes.io/ssl-redirect'],
+  ['Service', 'cloud.google.com/neg-status', 'cloud.google.com/neg'],
+  [
+    'Service',
+    'service.beta.openshift.io/serving-cert-signed-by',
+    'service.beta.openshift.io/serving-cert-secret-name',
+  ],
+  ['ServiceAccount', 'openshift.io/internal-registry-pull-secret-ref', 'eks.amazonaws.com/role-arn'],
+])('a restored %s loses %s and keeps %s', (kind, status, setting) => {
+  const object = anObject(kind, 'shop/web', { metadata: { annotations: { [status]: 'a', [setting]: 'b' } } });
+
+  expect(normalize(object).metadata.annotations).toEqual({ [setting]: 'b' });
+});
+
+it("an injected CA bundle is left to the recovery cluster, and a user's own is kept", () => {
+  const data = { 'service-ca.crt': 'PEM' };
+  const annotations = { 'service.beta.openshift.io/inject-cabundle': 'true' };
+
+  expect(
+    normalize(anObject('ConfigMap', 'shop/ca', { metadata: { annotations }, data }))['data'],
+  ).toBeUndefined();
+  expect(normalize(anObject('ConfigMap', 'shop/ca', { data }))['data']).toEqual(data);
+});

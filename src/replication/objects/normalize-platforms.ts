@@ -1,0 +1,110 @@
+/**
+ * Removes the fields that the controllers of GKE and OpenShift write outside `status`. They name the source cluster's
+ * load balancers, domain and certificate authority. Stored digests include them, so these rules can change without a
+ * new point format, and also apply to existing points.
+ */
+import { isFields, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { kindOf } from '../../domain/graph/kinds.ts';
+import { drop, edit, omit, withoutKeys } from './editing.ts';
+
+const ROUTE = 'Route.route.openshift.io';
+const HOST_GENERATED = 'openshift.io/host.generated';
+
+const under = (prefix: string, names: readonly string[]) => names.map((name) => `${prefix}/${name}`);
+
+const SERVING_CERT_STATUS = [
+  'serving-cert-signed-by',
+  'serving-cert-generation-error',
+  'serving-cert-generation-error-num',
+];
+
+const STATUS_ANNOTATIONS: Readonly<Record<string, readonly string[]>> = {
+  'Ingress.networking.k8s.io': under('ingress.kubernetes.io', [
+    'backends',
+    'forwarding-rule',
+    'https-forwarding-rule',
+    'https-target-proxy',
+    'redirect-url-map',
+    'ssl-cert',
+    'static-ip',
+    'target-proxy',
+    'url-map',
+  ]),
+  'Gateway.gateway.networking.k8s.io': under('networking.gke.io', [
+    'addresses',
+    'backend-services',
+    'firewalls',
+    'forwarding-rules',
+    'health-checks',
+    'last-reconcile-time',
+    'ssl-certificates',
+    'target-http-proxies',
+    'target-https-proxies',
+    'url-maps',
+  ]),
+  Service: [
+    'cloud.google.com/neg-status',
+    ...under('service.kubernetes.io', [
+      'backend-service',
+      'firewall-rule',
+      'firewall-rule-for-hc',
+      'healthcheck',
+      'tcp-forwarding-rule',
+      'udp-forwarding-rule',
+    ]),
+    ...under('service.alpha.openshift.io', SERVING_CERT_STATUS),
+    ...under('service.beta.openshift.io', SERVING_CERT_STATUS),
+  ],
+  ServiceAccount: ['openshift.io/internal-registry-pull-secret-ref'],
+};
+
+export function withoutPlatformState(object: KubeObject): KubeObject {
+  const kind = kindOf(object);
+  if (kind === 'ConfigMap') return withoutInjectedBundle(object);
+  if (hasGeneratedHost(object))
+    return withoutAnnotations(withBody(object, drop(object, ['spec', 'host'])), [HOST_GENERATED]);
+  const annotations = STATUS_ANNOTATIONS[kind];
+  return annotations === undefined ? object : withoutAnnotations(object, annotations);
+}
+
+/** A host that a transform changed is the user's choice, so it no longer counts as generated. */
+export function withChosenHost(original: KubeObject, transformed: KubeObject): KubeObject {
+  const isChosen =
+    kindOf(original) === ROUTE && textAt(original, 'spec', 'host') !== textAt(transformed, 'spec', 'host');
+  return isChosen ? withoutAnnotations(transformed, [HOST_GENERATED]) : transformed;
+}
+
+/** A generated host is `<name>-<namespace>.<domain>`. The annotation alone may be left over from an earlier host. */
+function hasGeneratedHost(object: KubeObject): boolean {
+  const { name, annotations } = object.metadata;
+  return (
+    kindOf(object) === ROUTE &&
+    annotations?.[HOST_GENERATED] === 'true' &&
+    textAt(object, 'spec', 'host')?.startsWith(`${name.replaceAll('.', '-')}-`) === true
+  );
+}
+
+function withoutInjectedBundle(configMap: KubeObject): KubeObject {
+  const { labels, annotations } = configMap.metadata;
+  const injected = [
+    ...(annotations?.['service.beta.openshift.io/inject-cabundle'] === 'true' ? ['service-ca.crt'] : []),
+    ...(labels?.['config.openshift.io/inject-trusted-cabundle'] === 'true' ? ['ca-bundle.crt'] : []),
+  ];
+  if (injected.length === 0) return configMap;
+  const body = edit(configMap, ['data'], (data) => {
+    const kept = isFields(data) ? omit(data, injected) : {};
+    return Object.keys(kept).length === 0 ? undefined : kept;
+  });
+  return withBody(configMap, body);
+}
+
+function withBody({ apiVersion, kind, metadata }: KubeObject, body: object): KubeObject {
+  return { ...body, apiVersion, kind, metadata };
+}
+
+function withoutAnnotations(object: KubeObject, names: readonly string[]): KubeObject {
+  const { annotations: all, ...metadata } = object.metadata;
+  const annotations = withoutKeys(all, names);
+  return { ...object, metadata: annotations === undefined ? metadata : { ...metadata, annotations } };
+}
