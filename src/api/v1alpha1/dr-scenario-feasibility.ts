@@ -9,6 +9,7 @@ export const findingReason = z.enum([
   'RecoveryRefuses',
   'DeployerInterferes',
   'RecoveryTooSmall',
+  'DependsOnSourceRegion',
   'RTOTooShort',
   'RPOTooShort',
 ]);
@@ -23,7 +24,10 @@ const finding = z.object({
 });
 
 const note = z.object({
-  object: z.string().max(600).describe('The missing dependency: an object, hostname or IP address.'),
+  object: z
+    .string()
+    .max(600)
+    .describe('The missing dependency (an object, hostname or IP address), or the object that uses it.'),
   message: messageText.describe('What uses it, and why it is not replicated.'),
   remedy: messageText.describe('How to fix it.'),
 });

@@ -89,6 +89,32 @@ const failure = z.object({
     .describe('A probe with a higher error rate over its last 20 attempts makes its zone Degraded.'),
 });
 
+const limit = z.union([z.int(), z.string().max(32)]).meta({
+  'x-kubernetes-int-or-string': true,
+  'x-kubernetes-validations': [
+    {
+      rule: "type(self) == int ? int(self) >= 1 : string(self).matches(r'^[1-9][0-9]*([.][0-9]+)?(m|[kMGTP]|[KMGTP]i)?$')",
+      message: 'must be a positive quantity, e.g. 200 for cpu or 800Gi for memory',
+    },
+  ],
+});
+
+const autoscaling = z.object({
+  limits: z
+    .object({
+      cpu: limit.optional().describe('Total CPU of all nodes, e.g. `200`.'),
+      memory: limit.optional().describe('Total memory of all nodes, e.g. `800Gi`.'),
+    })
+    .optional()
+    .describe('How far the cluster can grow. An absent limit is not checked.'),
+  nodeStartTime: duration
+    .default('3m')
+    .describe(
+      'How long a new node takes to become ready. It is added to an RTO prediction without measurements.',
+    ),
+});
+export type Autoscaling = z.infer<typeof autoscaling>;
+
 export const regionHealthSpec = z.object({
   region: labelValue.describe(
     "The region's name at its provider, as in the node label topology.kubernetes.io/region.",
@@ -117,6 +143,11 @@ export const regionHealthSpec = z.object({
   probeTimeout: durationText('1ms', '30s').default('2s').describe('How long a probe may take.'),
   failure: failure.default(failure.parse({})).describe('When the region counts as failed.'),
   quorum: quorumSpec.optional().describe('Other clusters that must agree before the region is Failed.'),
+  autoscaling: autoscaling
+    .optional()
+    .describe(
+      'Declares that the cluster adds nodes on demand. Preflight checks then report a lack of nodes as a note.',
+    ),
   access: access.optional(),
 });
 export type RegionHealthSpec = z.infer<typeof regionHealthSpec>;

@@ -90,6 +90,10 @@ function regionView(object: KubeObject): readonly (readonly [string, RegionView]
   const parsed = parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus });
   if (parsed.kind === 'invalid') return [];
   const { spec, status } = parsed;
-  const view: RegionView = { providerRegion: spec.region, ...regionFactsOf(status, spec) };
+  const view: RegionView = {
+    providerRegion: spec.region,
+    ...(spec.autoscaling && { autoscaling: spec.autoscaling }),
+    ...regionFactsOf(status, spec),
+  };
   return [[object.metadata.name, view]];
 }

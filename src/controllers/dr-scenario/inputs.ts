@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { Parsed } from '../../api/v1alpha1/parse.ts';
+import type { Autoscaling } from '../../api/v1alpha1/region-health.ts';
 import type { PublishedRecord } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
@@ -14,6 +15,7 @@ import type { KnownPoints } from '../recovery-point/known-points.ts';
 
 export interface RegionView extends RegionFacts {
   readonly providerRegion: string;
+  readonly autoscaling?: Autoscaling;
 }
 
 export interface ScenarioInputs {

@@ -33,6 +33,8 @@ export type RecoveryDryRun =
       readonly findings: readonly Finding[];
       /** The cluster has no nodes, so its capacity depends on an autoscaler. */
       readonly hasNoNodes?: boolean;
+      /** The region declares an autoscaler, which must add nodes for a recovery. */
+      readonly needsNewNodes?: boolean;
     }
   | { readonly kind: 'not-rehearsed'; readonly message: string };
 
@@ -64,7 +66,7 @@ export interface Feasibility {
 }
 
 const NO_NODES =
-  'the recovery cluster has no nodes, so a recovery depends on its autoscaler: run a DR test to check that nodes are added';
+  'the recovery cluster has no nodes, so a recovery depends on its autoscaler: run a DR test to check that nodes are added, and set spec.autoscaling in its RegionHealth';
 
 const MOSTLY_UNCHECKED =
   'most objects could not be checked: run a DR test, or create the missing namespaces and CRDs in the recovery cluster';

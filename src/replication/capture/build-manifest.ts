@@ -4,6 +4,7 @@ import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { missingBalancers } from '../../domain/feasibility/missing-dependencies/hosts.ts';
 import { missingInjectors } from '../../domain/feasibility/missing-dependencies/injectors.ts';
+import { missingPodIdentities } from '../../domain/feasibility/missing-dependencies/pod-identities.ts';
 import { missingUnprotectedReferences } from '../../domain/feasibility/missing-dependencies/unprotected-references.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
@@ -96,7 +97,7 @@ export function draftOf({
 }
 
 function missingDependenciesOf(
-  { included, injectors }: Collection,
+  { included, injectors, listed }: Collection,
   { unprotected }: DependencyDetails,
   { source, recovery }: DRScenarioSpec,
 ): Pick<Draft, 'lacks'> {
@@ -106,6 +107,11 @@ function missingDependenciesOf(
     ...missingInjectors(objects, injectors, recovery.region),
     ...missingUnprotectedReferences(unprotected, recovery.region),
     ...missingBalancers(objects, regions),
+    ...missingPodIdentities(
+      objects,
+      [...listed.values()].map(({ object }) => object),
+      recovery.region,
+    ),
   ];
   return lacks.length === 0 ? {} : { lacks };
 }

@@ -78,8 +78,10 @@ export const drScenarioReasons = {
   DeployerInterferes:
     'Flux or Argo CD in the recovery cluster would undo a failover. The message gives the setting that prevents it.',
   RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
+  DependsOnSourceRegion:
+    'After transforms, an object still uses a registry, certificate, key, subnet or zone of the source region. The message gives the transform that fixes it.',
   CapacityUnknown:
-    'The dry run passed, but the recovery cluster has no nodes. Only a DR test shows whether its autoscaler adds enough.',
+    'The dry run passed, but the recovery cluster has no nodes and its RegionHealth has no spec.autoscaling. Only a DR test shows whether its autoscaler adds enough.',
   MostObjectsUnchecked:
     'The dry run found no problem but skipped most objects, usually because their namespaces do not exist in the recovery cluster. No DR test has passed there.',
   NotRehearsed:

@@ -16,6 +16,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
 import { type TransformedPoint, withoutFailures } from '../../../replication/points/transformed-point.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { readWithDeadline } from '../../background-read.ts';
@@ -24,6 +25,10 @@ import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { checkRecoveryCapacity } from './recovery-capacity.ts';
 import { type FeasibilityRequest, fingerprintOf } from './request.ts';
+import { checkSourceRegion } from './source-region.ts';
+
+/** A point as it would be restored, with the stored point that it was derived from. */
+type OpenedPoint = TransformedPoint & { readonly stored: OpenPoint };
 
 /** The in-memory state of the check. After a restart the whole check runs again. */
 export interface FeasibilityCache {
@@ -32,6 +37,8 @@ export interface FeasibilityCache {
   readonly generation: number;
   /** Whether the recovery region was fenced, which decides whose its objects are. */
   readonly isFenced?: boolean;
+  /** Identifies the settings of both RegionHealths that the result depends on. */
+  readonly regionSettings?: string;
   /** Identifies the point's content. Most points differ from the previous one only in their timestamp. */
   readonly fingerprint: string | undefined;
   /** Undefined when the point could not be read. */
@@ -41,7 +48,7 @@ export interface FeasibilityCache {
   /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: RecoveryDryRun;
   readonly checkedAt: Tick | undefined;
-  readonly inProgress: { readonly opened: TransformedPoint; readonly rehearsal: DryRunProgress } | undefined;
+  readonly inProgress: { readonly opened: OpenedPoint; readonly rehearsal: DryRunProgress } | undefined;
 }
 
 export interface FeasibilityCheckDeps extends Pick<ReplicationDeps, 'clusters' | 'engine' | 'clock'> {
@@ -100,10 +107,16 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
 
+const regionSettingsOf = ({ provider, recoveryProvider, autoscaling }: FeasibilityRequest): string =>
+  JSON.stringify([provider, recoveryProvider, autoscaling]);
+
 const hasSameRules = (
-  { generation, isFenced = false }: FeasibilityCache,
+  { generation, isFenced = false, regionSettings }: FeasibilityCache,
   request: FeasibilityRequest,
-): boolean => generation === request.generation && isFenced === isFencedIn(request);
+): boolean =>
+  generation === request.generation &&
+  isFenced === isFencedIn(request) &&
+  regionSettings === regionSettingsOf(request);
 
 /** A started check is finished even if a newer point exists, or a busy source would never get a result. */
 const checkInProgress = (request: FeasibilityRequest, cache: FeasibilityCache | undefined) =>
@@ -119,20 +132,20 @@ async function openPoint(
   cache: FeasibilityCache | undefined,
   { engine, clock }: FeasibilityCheckDeps,
   signal: AbortSignal,
-): Promise<TransformedPoint> {
+): Promise<OpenedPoint> {
   const before = checkInProgress(request, cache);
   if (before !== undefined) return before.opened;
   const { spec, point } = request;
   const open = (limited: AbortSignal) => engine(spec).open(point, limited);
   const captured = await readWithDeadline(`recovery point ${point}`, open, clock, signal);
-  return wantedPoint(captured, spec.resources, spec.replication.transforms);
+  return { ...wantedPoint(captured, spec.resources, spec.replication.transforms), stored: captured };
 }
 
 /** @throws KubeError */
 async function runPass(
   request: FeasibilityRequest,
   cache: FeasibilityCache | undefined,
-  opened: TransformedPoint,
+  opened: OpenedPoint,
   deps: FeasibilityCheckDeps,
   signal: AbortSignal,
 ): Promise<FeasibilityCache> {
@@ -148,6 +161,7 @@ async function runPass(
   const current = {
     generation,
     isFenced: isFencedIn(request),
+    regionSettings: regionSettingsOf(request),
     point: opened.manifest.name,
     fingerprint,
     graph: { units, edges },
@@ -173,11 +187,20 @@ async function runPass(
     signal,
   );
   if (rehearsal.done < rehearsal.total) return { ...current, inProgress: { opened, rehearsal } };
-  const capacity = await checkRecoveryCapacity(checkable, rehearsal, target.cluster, signal);
+  const capacity = await checkRecoveryCapacity(
+    checkable,
+    rehearsal,
+    target.cluster,
+    signal,
+    request.autoscaling,
+  );
+  const points = { restored: checkable, captured: opened.stored };
+  const source = await checkSourceRegion(points, request, target.cluster, signal);
   const rehearsed = {
     kind: 'rehearsed' as const,
     accepted: rehearsal.accepted,
     ...(capacity.hasNoNodes && { hasNoNodes: true }),
+    ...(capacity.scaleUp && { needsNewNodes: true }),
     notRehearsed: [...rehearsal.unchecked].map(([why, objects]) => ({ why, objects })),
     unchecked: [...capacity.unchecked, ...(rehearsal.notes ?? []).slice(0, MAX_LISTED_NOTES)],
     findings: [
@@ -185,9 +208,14 @@ async function runPass(
       ...withUnits(rehearsal.findings, checkable, region),
       ...(await deployerFindings(checkable, spec, target.cluster, signal)),
       ...capacity.findings,
+      ...source.findings,
     ],
   };
-  const lacks = await findMissing(target.cluster);
+  const lacks = [
+    ...(await findMissing(target.cluster)),
+    ...(capacity.scaleUp ? [capacity.scaleUp] : []),
+    ...source.notes,
+  ];
   return { ...current, lacks, answer: rehearsed, checkedAt: deps.clock.tick() };
 }
 
@@ -214,10 +242,11 @@ function isResultCurrent(
   return isFresh && isSame && last.kind === 'rehearsed';
 }
 
-const placesOf = ({ spec, provider }: FeasibilityRequest): RegionNames => ({
+const placesOf = ({ spec, provider, isReversed }: FeasibilityRequest): RegionNames => ({
   source: spec.source.region,
   recovery: spec.recovery.region,
   provider,
+  isReversed,
 });
 
 type Connection =

@@ -3,22 +3,22 @@
  * workloads. Resources that Antipode may not read are reported as unchecked, never assumed to be sufficient.
  */
 import type { KubeObject } from '../../../api/object.ts';
+import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import { capacityFindings } from '../../../domain/feasibility/capacity.ts';
+import { autoscaledCapacity, type NodeCheck } from '../../../domain/feasibility/capacity-autoscaling.ts';
 import { demandsOf } from '../../../domain/feasibility/capacity-demand.ts';
 import { nodeCapacities } from '../../../domain/feasibility/capacity-nodes.ts';
 import { quotaFindings } from '../../../domain/feasibility/capacity-quota.ts';
-import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { normalize } from '../../../replication/objects/normalize.ts';
 
-export interface RecoveryCapacity {
-  readonly findings: readonly Finding[];
+export interface RecoveryCapacity extends NodeCheck {
   /** The checks that were skipped, with the reason. */
   readonly unchecked: readonly string[];
-  /** The cluster is scaled to zero, so the workloads were not compared with nodes. */
+  /** The cluster is scaled to zero and declares no autoscaling, so the workloads were not compared with nodes. */
   readonly hasNoNodes: boolean;
 }
 
@@ -28,6 +28,7 @@ export async function checkRecoveryCapacity(
   { added }: DryRunProgress,
   cluster: Cluster,
   signal: AbortSignal,
+  autoscaling?: Autoscaling,
 ): Promise<RecoveryCapacity> {
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   // A bare Pod is restored without the node that it was scheduled to.
@@ -40,15 +41,23 @@ export async function checkRecoveryCapacity(
   const newKeys = new Set(added.map(({ key }) => key));
   // Without the Pod list, count only new workloads: the Pods of existing ones may already be running.
   const counted = pods.kind === 'read' ? demands : demands.filter(({ key }) => newKeys.has(key));
-  const hasNoNodes = demands.length > 0 && nodes.kind === 'read' && nodes.items.length === 0;
+  const hasNoNodes =
+    autoscaling === undefined && demands.length > 0 && nodes.kind === 'read' && nodes.items.length === 0;
   const canCheckNodes = nodes.kind === 'read' && pods.kind === 'read' && !hasNoNodes;
+  const capacities = canCheckNodes ? nodeCapacities(nodes.items, pods.items, demands) : [];
+  const placed = canCheckNodes ? demands : [];
+  const onNodes =
+    autoscaling === undefined
+      ? { findings: capacityFindings(placed, capacities) }
+      : autoscaledCapacity(placed, capacities, cluster.name, autoscaling);
   const created = added.flatMap(({ key, resource }) => {
     const object = point.object(key);
     return object === undefined ? [] : [{ object, resource }];
   });
   return {
+    ...onNodes,
     findings: [
-      ...(canCheckNodes ? capacityFindings(demands, nodeCapacities(nodes.items, pods.items, demands)) : []),
+      ...onNodes.findings,
       ...(quotas.kind === 'read'
         ? quotaFindings(quotas.items, created, counted, pods.kind === 'read' ? pods.items : [])
         : []),

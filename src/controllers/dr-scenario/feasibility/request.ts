@@ -2,6 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
+import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
@@ -23,6 +25,11 @@ export interface FeasibilityRequest {
   readonly fingerprint: string | undefined;
   /** The provider's name of the source region, when it is known. */
   readonly provider: string | undefined;
+  readonly recoveryProvider?: string | undefined;
+  /** True while replication is reversed, so that `spec` has the inverses of the user's transforms. */
+  readonly isReversed?: boolean;
+  /** Set if the recovery region adds nodes on demand. */
+  readonly autoscaling?: Autoscaling | undefined;
   /** Set if the recovery region is known to be down, in which case it is not queried. */
   readonly outage: string | undefined;
 }
@@ -54,6 +61,9 @@ export function feasibilityRequestOf(
     point,
     fingerprint: manifest === undefined ? undefined : fingerprintOf(manifest),
     provider: inputs.regions.get(effectiveSpec.source.region)?.providerRegion,
+    recoveryProvider: recovery?.providerRegion,
+    isReversed: reversalOf(status.acceptedSpec ?? effectiveSpec, status.placement) !== undefined,
+    autoscaling: recovery?.autoscaling,
     outage: isDown
       ? `${region} is ${recovery.verdict}: ${recovery.message}`
       : isAwaitingFence(status, region)

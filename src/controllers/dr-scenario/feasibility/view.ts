@@ -3,6 +3,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
+import { withNodeStart } from '../../../domain/feasibility/capacity-autoscaling.ts';
 import { measuredDurations } from '../../../domain/feasibility/durations.ts';
 import {
   decideFeasibility,
@@ -13,6 +14,7 @@ import {
 import { type Forecast, forecast } from '../../../domain/feasibility/forecast.ts';
 import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
+import { route53Notes } from '../../../domain/feasibility/source-region/route-53.ts';
 import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
@@ -46,11 +48,13 @@ export function feasibilityView(
   if (cache === undefined && newestPointOf(inputs) !== undefined) return undefined;
   const isFailedOver = activeRegion !== effectiveSpec.source.region;
   const graph = cache?.graph;
-  const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph);
-  const lacks = isFailedOver ? [] : (cache?.lacks ?? []);
+  const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph, cache?.answer);
+  const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
+  const lacks = isFailedOver
+    ? []
+    : [...route53Notes(hostnamesOf(effectiveSpec), providerRegion), ...(cache?.lacks ?? [])];
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
   const { volumes, conditions = [] } = inputs.parsed.status;
-  const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
   const verdict = decideFeasibility({
     rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
@@ -83,16 +87,22 @@ const failedOverResult = (region: string | undefined): RecoveryDryRun => ({
 });
 
 function predict(
-  { executions }: ScenarioInputs,
+  { executions, regions }: ScenarioInputs,
   spec: DRScenarioSpec,
   graph: NonNullable<FeasibilityCache['graph']>,
+  dryRun: RecoveryDryRun | undefined,
 ): Forecast {
   const journals = executions.map(({ status }) => status);
-  return forecast({
+  const predicted = forecast({
     ...graph,
     hostnames: hostnamesOf(spec),
     durations: measuredDurations(journals, spec.recovery.region),
   });
+  const autoscaling = regions.get(spec.recovery.region)?.autoscaling;
+  const needsNewNodes = dryRun?.kind === 'rehearsed' && dryRun.needsNewNodes === true;
+  return needsNewNodes && autoscaling !== undefined
+    ? withNodeStart(predicted, parseDuration(autoscaling.nodeStartTime) ?? millis(0))
+    : predicted;
 }
 
 /** Falls back to the one duration that an earlier process wrote to the status. */

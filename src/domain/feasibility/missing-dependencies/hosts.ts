@@ -10,6 +10,8 @@ import { hostOf, hostsIn } from '../../graph/infer/host-names.ts';
 import { commandsOf, environmentOf } from '../../graph/infer/settings.ts';
 import { kindOf } from '../../graph/kinds.ts';
 import { podTemplatesOf } from '../../graph/pod-template.ts';
+import { PLACEHOLDER } from '../../transforms/text.ts';
+import { addTransformRemedy, transformName } from '../source-region/suggested-transform.ts';
 import type { MissingDependency } from './missing-dependency.ts';
 
 export interface RegionNames {
@@ -18,6 +20,8 @@ export interface RegionNames {
   readonly recovery: string;
   /** The provider's name for the source region, which appears in its host names. Undefined if unknown. */
   readonly provider?: string | undefined;
+  /** While replication is reversed no transform is suggested, because a pasted one would be inverted. */
+  readonly isReversed?: boolean | undefined;
 }
 
 /** A host and the field that refers to it. */
@@ -36,9 +40,18 @@ export function missingHosts(
   regions: RegionNames,
 ): readonly MissingDependency[] {
   const namespaces = new Set(objects.map(({ metadata }) => metadata.namespace));
-  return reportMissing(objects, regions.recovery, (named) =>
+  const missing = reportMissing(objects, regions.recovery, (named) =>
     isInCluster(named.host, namespaces) ? undefined : whyMissing(named, regions),
   );
+  if (regions.isReversed === true) return missing;
+  return missing.map((dependency) => {
+    const host = dependency.object;
+    if (regions.provider === undefined || !isPartOf(regions.provider, host)) return dependency;
+    // The host of a replica often differs in more than its region, so it is not guessed.
+    const transform = { name: transformName('host', host), text: [{ from: host, to: `${PLACEHOLDER}HOST` }] };
+    const remedy = `create its counterpart for ${regions.recovery}, and ${addTransformRemedy(transform)}`;
+    return { ...dependency, remedy };
+  });
 }
 
 /** Finds references to the source region's load balancers. @param objects the replicated objects, with their status */

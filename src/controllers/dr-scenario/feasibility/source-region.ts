@@ -1,0 +1,67 @@
+/** Checks a recovery point for dependencies on the source region, with the facts that only the recovery cluster has. */
+import { textAt } from '../../../api/fields.ts';
+import { type KubeObject, refOf } from '../../../api/object.ts';
+import { isOurs } from '../../../api/ownership.ts';
+import {
+  describeSourceDependencies,
+  sourceDependencies,
+} from '../../../domain/feasibility/source-region/dependencies.ts';
+import { referencesOf } from '../../../domain/feasibility/source-region/references.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
+import type { FeasibilityRequest } from './request.ts';
+
+const objectsOf = (point: OpenPoint): readonly KubeObject[] =>
+  point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
+
+/** @throws KubeError */
+export async function checkSourceRegion(
+  points: { readonly restored: OpenPoint; readonly captured: OpenPoint },
+  request: FeasibilityRequest,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<ReturnType<typeof describeSourceDependencies>> {
+  // Failback reverts patches with a merge that this point lacks, and a pasted transform would be inverted.
+  if (request.isReversed === true) return { findings: [], notes: [] };
+  const { spec, provider, recoveryProvider, scenario } = request;
+  const regions = { source: provider, recovery: recoveryProvider };
+  const restored: KubeObject[] = [];
+  for (const object of objectsOf(points.restored)) {
+    // A restore keeps the recovery cluster's own class of the same name, so the source's settings do not apply.
+    const mayBeKept = object.metadata.namespace === undefined && referencesOf(object, regions).length > 0;
+    const existing = mayBeKept ? await readIfAllowed(object, cluster, signal) : undefined;
+    if (existing === undefined || isOurs(existing, scenario)) restored.push(object);
+  }
+  const dependencies = sourceDependencies({
+    restored,
+    captured: () => objectsOf(points.captured),
+    transforms: spec.replication.transforms,
+    regions,
+  });
+  const hasIdentity = dependencies.some(({ kind }) => kind === 'identity');
+  const issuer = hasIdentity ? await readIssuer(cluster, signal) : undefined;
+  return describeSourceDependencies(dependencies, { name: spec.recovery.region, regions, issuer });
+}
+
+/** An object that may not be read counts as absent. The dry run reports the missing permission. */
+async function readIfAllowed(object: KubeObject, cluster: Cluster, signal: AbortSignal) {
+  try {
+    const type = await cluster.typeFor(refOf(object), signal);
+    return type && (await cluster.get(type, { name: object.metadata.name }, signal));
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
+    throw error;
+  }
+}
+
+/** @returns undefined if the cluster does not publish its issuer, in which case the note does not name it */
+async function readIssuer(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    return textAt(JSON.parse(await cluster.raw('/.well-known/openid-configuration', signal)), 'issuer');
+  } catch (error) {
+    const isRefused = error instanceof KubeError && (error.code === 'Forbidden' || error.code === 'NotFound');
+    if (isRefused || error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
