@@ -1,4 +1,5 @@
 /** Entry point of the operator: parses the command line and handles signals. The rest is in `operator.ts`. */
+
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
@@ -6,6 +7,7 @@ import { getHeapStatistics } from 'node:v8';
 import { pino } from 'pino';
 import { decodeText } from './api/text-file.ts';
 import { systemClock } from './clock.ts';
+import { proxyFromEnvironment } from './domain/proxy.ts';
 import { EXIT_GRACE_MILLIS, forceExit } from './force-exit.ts';
 import { inClusterConnection } from './kube/in-cluster.ts';
 import { type Connection, parseKubeconfig } from './kube/kubeconfig.ts';
@@ -43,7 +45,8 @@ async function main(): Promise<number> {
   const threads = threadsFrom(process.env['UV_THREADPOOL_SIZE']);
   const limits = limitsFor(getHeapStatistics().heap_size_limit);
   const memory = createMemory(largeValues(scratchFile(tmpdir()), log), limits);
-  const ambient = { clock: systemClock, random: Math.random, log, threads, memory };
+  const proxyFor = proxyFromEnvironment(process.env);
+  const ambient = { clock: systemClock, random: Math.random, log, threads, memory, proxyFor };
   const code = await runOperator(options, connection, ambient, stop.signal).then(
     () => (stop.signal.aborted ? 0 : 1),
     (error: unknown) => {

@@ -12,7 +12,10 @@ import { proberFor } from './probes/prober.ts';
 import type { ReconcilerDeps } from './reconcilers.ts';
 import { triggerRegions } from './triggers.ts';
 
-type Running = Pick<ReconcilerDeps, 'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership'> &
+type Running = Pick<
+  ReconcilerDeps,
+  'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership' | 'proxyFor'
+> &
   Pick<RegionClustersDeps, 'connect'>;
 
 /** Runs for as long as this replica is the leader. */
@@ -37,7 +40,7 @@ export async function runObserver(options: Options, running: Running, onSynced: 
     objectiveRegion: objectiveRegionReader(objective, clock),
     objectiveUid: await clusterUid(objective, log, signal),
     events: createEventRecorder({ cluster: objective, clock, log, identity, onFailed }, signal),
-    probes: proberFor(clock),
+    probes: proberFor(clock, running.proxyFor),
     observer: metrics,
     observerName: objective.name,
     observerLinks: undefined,

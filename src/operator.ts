@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from './controllers/background-jobs.ts';
 import { HOOKS_DEADLINE } from './controllers/dr-execution/hook-runs.ts';
 import { createObserverLinks } from './controllers/region-health/observer-links.ts';
+import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock, minutes, seconds } from './domain/time.ts';
 import type { BackoffPolicy, Random } from './kube/backoff.ts';
 import type { Cluster } from './kube/cluster.ts';
@@ -33,6 +34,8 @@ export interface Ambient {
   /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
   readonly memory: Memory;
+  /** Default: direct connections. */
+  readonly proxyFor?: ProxyFor | undefined;
 }
 
 /** For a notification receiver that does not respond. */
@@ -49,12 +52,14 @@ export async function runOperator(
   ambient: Ambient,
   signal: AbortSignal,
 ): Promise<void> {
-  const { clock, random, log } = ambient;
+  const { clock, random, log, proxyFor } = ambient;
   const metrics = createMetrics(clock);
   const client = { clock, random, log, observer: metrics.client };
   const connect = (to: Connection, name: string): RenewableCluster =>
-    createCluster(to, { ...client, name, offload: ambient.memory.offload });
-  const objective = createCluster(connection, { ...client, name: 'objective' });
+    createCluster(to, { ...client, name, proxyFor, offload: ambient.memory.offload });
+  // A Pod reaches its own API server directly, even if NO_PROXY omits it.
+  const route = options.kubeconfig === undefined ? {} : { proxyFor };
+  const objective = createCluster(connection, { ...client, ...route, name: 'objective' });
   // A replica that is not the leader has nothing to sync, so it is ready immediately.
   const missing = new Set<string>();
   const server = await serve(options.listen, { missing: () => [...missing] }, metrics);

@@ -19,6 +19,7 @@ import { authority, DNS_QUERY_TIMEOUT } from './dns/authoritative.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
 import { hostResolver } from './dns/resolve-host.ts';
 import type { PointOutline } from './domain/protection/mass-deletion.ts';
+import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock } from './domain/time.ts';
 import type { Random } from './kube/backoff.ts';
 import type { Cluster, Clusters } from './kube/cluster.ts';
@@ -53,6 +54,7 @@ export interface ReconcilerDeps {
   /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
   readonly memory: Memory;
+  readonly proxyFor?: ProxyFor | undefined;
   readonly metrics: Metrics;
   readonly objective: Cluster;
   /** Undefined when it could not be read. */
@@ -71,7 +73,7 @@ export function createReconcilers(
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
   const { clock, random, log, threads, metrics, objective, objectiveUid, leadership, watched } = deps;
   const secrets = secretReader(objective, options.namespace);
-  const stores = createStores(options.storeDir, { secrets, clock, random, threads });
+  const stores = createStores(options.storeDir, { secrets, clock, random, threads, proxyFor: deps.proxyFor });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
@@ -106,6 +108,7 @@ export function createReconcilers(
       random,
       signingKey: signingKeys(objective, options.namespace),
       allowedUrls: options.notify.allowed,
+      proxyFor: deps.proxyFor,
     },
     storePlace: (spec: DRScenarioSpec) => stores.place(spec),
     outlines: new Map<string, readonly PointOutline[]>(),
@@ -134,7 +137,7 @@ export function createReconcilers(
     }),
     regions: regionHealthReconciler({
       ...common,
-      probes: proberFor(clock),
+      probes: proberFor(clock, deps.proxyFor),
       watched,
       observer: metrics,
       observerName: objective.name,

@@ -46,8 +46,8 @@ export function portOf(text: string): number {
 /** Resolves when the signal aborts, or immediately if the console cannot start. */
 export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundings): Promise<Outcome> {
   const { environment, read, clock, console: consoleDeps } = cli;
-  const { kubeconfig, context, port = 0 } = options;
-  const chosen = await chooseConnection({ kubeconfig, context, environment, read }, clock.now());
+  const { port = 0 } = options;
+  const chosen = await chooseConnection({ ...options, environment, read }, clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
   if ((await consoleDeps.readPage('index.html')) === undefined)
     return problem("the console's files are not installed: build them with npm run build");

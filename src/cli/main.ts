@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-/** Entry point of the CLI: connects `program.ts` to the real terminal, files, clock and clusters. */
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -9,6 +8,8 @@ import { textAt } from '../api/fields.ts';
 import { decodeText } from '../api/text-file.ts';
 import { systemClock } from '../clock.ts';
 import { pagesIn } from '../console/pages.ts';
+/** Entry point of the CLI: connects `program.ts` to the real terminal, files, clock and clusters. */
+import { proxyFromEnvironment } from '../domain/proxy.ts';
 import { createCluster } from '../kube/cluster-client.ts';
 import { describeError, type Log } from '../kube/log.ts';
 import { unobservedClient } from '../kube/observers.ts';
@@ -69,6 +70,8 @@ const signal =
     ? AbortSignal.any([stop.signal, AbortSignal.timeout(COMPLETION_TIMEOUT_MILLIS)])
     : stop.signal;
 
+const proxyFor = proxyFromEnvironment(process.env);
+
 try {
   process.exitCode = await runProgram(args, {
     name: calledBy.startsWith('kubectl-dr') ? 'kubectl dr' : 'antipode',
@@ -85,6 +88,7 @@ try {
           clock: systemClock,
           random: Math.random,
           observer: unobservedClient,
+          proxyFor,
         }),
       // This path is valid from both the bundle and the sources.
       readPage: pagesIn(new URL('../../dist/console/', import.meta.url)),
@@ -99,6 +103,7 @@ try {
         clock: systemClock,
         random: Math.random,
         log: silent,
+        proxyFor,
         observer: unobservedClient,
       }),
     clock: systemClock,

@@ -7,6 +7,15 @@ const now = instant(Date.parse('2026-06-01T00:00:00Z'));
 const files: Readonly<Record<string, string>> = {
   '/second': kubeconfigText,
   '/home/me/.kube/config': kubeconfigText,
+  '/empty': '',
+  '/contexts/only': JSON.stringify({
+    'current-context': 'mine',
+    contexts: [
+      { name: 'mine', context: { cluster: 'c', user: 'me' } },
+      { name: 'elsewhere', context: { cluster: 'c', user: 'u', namespace: 'first' } },
+    ],
+  }),
+  '/users/only': JSON.stringify({ users: [{ name: 'me', user: { exec: { command: './log-in' } } }] }),
   '/broken': 'not: [yaml',
 };
 
@@ -14,7 +23,7 @@ const choose = (environment: { KUBECONFIG?: string; HOME?: string }, kubeconfig?
   chooseConnection({ kubeconfig, context, environment, read: async (path) => files[path] }, now);
 
 describe('the kubeconfig', () => {
-  it('comes from --kubeconfig, else the first existing file in KUBECONFIG, else the home directory', async () => {
+  it('comes from --kubeconfig, else KUBECONFIG, else the home directory', async () => {
     const found = { kind: 'connection', connection: { host: 'objective.example:6443' }, namespace: 'dr' };
 
     expect(await choose({}, '/second')).toMatchObject(found);
@@ -29,14 +38,38 @@ describe('the kubeconfig', () => {
     });
   });
 
+  it('is merged from all files in KUBECONFIG, and the first definition of a name wins', async () => {
+    const KUBECONFIG = '/empty:/contexts/only:/missing:/users/only:/second';
+
+    expect(await choose({ KUBECONFIG }, undefined, 'main')).toMatchObject({ namespace: 'dr' });
+    expect(await choose({ KUBECONFIG }, undefined, 'elsewhere')).toMatchObject({ namespace: 'first' });
+    expect(await choose({ KUBECONFIG })).toMatchObject({
+      context: 'mine',
+      // A path is relative to the file that contains it.
+      connection: { kubeConfig: { users: [{ exec: { command: '/users/log-in' } }] } },
+    });
+  });
+
+  it('impersonates the user and groups of --as and --as-group', async () => {
+    const choice = { environment: { KUBECONFIG: '/second' }, read: async (path: string) => files[path] };
+
+    expect(await chooseConnection({ ...choice, as: 'ada', asGroup: ['dr'] }, now)).toMatchObject({
+      connection: { impersonation: { 'Impersonate-User': 'ada', 'Impersonate-Group': ['dr'] } },
+    });
+    expect(await chooseConnection({ ...choice, asGroup: ['dr'] }, now)).toMatchObject({
+      message: expect.stringContaining('--as-group needs --as'),
+    });
+  });
+
   it.each<[string, Parameters<typeof choose>, string]>([
     ['missing', [{ KUBECONFIG: '/first' }], 'no kubeconfig at /first: pass --kubeconfig FILE'],
     ['not configured anywhere', [{}], 'no kubeconfig: pass --kubeconfig FILE'],
     ['not YAML', [{}, '/broken'], 'kubeconfig /broken: not valid YAML (line 1)'],
+    ['not YAML in a later file', [{ KUBECONFIG: '/second:/broken' }], 'kubeconfig /broken: not valid YAML'],
     [
       'missing the requested context',
       [{}, '/second', 'x'],
-      'kubeconfig /second: current-context names a context',
+      'kubeconfig /second has no context "x": choose one of main, elsewhere',
     ],
   ])('is reported with a remedy when it is %s', async (_, args, message) => {
     expect(await choose(...args)).toMatchObject({

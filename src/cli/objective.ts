@@ -1,44 +1,78 @@
-/**
- * Selects the kubeconfig, context and namespace for the objective cluster,
- * following kubectl's rules, except that only the first existing file in
- * KUBECONFIG is read; files are not merged.
- */
-import { delimiter, dirname, join } from 'node:path';
-import { load } from 'js-yaml';
-import { arrayAt, isFields, textAt } from '../api/fields.ts';
+/** Selects the kubeconfig, context, namespace and impersonated user for a cluster, following kubectl's rules. */
+import { delimiter, join } from 'node:path';
+import { type Fields, textAt } from '../api/fields.ts';
+import { firstFew } from '../domain/first-few.ts';
 import type { Instant } from '../domain/time.ts';
-import { type Connection, parseKubeconfig } from '../kube/kubeconfig.ts';
+import { type Connection, parseKubeconfig, parseKubeconfigYaml } from '../kube/kubeconfig.ts';
+import { type KubeconfigFile, mergeKubeconfigs } from './merge-kubeconfigs.ts';
 
-export interface KubeconfigChoice {
-  /** The value of --kubeconfig. */
-  readonly kubeconfig: string | undefined;
-  readonly context: string | undefined;
+/** The values of --kubeconfig, --context, --as and --as-group. */
+export interface ClusterOptions {
+  readonly kubeconfig?: string | undefined;
+  readonly context?: string | undefined;
+  readonly as?: string | undefined;
+  readonly asGroup?: readonly string[] | undefined;
+}
+
+export interface KubeconfigChoice extends ClusterOptions {
   readonly environment: { readonly KUBECONFIG?: string | undefined; readonly HOME?: string | undefined };
   /** Reads a file. Returns undefined if it does not exist. */
   readonly read: (path: string) => Promise<string | undefined>;
 }
 
-export type Chosen =
-  | {
-      readonly kind: 'connection';
-      readonly connection: Connection;
-      /** Its name in the kubeconfig. */
-      readonly context: string;
-      /** The context's namespace, or `default`. */
-      readonly namespace: string;
-    }
-  | { readonly kind: 'problem'; readonly message: string };
+export interface ChosenConnection {
+  readonly kind: 'connection';
+  readonly connection: Connection;
+  /** Its name in the kubeconfig. */
+  readonly context: string;
+  /** The context's namespace, or `default`. */
+  readonly namespace: string;
+  /** The context's entry in `clusters`. */
+  readonly cluster: Fields;
+}
+
+export type Chosen = ChosenConnection | { readonly kind: 'problem'; readonly message: string };
+
+const problem = (message: string): Chosen => ({ kind: 'problem', message });
 
 export async function chooseConnection(choice: KubeconfigChoice, now: Instant): Promise<Chosen> {
-  const found = await firstReadable(choice);
-  if (found === undefined) return { kind: 'problem', message: notFound(choice) };
-  const { path, text } = found;
-  const selected = withContext(text, choice.context);
-  const parsed = parseKubeconfig(selected.text, { kind: 'file', directory: dirname(path) }, now);
-  return parsed.kind === 'invalid'
-    ? { kind: 'problem', message: `kubeconfig ${path}: ${parsed.message}` }
-    : { ...selected.chosen, kind: 'connection', connection: parsed.connection };
+  if (choice.asGroup !== undefined && !choice.as) return problem('--as-group needs --as: pass the user too');
+  const files = await readFiles(choice);
+  if (typeof files === 'string') return problem(files);
+  const source = `kubeconfig ${files.map(({ path }) => path).join(delimiter)}`;
+  const { current, contexts, clusters, users } = mergeKubeconfigs(files);
+  const name = choice.context || current;
+  if (name === undefined) return problem(`${source}: no current-context is set`);
+  const context = contexts.get(name);
+  if (context === undefined) {
+    const known = contexts.size === 0 ? 'it has none' : `choose one of ${firstFew([...contexts.keys()], 10)}`;
+    return problem(`${source} has no context "${name}": ${known}`);
+  }
+  const cluster = clusters.get(textAt(context, 'cluster') ?? '');
+  const user = users.get(textAt(context, 'user') ?? '');
+  if (cluster === undefined || user === undefined)
+    return problem(`${source}: the ${cluster ? 'user' : 'cluster'} of context "${name}" is not defined`);
+  const text = JSON.stringify(singleContextKubeconfig(name, cluster, impersonating(user, choice)));
+  const parsed = parseKubeconfig(text, { kind: 'file', directory: '.' }, now);
+  if (parsed.kind === 'invalid') return problem(`${source}: ${parsed.message}`);
+  const namespace = textAt(context, 'namespace') || 'default';
+  return { kind: 'connection', connection: parsed.connection, context: name, namespace, cluster };
 }
+
+export const singleContextKubeconfig = (name: string, cluster: Fields, user: Fields): Fields => ({
+  apiVersion: 'v1',
+  kind: 'Config',
+  'current-context': name,
+  contexts: [{ name, context: { cluster: name, user: name } }],
+  clusters: [{ name, cluster }],
+  users: [{ name, user }],
+});
+
+const impersonating = (user: Fields, { as, asGroup }: ClusterOptions): Fields => ({
+  ...user,
+  ...(as && { as }),
+  ...(asGroup && { 'as-groups': asGroup }),
+});
 
 function candidates({ kubeconfig, environment: { KUBECONFIG = '', HOME } }: KubeconfigChoice) {
   if (kubeconfig !== undefined) return [kubeconfig];
@@ -47,36 +81,17 @@ function candidates({ kubeconfig, environment: { KUBECONFIG = '', HOME } }: Kube
   return HOME === undefined || HOME === '' ? [] : [join(HOME, '.kube', 'config')];
 }
 
-async function firstReadable(choice: KubeconfigChoice) {
-  for (const path of candidates(choice)) {
-    const text = await choice.read(path);
-    if (text !== undefined) return { path, text };
+/** Missing and empty files are skipped. @returns the files, or the problem and its fix */
+async function readFiles(choice: KubeconfigChoice): Promise<readonly KubeconfigFile[] | string> {
+  const paths = candidates(choice);
+  const files: KubeconfigFile[] = [];
+  for (const path of paths) {
+    const text = (await choice.read(path)) ?? '';
+    if (text.trim() === '') continue;
+    const document = parseKubeconfigYaml(text);
+    if (typeof document === 'string') return `kubeconfig ${path}: ${document}`;
+    files.push({ path, document });
   }
-  return undefined;
-}
-
-function notFound(choice: KubeconfigChoice): string {
-  const tried = candidates(choice).join(', ');
-  return `no kubeconfig${tried === '' ? '' : ` at ${tried}`}: pass --kubeconfig FILE, or set KUBECONFIG`;
-}
-
-/** The same kubeconfig with another current context, and that context's name and namespace. */
-function withContext(text: string, context: string | undefined) {
-  const document = yamlOf(text);
-  // parseKubeconfig reports the syntax error.
-  if (!isFields(document)) return { text, chosen: { context: context ?? '', namespace: 'default' } };
-  const current = context ?? textAt(document, 'current-context') ?? '';
-  const entry = arrayAt(document, 'contexts').find((one) => textAt(one, 'name') === current);
-  const chosen = { context: current, namespace: textAt(entry, 'context', 'namespace') ?? 'default' };
-  return context === undefined
-    ? { text, chosen }
-    : { text: JSON.stringify({ ...document, 'current-context': context }), chosen };
-}
-
-function yamlOf(text: string): unknown {
-  try {
-    return load(text);
-  } catch {
-    return undefined;
-  }
+  const tried = paths.length === 0 ? '' : ` at ${paths.join(', ')}`;
+  return files.length > 0 ? files : `no kubeconfig${tried}: pass --kubeconfig FILE, or set KUBECONFIG`;
 }

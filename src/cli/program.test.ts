@@ -28,7 +28,7 @@ describe('antipode', () => {
       { environment: { HOME: '/nobody' } },
       /no kubeconfig at .*pass --kubeconfig FILE/,
     ],
-    ['the context is unknown', { args: ['--context', 'x'] }, /current-context names a context that is not/],
+    ['the context is unknown', { args: ['--context', 'x'] }, /has no context "x"/],
     ['there is no such scenario', { objective: [] }, /no DRScenario dr\/shop .*choose its namespace with -n/],
     [
       'there is no recovery point yet',

@@ -25,11 +25,11 @@ import { executionName } from './start-execution.ts';
 import { scenarioCommand, withScenario } from './store-commands.ts';
 import { line } from './terminal-escape.ts';
 import { whoAmI } from './who-am-i.ts';
-import type { AddCommand } from './with-objective.ts';
+import { type AddCommand, withImpersonationOptions } from './with-objective.ts';
 
 export const addRecoverCommand: AddCommand = (program, cli, ended) => {
   const description = 'Fail over without the operator, from the store into a cluster';
-  withYesOption(scenarioCommand(program, 'recover', description), 'recover', cli)
+  withYesOption(withImpersonationOptions(scenarioCommand(program, 'recover', description)), 'recover', cli)
     .option(
       '--kubeconfig <file>',
       'kubeconfig of the cluster to recover into (default: KUBECONFIG, ~/.kube/config)',
@@ -44,8 +44,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
     .action(async (text: string, options: RecoverOptions) => {
       ended(
         await withScenario(text, options, cli, async (scenario, opened) => {
-          const { kubeconfig, context } = options;
-          const chosen = await chooseConnection({ ...cli, kubeconfig, context }, cli.clock.now());
+          const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
           if (chosen.kind === 'problem') return problem(chosen.message);
           const cluster = cli.connect(chosen.connection, chosen.context);
           try {

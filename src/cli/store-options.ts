@@ -1,7 +1,9 @@
 /** The options of the commands that read a store directly, with the user's own credentials. */
+
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type StoreSpec, store as storeSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import { proxyFromEnvironment } from '../domain/proxy.ts';
 import { isPointDigest, KEY_SECRET, type Keyring, keySecretData } from '../domain/recovery-key.ts';
 import { isBucket } from '../domain/store-url.ts';
 import { PointDamagedError } from '../replication/engine.ts';
@@ -101,6 +103,7 @@ const storeAt = (
     clock,
     random,
     keyring: async () => keyring,
+    proxyFor: proxyFromEnvironment(environment),
     threads: threadsFrom(environment['UV_THREADPOOL_SIZE']),
   }).at(spec);
 

@@ -2,14 +2,12 @@
 import { type Command, Option } from 'commander';
 import type { Cluster } from '../kube/cluster.ts';
 import type { CliContext } from './context.ts';
-import { chooseConnection } from './objective.ts';
+import { type ClusterOptions, chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { type AllowedWrites, restrictedClient } from './restricted-client.ts';
 
-export interface CommonOptions {
+export interface CommonOptions extends ClusterOptions {
   readonly namespace?: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
 }
 
 /** Options of commands that support `-o json`. */
@@ -32,9 +30,20 @@ export const operatorNamespaceOption = (): Option =>
     "namespace of the operator and of the regions' kubeconfig Secrets",
   ).default('antipode-system');
 
+/** Collects the values of an option that can be repeated. */
+export const repeated = (value: string, earlier: readonly string[] = []): readonly string[] => [
+  ...earlier,
+  value,
+];
+
+export const withImpersonationOptions = (command: Command): Command =>
+  command
+    .option('--as <user>', 'user or ServiceAccount to impersonate')
+    .option('--as-group <group>', 'group to impersonate; can be repeated', repeated);
+
 /** Adds the options that select the cluster. */
 export function withClusterOptions(command: Command): Command {
-  return command
+  return withImpersonationOptions(command)
     .option(
       '--kubeconfig <file>',
       'kubeconfig of the objective cluster (default: KUBECONFIG, ~/.kube/config)',
@@ -61,8 +70,7 @@ export async function withObjective(
   rights?: AllowedWrites,
 ): Promise<Outcome> {
   const { environment, read, clock, connect } = cli;
-  const { kubeconfig, context } = options;
-  const chosen = await chooseConnection({ kubeconfig, context, environment, read }, clock.now());
+  const chosen = await chooseConnection({ ...options, environment, read }, clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
   const objective = restrictedClient(connect(chosen.connection, 'objective'), rights);
   try {

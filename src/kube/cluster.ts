@@ -222,6 +222,7 @@ export type ClusterAccess =
       readonly cluster: Cluster;
       /** When the kubeconfig's credentials expire, if known. */
       readonly credentialsEnd?: CredentialsExpiry | undefined;
+      readonly kubeconfigDigest?: string | undefined;
     }
   | { readonly kind: 'unavailable'; readonly reason: ClusterUnavailableReason; readonly message: string };
 

@@ -3,17 +3,17 @@
  * client-node supplies the credentials (certificates, tokens, files, plugins), but its own dispatcher would open a
  * new connection for every request. The pools are recreated when the TLS credentials change.
  */
+
 import type { RequestOptions } from 'node:https';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { Agent, errors } from 'undici';
+import { Agent, buildConnector, errors } from 'undici';
 import { isFields } from '../api/fields.ts';
-import type { Connection } from './kubeconfig.ts';
+import type { Connection, RequestHeaders } from './kubeconfig.ts';
+import { openTunnel, TCP_KEEP_ALIVE_MILLIS } from './tunnel.ts';
 
 /** Limits the connections for calls, and therefore the calls in flight. Further calls are queued. */
 export const MAX_CONNECTIONS = 32;
 export const CONNECT_TIMEOUT_MILLIS = 5000;
-/** As in client-go, TCP keep-alive detects a dead peer behind an idle watch and keeps NAT entries alive. */
-export const TCP_KEEP_ALIVE_MILLIS = 30_000;
 /** API servers close idle connections after 90 s. Closing earlier means that no request uses a closing connection. */
 const IDLE_MILLIS = 60_000;
 
@@ -28,14 +28,14 @@ export interface TlsOptions {
 /** The dispatcher and authentication headers for one request. */
 export interface Authenticated {
   readonly dispatcher: Agent;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: RequestHeaders;
 }
 
 export interface ConnectionPool {
   /** @throws CredentialsError */
   authenticated(use: PoolKind): Promise<Authenticated>;
   /** Returns the current credentials for an unpooled connection, such as a WebSocket. @throws CredentialsError */
-  unpooled(): Promise<{ readonly tls: TlsOptions; readonly headers: Readonly<Record<string, string>> }>;
+  unpooled(): Promise<{ readonly tls: TlsOptions; readonly headers: RequestHeaders }>;
   /** Aborts when the pool is closed. */
   readonly closed: AbortSignal;
   /**
@@ -68,7 +68,12 @@ interface TlsMaterial {
   readonly servername: string | undefined;
 }
 
-export function createConnectionPool(connection: Connection, maxConnections: number): ConnectionPool {
+/** @param proxy the URL of the proxy to connect through, if any */
+export function createConnectionPool(
+  connection: Connection,
+  maxConnections: number,
+  proxy: string | undefined,
+): ConnectionPool {
   const agents = new Map<PoolKind, { readonly agent: Agent; readonly material: TlsMaterial }>();
   const retired = new Set<Agent>();
   const closed = new AbortController();
@@ -91,7 +96,7 @@ export function createConnectionPool(connection: Connection, maxConnections: num
       if (current !== undefined && sameMaterial(current.material, material))
         return { dispatcher: current.agent, headers: headersOf(options) };
       if (current !== undefined) retire(current.agent);
-      const agent = createAgent(use, material, maxConnections);
+      const agent = createAgent(use, material, maxConnections, proxy);
       agents.set(use, { agent, material });
       return { dispatcher: agent, headers: headersOf(options) };
     },
@@ -124,14 +129,14 @@ function credentialsFrom(connection: Connection): () => Promise<RequestOptions> 
   };
 }
 
-async function credentialsOf({ kubeConfig }: Connection): Promise<RequestOptions> {
+async function credentialsOf({ kubeConfig, impersonation }: Connection): Promise<RequestOptions> {
   const options: RequestOptions = {};
   try {
     await kubeConfig.applyToHTTPSOptions(options);
   } catch (cause) {
     throw new CredentialsError({ cause });
   }
-  return options;
+  return { ...options, headers: Object.assign({}, options.headers, impersonation) };
 }
 
 function tlsOptions({ ca, cert, key, servername }: TlsMaterial): TlsOptions {
@@ -143,15 +148,21 @@ function tlsOptions({ ca, cert, key, servername }: TlsMaterial): TlsOptions {
   };
 }
 
-function createAgent(use: PoolKind, material: TlsMaterial, maxConnections: number): Agent {
+function createAgent(
+  use: PoolKind,
+  material: TlsMaterial,
+  maxConnections: number,
+  proxy: string | undefined,
+): Agent {
+  const connect = buildConnector({
+    // All connections share one context, so retries to an unreachable region do not parse the certificates again.
+    ...tlsOptions(material),
+    keepAlive: true,
+    keepAliveInitialDelay: TCP_KEEP_ALIVE_MILLIS,
+    timeout: CONNECT_TIMEOUT_MILLIS,
+  });
   return new Agent({
-    connect: {
-      // All connections share one context, so retries to an unreachable region do not parse the certificates again.
-      ...tlsOptions(material),
-      keepAlive: true,
-      keepAliveInitialDelay: TCP_KEEP_ALIVE_MILLIS,
-      timeout: CONNECT_TIMEOUT_MILLIS,
-    },
+    connect: proxy === undefined ? connect : throughProxy(proxy, connect),
     // Each watch occupies a connection for minutes: a limit would starve the next one.
     connections: use === 'calls' ? maxConnections : null,
     keepAliveTimeout: IDLE_MILLIS,
@@ -160,6 +171,14 @@ function createAgent(use: PoolKind, material: TlsMaterial, maxConnections: numbe
     bodyTimeout: 0,
     headersTimeout: 0,
   });
+}
+
+function throughProxy(proxy: string, connect: buildConnector.connector): buildConnector.connector {
+  return (to, done) => {
+    openTunnel(proxy, new URL(`https://${to.host}`))
+      .then((httpSocket) => connect({ ...to, httpSocket }, done))
+      .catch((error: Error) => done(error, null));
+  };
 }
 
 function materialOf(options: RequestOptions): TlsMaterial {
@@ -185,12 +204,13 @@ function same(a: Buffer | undefined, b: Buffer | undefined): boolean {
   return a === undefined || b === undefined ? a === b : a.equals(b);
 }
 
-function headersOf({ headers, auth }: RequestOptions): Record<string, string> {
-  const result: Record<string, string> = {};
+function headersOf({ headers, auth }: RequestOptions): RequestHeaders {
+  const result: Record<string, string | string[]> = {};
   if (typeof auth === 'string') result['Authorization'] = `Basic ${Buffer.from(auth).toString('base64')}`;
   if (!isFields(headers)) return result;
   // A token read from a file ends with a newline, which is invalid in a header.
   for (const [name, value] of Object.entries(headers))
     if (typeof value === 'string') result[name] = value.trim();
+    else if (Array.isArray(value)) result[name] = value;
   return result;
 }

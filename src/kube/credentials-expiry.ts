@@ -9,6 +9,8 @@ import type { Validity } from './certificates.ts';
 export interface CredentialsExpiry {
   readonly of: 'token' | 'client certificate';
   readonly at: Instant;
+  /** When the credentials became valid, if they state it. */
+  readonly since?: Instant | undefined;
 }
 
 /** @returns the earliest expiry, or undefined if the credentials state none */
@@ -17,16 +19,17 @@ export function credentialsExpiry(
   validity: Validity | undefined,
 ): CredentialsExpiry | undefined {
   const expiries: CredentialsExpiry[] = [];
-  const expiry = expiryOf(token);
-  if (expiry !== undefined) expiries.push({ of: 'token', at: expiry });
-  if (validity !== undefined) expiries.push({ of: 'client certificate', at: validity.notAfter });
+  const expiry = timeOf('exp', token);
+  if (expiry !== undefined) expiries.push({ of: 'token', at: expiry, since: timeOf('iat', token) });
+  if (validity !== undefined)
+    expiries.push({ of: 'client certificate', at: validity.notAfter, since: validity.notBefore });
   return expiries.toSorted((a, b) => a.at - b.at)[0];
 }
 
-/** Reads the expiry of a JSON Web Token, as issued by `kubectl create token`. Other tokens do not state one. */
-function expiryOf(token = ''): Instant | undefined {
+/** Reads a time from a JSON Web Token, as issued by `kubectl create token`. Other tokens do not state one. */
+function timeOf(claim: 'exp' | 'iat', token = ''): Instant | undefined {
   const [, payload, signature] = token.split('.');
   if (payload === undefined || signature === undefined) return undefined;
-  const seconds = numberAt(parseJson(Buffer.from(payload, 'base64url').toString('utf8')), 'exp');
+  const seconds = numberAt(parseJson(Buffer.from(payload, 'base64url').toString('utf8')), claim);
   return seconds === undefined ? undefined : instant(seconds * 1000);
 }

@@ -3,7 +3,7 @@ import type { Dispatcher } from 'undici';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import type { ApiRequest } from './api-request.ts';
 import { orAborted } from './deadline.ts';
-import type { Connection } from './kubeconfig.ts';
+import type { Connection, RequestHeaders } from './kubeconfig.ts';
 import type { CallContext } from './status-error.ts';
 
 /**
@@ -21,9 +21,9 @@ export function startHttp(
 export function toHttp(
   connection: Connection,
   request: ApiRequest,
-  authentication: Readonly<Record<string, string>>,
+  authentication: RequestHeaders,
   signal: AbortSignal,
-): Dispatcher.RequestOptions & { readonly origin: string; readonly headers: Record<string, string> } {
+): Dispatcher.RequestOptions & { readonly origin: string; readonly headers: RequestHeaders } {
   const { origin, pathname } = new URL(connection.server);
   return {
     origin,

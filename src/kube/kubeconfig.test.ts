@@ -61,7 +61,7 @@ test.each([
   [text({ cluster: { server: 'http://hunter2.example' } }), 'not an https:// URL'],
   [text({ cluster: { server: 'https://me:hunter2@api.example' } }), 'must not hold a user name'],
   [text({ cluster: { 'insecure-skip-tls-verify': true } }), 'insecure-skip-tls-verify is refused'],
-  [text({ cluster: { 'proxy-url': 'http://hunter2' } }), 'proxy-url is not supported'],
+  [text({ cluster: { 'proxy-url': 'ftp://hunter2' } }), 'proxy-url is not an http://'],
   [text({ cluster: { 'certificate-authority-data': base64('hunter2') } }), 'not a PEM certificate'],
   [text({ cluster: { 'certificate-authority': '/etc/ca' } }), 'refers to a file (certificate-authority)'],
   [text({ user: {} }), 'has no credentials'],

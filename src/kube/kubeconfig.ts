@@ -3,10 +3,12 @@
  * opens `token-file` while parsing and runs `exec` commands. A kubeconfig from a Secret must not make the operator
  * read its own files or run programs. Messages quote only field names, never values.
  */
+import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { load, YAMLException } from 'js-yaml';
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../api/fields.ts';
+import { PROXY_URL_FORMS, parseProxyUrl } from '../domain/proxy.ts';
 import type { Instant } from '../domain/time.ts';
 import { checkCertificates, type Validity } from './certificates.ts';
 import { type CredentialsExpiry, credentialsExpiry } from './credentials-expiry.ts';
@@ -25,7 +27,19 @@ export interface Connection {
   readonly validity: Validity | undefined;
   /** When the credentials expire; undefined if they do not state it. */
   readonly end: CredentialsExpiry | undefined;
+  /** The kubeconfig's `proxy-url`. It may contain a password. */
+  readonly proxyUrl?: string | undefined;
+  /** The headers for the kubeconfig's `as`, `as-uid` and `as-groups`. */
+  readonly impersonation?: RequestHeaders;
+  /** The {@link kubeconfigDigest} of the kubeconfig, if there is one. */
+  readonly digest?: string;
 }
+
+export type RequestHeaders = Readonly<Record<string, string | string[]>>;
+
+/** Identifies a kubeconfig without revealing its credentials. */
+export const kubeconfigDigest = (text: string): string =>
+  createHash('sha256').update(text).digest('hex').slice(0, 16);
 
 export type ParsedKubeconfig =
   | { readonly kind: 'valid'; readonly connection: Connection }
@@ -64,7 +78,10 @@ export function parseKubeconfig(text: string, origin: KubeconfigOrigin, now: Ins
     const fixed = externalAccessProblem(entries) === undefined;
     const { validity } = checked;
     const end = credentialsExpiry(kubeConfig.getCurrentUser()?.token, validity);
-    return { kind: 'valid', connection: { server, host, kubeConfig, fixed, validity, end } };
+    const proxyUrl = textAt(entries.cluster, 'proxy-url') || undefined;
+    const [impersonation, digest] = [impersonationOf(entries.user), kubeconfigDigest(text)];
+    const connection = { server, host, kubeConfig, fixed, validity, end, proxyUrl, impersonation, digest };
+    return { kind: 'valid', connection };
   } catch (error) {
     if (origin.kind === 'file' && textAt(error, 'syscall') !== undefined)
       return invalid('a file that the kubeconfig refers to cannot be read');
@@ -79,7 +96,7 @@ const invalid = (message: string): ParsedKubeconfig => ({ kind: 'invalid', messa
 
 /** The cluster and user of the current context, or why there are none. */
 function currentEntries(text: string): Entries | string {
-  const document = parseYaml(text);
+  const document = parseKubeconfigYaml(text);
   if (typeof document === 'string') return document;
   const current = textAt(document, 'current-context');
   if (current === undefined || current === '') return 'no current-context is set';
@@ -95,7 +112,8 @@ function currentEntries(text: string): Entries | string {
 /** In characters. This is enough for hundreds of clusters with their certificates. */
 const MAX_KUBECONFIG_LENGTH = 4 * 2 ** 20;
 
-function parseYaml(text: string): Fields | string {
+/** @returns the document, or a problem that quotes none of it */
+export function parseKubeconfigYaml(text: string): Fields | string {
   if (text.length > MAX_KUBECONFIG_LENGTH)
     return 'the text is longer than 4 MiB: keep only the context that is needed (kubectl config view --minify --flatten)';
   if (text.trim() === '') return 'the kubeconfig is empty';
@@ -139,8 +157,21 @@ function clusterProblem(cluster: Fields): string | undefined {
   if (username !== '' || password !== '') return 'the server URL must not hold a user name or password';
   if (at(cluster, 'insecure-skip-tls-verify') === true)
     return 'insecure-skip-tls-verify is refused: set certificate-authority-data instead';
-  if (at(cluster, 'proxy-url') !== undefined) return 'proxy-url is not supported';
+  if (isSet(cluster, 'proxy-url') && parseProxyUrl(textAt(cluster, 'proxy-url') ?? '') === undefined)
+    return `proxy-url is not ${PROXY_URL_FORMS}`;
   return undefined;
+}
+
+/** client-node applies only `as`. */
+function impersonationOf(user: Fields): RequestHeaders {
+  const [name, uid] = [textAt(user, 'as'), textAt(user, 'as-uid')];
+  const groups = arrayAt(user, 'as-groups').filter((group) => typeof group === 'string');
+  if (name === undefined || name === '') return {};
+  return {
+    'Impersonate-User': name,
+    ...(uid && { 'Impersonate-Uid': uid }),
+    ...(groups.length > 0 && { 'Impersonate-Group': groups }),
+  };
 }
 
 /**
@@ -190,7 +221,8 @@ function loadChecked({ cluster, user }: Entries, origin: KubeconfigOrigin): Kube
   const document = {
     'current-context': 'current',
     contexts: [{ name: 'current', context: { cluster: 'cluster', user: 'user' } }],
-    clusters: [{ name: 'cluster', cluster }],
+    // The connection pool applies the proxy.
+    clusters: [{ name: 'cluster', cluster: { ...cluster, 'proxy-url': undefined } }],
     users: [{ name: 'user', user: origin.kind === 'file' ? withTokenFile(user, origin.directory) : user }],
   };
   kubeConfig.loadFromString(JSON.stringify(document));

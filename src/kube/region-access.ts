@@ -89,7 +89,8 @@ export function regionConnection(
  */
 export function isSameServer(first: Connection, second: Connection): boolean {
   const [a, b] = [first, second].map(({ kubeConfig }) => kubeConfig.getCurrentCluster());
-  return first.server === second.server && a?.caData === b?.caData && a?.tlsServerName === b?.tlsServerName;
+  const isSameRoute = first.server === second.server && first.proxyUrl === second.proxyUrl;
+  return isSameRoute && a?.caData === b?.caData && a?.tlsServerName === b?.tlsServerName;
 }
 
 /** Reports a client certificate that is no longer valid. Returns undefined while the connection is usable. */

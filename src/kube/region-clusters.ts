@@ -120,7 +120,12 @@ function accessOf(entry: Entry | undefined, clock: Clock, name: string): Cluster
   const { state, place } = entry;
   if (state.kind === 'unavailable') return state;
   const { connection, cluster } = state;
-  const available = { kind: 'available', cluster, credentialsEnd: connection.end } as const;
+  const available = {
+    kind: 'available',
+    cluster,
+    credentialsEnd: connection.end,
+    kubeconfigDigest: connection.digest,
+  } as const;
   return expiry(connection, place, clock.now()) ?? available;
 }
 

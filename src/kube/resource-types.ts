@@ -27,6 +27,7 @@ export const PODS = namespaced('', 'Pod');
 export const POD_TEMPLATES = namespaced('', 'PodTemplate');
 export const PVCS = namespaced('', 'PersistentVolumeClaim');
 export const SECRETS = namespaced('', 'Secret');
+export const SERVICE_ACCOUNTS = namespaced('', 'ServiceAccount');
 export const SERVICES = namespaced('', 'Service');
 export const DEPLOYMENTS = namespaced('apps', 'Deployment');
 export const STATEFUL_SETS = namespaced('apps', 'StatefulSet');

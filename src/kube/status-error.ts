@@ -3,6 +3,7 @@
  * message is included, truncated and sanitised, except for Secrets, where it may quote the rejected value. Headers
  * and bodies are never included.
  */
+
 import { arrayAt, isFields, parseJson, textAt } from '../api/fields.ts';
 import { truncate } from '../api/truncate.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
@@ -10,6 +11,7 @@ import { formatDuration } from '../domain/time.ts';
 import { CredentialsError } from './connection-pool.ts';
 import { DeadlineExceededError } from './deadline.ts';
 import { KubeError, type KubeErrorCode } from './errors.ts';
+import { ProxyError } from './tunnel.ts';
 
 /** Identifies a call in error messages. */
 export interface CallContext {
@@ -186,6 +188,7 @@ const CERTIFICATE_HINTS: Readonly<Partial<Record<NetworkErrorCategory, string>>>
 };
 
 function describeUnclassified(error: unknown): string {
+  if (error instanceof ProxyError) return error.message;
   if (error instanceof DeadlineExceededError) return `no answer within ${formatDuration(error.limit)}`;
   const code = codeOfFailure(error);
   return code === '' ? 'no answer' : `no answer (${code})`;

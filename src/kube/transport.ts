@@ -6,6 +6,7 @@
 import { errors } from 'undici';
 import type { WebSocket } from 'ws';
 import { textAt } from '../api/fields.ts';
+import type { ProxyFor } from '../domain/proxy.ts';
 import {
   type Clock,
   between as elapsedBetween,
@@ -28,6 +29,7 @@ import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
 import type { ClientObserver } from './observers.ts';
 import { errorFromFailure, errorFromResponse, isObjectMissing } from './status-error.ts';
+import { ProxyError } from './tunnel.ts';
 import { connectWebSocket } from './websocket.ts';
 
 /** The time limit of a call, including its retries and the wait for a free connection. */
@@ -100,12 +102,15 @@ export interface TransportOptions {
   readonly listDeadline?: Millis;
   /** Default {@link MAX_CONNECTIONS}. */
   readonly maxConnections?: number;
+  /** Applies if the kubeconfig has no `proxy-url`. Default: a direct connection. */
+  readonly proxyFor?: ProxyFor | undefined;
 }
 
 export function createTransport(connection: Connection, options: TransportOptions): Transport {
-  const pool = createConnectionPool(connection, options.maxConnections ?? MAX_CONNECTIONS);
+  const proxy = connection.proxyUrl ?? options.proxyFor?.(new URL(connection.server));
+  const pool = createConnectionPool(connection, options.maxConnections ?? MAX_CONNECTIONS, proxy);
   const lastAnswer = options.clock.tick();
-  const caller: Caller = { connection, options, pool, lastAnswer, refusals: 0, renewals: 0 };
+  const caller: Caller = { connection, options, pool, proxy, lastAnswer, refusals: 0, renewals: 0 };
   return {
     cluster: options.cluster,
     host: connection.host,
@@ -130,6 +135,7 @@ interface Caller {
   readonly connection: Connection;
   readonly options: TransportOptions;
   readonly pool: ConnectionPool;
+  readonly proxy: string | undefined;
   /** When the server last responded to any request. */
   lastAnswer: Tick;
   refusals: number;
@@ -304,11 +310,11 @@ function openWebSocket(
   protocol: string,
   signal: AbortSignal,
 ): Promise<WebSocket> {
-  const { connection, options, pool } = caller;
+  const { connection, options, pool, proxy } = caller;
   return withDeadline(options.clock, limitOf(caller, request), signal, async (bounded) => {
     const { tls, headers: authentication } = await pool.unpooled();
     const { origin, path, headers } = toHttp(connection, request, authentication, bounded);
-    const handshake = { url: `${origin}${path}`, protocol, headers, tls };
+    const handshake = { url: `${origin}${path}`, protocol, headers, tls, proxy };
     return connectWebSocket(handshake, contextOf(options.cluster, request), [bounded, pool.closed]);
   });
 }
@@ -320,6 +326,7 @@ function worthRetrying(status: number, request: { readonly repeat: 'repeatable' 
 
 /** Whether the failure guarantees that the server never received the request. */
 function neverSent(failure: unknown): boolean {
+  if (failure instanceof ProxyError) return true;
   return failure instanceof Error && 'code' in failure && failure.code === 'ECONNREFUSED';
 }
 

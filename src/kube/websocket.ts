@@ -2,12 +2,15 @@
  * Opens a WebSocket to an API server with the `ws` library. undici's client is not used because it discards the
  * response to a refused handshake, which contains the reason.
  */
+
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { errors } from 'undici';
 import { WebSocket } from 'ws';
-import { CONNECT_TIMEOUT_MILLIS, TCP_KEEP_ALIVE_MILLIS, type TlsOptions } from './connection-pool.ts';
+import { CONNECT_TIMEOUT_MILLIS, type TlsOptions } from './connection-pool.ts';
 import { onAbort } from './deadline.ts';
+import type { RequestHeaders } from './kubeconfig.ts';
 import { type CallContext, errorFromResponse, malformed } from './status-error.ts';
+import { proxiedHttpsAgent, TCP_KEEP_ALIVE_MILLIS } from './tunnel.ts';
 
 /** Servers send about 32 KiB per message, so this limit is only reached by a faulty peer. */
 const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
@@ -20,8 +23,10 @@ export interface Handshake {
   readonly url: string;
   /** The subprotocol that the server must accept. */
   readonly protocol: string;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: RequestHeaders;
   readonly tls: TlsOptions;
+  /** The URL of the proxy to connect through, if any. */
+  readonly proxy: string | undefined;
 }
 
 /**
@@ -31,13 +36,14 @@ export interface Handshake {
  *   the error of the connection; the reason of a signal
  */
 export async function connectWebSocket(
-  { url, protocol, headers, tls }: Handshake,
+  { url, protocol, headers, tls, proxy }: Handshake,
   context: CallContext,
   signals: readonly AbortSignal[],
 ): Promise<WebSocket> {
   for (const signal of signals) signal.throwIfAborted();
   const options = {
     ...tls,
+    ...(proxy !== undefined && { agent: proxiedHttpsAgent(() => proxy) }),
     headers,
     maxPayload: MAX_MESSAGE_BYTES,
     closeTimeout: CLOSE_TIMEOUT_MILLIS,

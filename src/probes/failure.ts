@@ -1,6 +1,8 @@
 /** Maps socket, TLS and undici errors to a probe failure reason and a short message. */
+
 import type { ProbeFailureReason } from '../domain/health/probe-history.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
+import { ProxyError } from '../kube/tunnel.ts';
 
 /** Thrown only inside a probe. The prober converts it to a ProbeOutcome. */
 export class ProbeFailure extends Error {
@@ -40,6 +42,8 @@ const REASONS: Readonly<Record<NetworkErrorCategory, ProbeFailureReason>> = {
 /** @param error anything that a socket, TLS or undici rejected with */
 export function explainFailure(error: unknown): FailureText {
   if (error instanceof ProbeFailure) return { reason: error.reason, message: error.message };
+  if (error instanceof ProxyError)
+    return { reason: error.failed === 'proxy' ? 'proxy' : 'unreachable', message: error.message };
   const code = codeOf(error);
   const known = classifyNetworkError(code);
   if (known === undefined) return { reason: 'protocol', message: `request failed with ${code}` };

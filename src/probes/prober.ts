@@ -2,9 +2,12 @@
  * Probes a target once, with a timeout. A failure of the target is returned as an outcome and not thrown, so that one
  * unreachable endpoint never disturbs the other probes.
  */
+
 import type { ProbeOutcome } from '../domain/health/probe-history.ts';
+import type { ProxyFor } from '../domain/proxy.ts';
 import { between, type Clock, formatDuration, type Millis } from '../domain/time.ts';
 import { DeadlineExceededError, withDeadline } from '../kube/deadline.ts';
+import { ProxyError } from '../kube/tunnel.ts';
 import { explainFailure, type FailureText, ProbeFailure } from './failure.ts';
 import { probeHttp } from './http.ts';
 import type { ProbeTarget } from './target.ts';
@@ -13,22 +16,28 @@ import { probeTcp } from './tcp.ts';
 /** @throws only the abort reason of `signal` */
 export type Prober = (target: ProbeTarget, timeout: Millis, signal: AbortSignal) => Promise<ProbeOutcome>;
 
-/** @param clock measures latency and ends probes that take longer than their timeout */
-export function proberFor(clock: Clock): Prober {
+/**
+ * @param clock measures latency and ends probes that take longer than their timeout
+ * @param proxyFor applies to HTTP probes. TCP probes always connect directly
+ */
+export function proberFor(clock: Clock, proxyFor?: ProxyFor): Prober {
   return async (target, timeout, signal) => {
     const started = clock.tick();
     let deadline: AbortSignal | undefined;
     try {
       await withDeadline(clock, timeout, signal, (bounded) => {
         deadline = bounded;
-        return target.kind === 'http' ? probeHttp(target, clock, bounded) : probeTcp(target, clock, bounded);
+        return target.kind === 'http'
+          ? probeHttp({ ...target, proxyFor }, clock, bounded)
+          : probeTcp(target, clock, bounded);
       });
       return { kind: 'passed', latency: between(started, clock.tick()) };
     } catch (error) {
       signal.throwIfAborted();
       const latency = between(started, clock.tick());
-      // A timeout during name resolution is a failure of the resolver, not of the target.
-      const timedOut = deadline?.reason instanceof DeadlineExceededError && !(error instanceof ProbeFailure);
+      // A timeout of the resolver or the proxy is not a failure of the target.
+      const isExplained = error instanceof ProbeFailure || error instanceof ProxyError;
+      const timedOut = deadline?.reason instanceof DeadlineExceededError && !isExplained;
       return { kind: 'failed', latency, ...(timedOut ? timeoutFailure(timeout) : explainFailure(error)) };
     }
   };

@@ -2,10 +2,13 @@
  * Sends one HTTP request over a new connection, without following redirects. A reused connection could hide that the
  * server is gone or no longer accepts new connections.
  */
-import { isIP } from 'node:net';
-import { Agent, type Dispatcher } from 'undici';
+
+import { isIP, type Socket } from 'node:net';
+import { Agent, buildConnector, type Dispatcher } from 'undici';
+import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock } from '../domain/time.ts';
 import { orAborted } from '../kube/deadline.ts';
+import { openTunnel } from '../kube/tunnel.ts';
 import { resolveHost } from './resolve.ts';
 
 /** Bounds memory use. A response with larger headers is a failure. */
@@ -16,32 +19,27 @@ export interface SingleRequest {
   readonly method: 'GET' | 'POST';
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** Default: a direct connection. */
+  readonly proxyFor?: ProxyFor | undefined;
 }
 
 /**
  * The request is cancelled when `signal` aborts.
  * @param read extracts the result from the response; anything it leaves unread is discarded
- * @throws ProbeFailure, or what the socket, TLS or HTTP parser threw
+ * @throws ProbeFailure, ProxyError, or what the socket, TLS or HTTP parser threw
  */
 export async function requestOnce<T>(
-  { url, ...request }: SingleRequest,
+  { url, proxyFor, ...request }: SingleRequest,
   clock: Clock,
   signal: AbortSignal,
   read: (response: Dispatcher.ResponseData) => T | Promise<T>,
 ): Promise<T> {
-  const address = await resolveHost(url.hostname, clock, signal);
-  const agent = new Agent({
-    pipelining: 0,
-    maxHeaderSize: MAX_HEADER_BYTES,
-    connect: {
-      // Aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
-      signal,
-      lookup: (_host, options, callback) =>
-        options.all === true
-          ? callback(null, [{ address, family: isIP(address) }])
-          : callback(null, address, isIP(address)),
-    },
-  });
+  const proxy = proxyFor?.(url);
+  const resolve = (host: string) => resolveHost(host, clock, signal);
+  const tunnel = proxy === undefined ? undefined : await openTunnel(proxy, url, { signal, resolve });
+  const connect =
+    tunnel === undefined ? toAddress(await resolve(url.hostname), signal) : overTunnel(tunnel, signal);
+  const agent = new Agent({ pipelining: 0, maxHeaderSize: MAX_HEADER_BYTES, connect });
   try {
     // undici honours a request's signal only once connected, which never happens if packets are dropped.
     const response = await orAborted(
@@ -54,5 +52,21 @@ export async function requestOnce<T>(
   } finally {
     // Not awaited: a pending connection attempt must not delay a result that is already known.
     agent.destroy().catch(() => undefined);
+    tunnel?.destroy();
   }
 }
+
+const toAddress = (address: string, signal: AbortSignal): buildConnector.connector =>
+  buildConnector({
+    // Aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
+    signal,
+    lookup: (_host, options, callback) =>
+      options.all === true
+        ? callback(null, [{ address, family: isIP(address) }])
+        : callback(null, address, isIP(address)),
+  });
+
+const overTunnel =
+  (httpSocket: Socket, signal: AbortSignal): buildConnector.connector =>
+  (to, done) =>
+    buildConnector({ signal, port: Number(to.port) })({ ...to, httpSocket }, done);

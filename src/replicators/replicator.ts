@@ -3,8 +3,10 @@
  * a move. Unlike a volume's replication method it has no copy per recovery point, only a present state. Every call
  * returns quickly and may be repeated.
  */
+
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../api/v1alpha1/dr-scenario-replicators.ts';
+import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock, Instant, Millis } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import type { Cluster, Clusters } from '../kube/cluster.ts';
@@ -70,6 +72,7 @@ export interface ReplicatorServices {
   /** The URL prefixes that scenarios may call. Undefined allows any. */
   readonly allowedUrls: readonly string[] | undefined;
   readonly random: Random;
+  readonly proxyFor?: ProxyFor | undefined;
 }
 
 export interface ReplicatorDeps {

@@ -4,11 +4,12 @@
  */
 
 import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
 import type * as S3Library from '@aws-sdk/client-s3';
 import type { S3Client, S3ClientConfig } from '@aws-sdk/client-s3';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
+import { proxiedHttpsAgent } from '../kube/tunnel.ts';
 import { signRateLimitedBody } from './rate-limited-body.ts';
 import { type Access, createAccess, readSecret, type SecretReader } from './secrets.ts';
 
@@ -34,10 +35,15 @@ interface Settings {
   readonly authority: string | undefined;
 }
 
-export function s3Access(spec: S3StoreSpec, secrets: SecretReader, clock: Pick<Clock, 'tick'>): S3Access {
+export function s3Access(
+  spec: S3StoreSpec,
+  secrets: SecretReader,
+  clock: Pick<Clock, 'tick'>,
+  proxyFor?: ProxyFor,
+): S3Access {
   const connect = async (settings: Settings): Promise<S3Connection> => {
     const library = await import('@aws-sdk/client-s3');
-    const client = new library.S3Client(configOf(spec, settings));
+    const client = new library.S3Client(configOf(spec, settings, proxyFor));
     client.middlewareStack.add(
       (next) => (request) => {
         signRateLimitedBody(request.input, request.request);
@@ -83,6 +89,7 @@ const quiet = (): void => undefined;
 function configOf(
   { region, endpoint, forcePathStyle }: S3StoreSpec,
   settings: Settings | undefined,
+  proxyFor: ProxyFor | undefined,
 ): S3ClientConfig {
   const agent = { keepAlive: true, maxSockets: MAX_SOCKETS };
   const ca = settings?.authority === undefined ? {} : { ca: settings.authority };
@@ -105,7 +112,7 @@ function configOf(
       connectionTimeout: CONNECT_TIMEOUT,
       socketTimeout: IDLE_TIMEOUT,
       httpAgent: new HttpAgent(agent),
-      httpsAgent: new HttpsAgent({ ...agent, ...ca }),
+      httpsAgent: proxiedHttpsAgent(proxyFor, { ...agent, ...ca }),
     },
   };
 }

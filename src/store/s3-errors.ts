@@ -2,9 +2,11 @@
  * Translates S3 and network errors into store errors that give the cause and the fix, and decides which to retry.
  * Servers differ in their error codes; each row lists those of AWS first.
  */
+
 import { isFields, numberAt, textAt } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
+import { ProxyError } from '../kube/tunnel.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
 
 const FIELD = 'spec.replication.store.s3';
@@ -212,6 +214,7 @@ export function isNamed(error: unknown, ...names: readonly string[]): boolean {
 export function isTransientS3Error(error: unknown): boolean {
   const status = statusOf(error) ?? 0;
   return (
+    error instanceof ProxyError ||
     status === 429 ||
     (status >= 500 && status !== 501) ||
     namesOf(error).some((name) => TRANSIENT_ERRORS.has(name))
@@ -249,6 +252,10 @@ export function explainS3(error: unknown, { bucket, endpoint }: S3StoreSpec): un
     remedy: `check the server's own logs, and ${FIELD}`,
   };
   const where = endpoint === undefined ? `bucket ${bucket}` : `bucket ${bucket} at ${endpoint}`;
+  if (error instanceof ProxyError)
+    return new StoreError('StoreUnavailable', `${where} cannot be reached: ${error.message}`, {
+      cause: error,
+    });
   const status = statusOf(error);
   const detail = [textAt(error, 'code') ?? error.name, status === undefined ? '' : `HTTP ${status}`];
   return new StoreError(

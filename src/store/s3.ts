@@ -6,6 +6,7 @@
 import type { _Object as S3Object } from '@aws-sdk/client-s3';
 import type { Fields } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import { retrying } from './retry.ts';
@@ -28,6 +29,8 @@ export interface S3Deps {
   readonly secrets: (name: string, signal: AbortSignal) => Promise<Fields | undefined>;
   readonly clock: Clock;
   readonly random: Random;
+  /** For S3 only. The Azure and Google SDKs read HTTPS_PROXY themselves. */
+  readonly proxyFor?: ProxyFor | undefined;
 }
 
 /** The status for a range that starts at or after the end of the object. */
@@ -35,7 +38,7 @@ const RANGE_NOT_SATISFIABLE = 416;
 
 /** Opens a store in the bucket that `spec` names, which must exist. */
 export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
-  const access = s3Access(spec, deps.secrets, deps.clock);
+  const access = s3Access(spec, deps.secrets, deps.clock, deps.proxyFor);
   const { bucket, endpoint } = spec;
   const folder = spec.prefix === undefined ? '' : `${spec.prefix}/`;
   const objectOf = (key: string) => {

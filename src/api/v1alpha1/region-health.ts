@@ -192,6 +192,13 @@ export const regionHealthStatus = z.object({
     .max(128)
     .optional()
     .describe("UID of the kube-system namespace of the cluster in which the region's nodes were last seen."),
+  kubeconfigDigest: z
+    .string()
+    .max(64)
+    .optional()
+    .describe(
+      'Digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.',
+    ),
   objective: z
     .literal(true)
     .optional()

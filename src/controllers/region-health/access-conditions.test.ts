@@ -3,6 +3,7 @@ import { partialCluster } from '../../../test/support/region.ts';
 import { findCondition, withConditions } from '../../domain/conditions.ts';
 import { instant, tick } from '../../domain/time.ts';
 import type { ClusterAccess } from '../../kube/cluster.ts';
+import { credentialsExpiry } from '../../kube/credentials-expiry.ts';
 import { accessConditions } from './access-conditions.ts';
 import type { ControlPlaneCheck } from './control-plane.ts';
 
@@ -59,4 +60,18 @@ test.each([
   const condition = conditions(ending(date))('CredentialsCurrent');
   expect(condition).toMatchObject({ status, reason });
   expect(condition?.message).toContain(words);
+});
+
+test.each([
+  ['23 hours', 'True', '2026-05-31T23:00:00Z'],
+  ['4 hours', 'False', '2026-05-31T04:00:00Z'],
+])('with %s left of a one-day token, CredentialsCurrent is %s', (_, status, issued) => {
+  const iat = Date.parse(issued) / 1000;
+  const token = `x.${Buffer.from(JSON.stringify({ iat, exp: iat + 86_400 })).toString('base64url')}.y`;
+  const access = { ...at('west:443'), credentialsEnd: credentialsExpiry(token, undefined) };
+
+  expect(conditions(access)('CredentialsCurrent')).toMatchObject({
+    status,
+    message: expect.stringContaining('kubectl dr region add west'),
+  });
 });

@@ -2,9 +2,11 @@
  * Builds the conditions about access to a region's cluster: whether the kubeconfig is usable, whether the API server is
  * reachable, and when the credentials expire.
  */
+
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { ConditionUpdate } from '../../domain/conditions.ts';
 import { elapsed, type Instant, minutes, toRfc3339 } from '../../domain/time.ts';
+import type { CredentialsExpiry } from '../../kube/credentials-expiry.ts';
 import type { RegionCache } from './cache.ts';
 import type { RegionCheckResults } from './gather.ts';
 
@@ -65,6 +67,14 @@ function loopbackRemedy(server: string): string {
 
 /** Long enough for an administrator to notice and renew the credentials. */
 const EXPIRY_WARNING_PERIOD = minutes(7 * 24 * 60);
+/** Otherwise a token that is valid for a day would be reported from the moment it is issued. */
+const EXPIRY_WARNING_SHARE = 1 / 5;
+
+const warningPeriod = ({ since, at }: CredentialsExpiry): number =>
+  Math.min(
+    EXPIRY_WARNING_PERIOD,
+    since === undefined ? Infinity : Math.max(0, elapsed(since, at)) * EXPIRY_WARNING_SHARE,
+  );
 
 /** The expiry time uses the issuer's clock, so this only warns. The API server decides whether to reject them. */
 function credentials({ access, controlPlane }: RegionCheckResults, now: Instant): Update {
@@ -72,7 +82,7 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
   if (access.kind === 'unavailable')
     return { type, status: 'Unknown', reason: access.reason, message: access.message };
   const end = access.credentialsEnd;
-  const isCurrent = end === undefined || elapsed(now, end.at) > EXPIRY_WARNING_PERIOD;
+  const isCurrent = end === undefined || elapsed(now, end.at) > warningPeriod(end);
   if (isCurrent && controlPlane.kind === 'silent' && controlPlane.reason === 'Unauthorized')
     return {
       type,
@@ -89,9 +99,10 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
     };
   const left = elapsed(now, end.at);
   const expiry = `the kubeconfig's ${end.of} ${left > 0 ? 'expires' : 'expired'} at ${toRfc3339(end.at)}`;
-  if (left > EXPIRY_WARNING_PERIOD)
-    return { type, status: 'True', reason: 'CredentialsCurrent', message: expiry };
-  const message = `${expiry}. Without valid credentials, Antipode cannot replicate from or restore to this region. Create new credentials and update the Secret; the change takes effect immediately`;
+  const remedy = `For a token that does not expire, run kubectl dr region add ${access.cluster.name} --context CONTEXT`;
+  if (isCurrent)
+    return { type, status: 'True', reason: 'CredentialsCurrent', message: `${expiry}. ${remedy}` };
+  const message = `${expiry}. Without valid credentials, Antipode cannot replicate from or restore to this region. ${remedy}`;
   return {
     type,
     status: 'False',

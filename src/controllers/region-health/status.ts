@@ -58,6 +58,7 @@ export function statusOf(
     zonesHealthy: `${healthy}/${raw.zones.length}`,
     provenProbes: passedProbesStatus(cache.proofs),
     clusterUid: cache.cluster?.uid,
+    kubeconfigDigest: results.access.kind === 'available' ? results.access.kubeconfigDigest : undefined,
     ...(objectiveRegion === subject.spec.region ? { objective: true as const } : {}),
     zones: raw.zones.slice(0, MAX_ZONES).map((zone) => zoneStatus(zone, before, now)),
     observations: [decision.observation],

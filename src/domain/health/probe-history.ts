@@ -6,9 +6,9 @@ import { type Millis, millis } from '../time.ts';
 import { type NamedCause, summarizeGroups } from './causes.ts';
 
 /**
- * Two reasons are inconclusive: `resolver` (the operator's DNS resolver failed, unlike `dns`, where the name does not
- * exist) and `elsewhere` (a redirect to another host, such as a login or maintenance page). `status` is an unexpected
- * HTTP status, and `error` is a 5xx status.
+ * Three reasons are inconclusive: `resolver` (the operator's DNS resolver failed, unlike `dns`, where the name does not
+ * exist), `proxy` (the operator's proxy is unreachable or refuses the request) and `elsewhere` (a redirect to another
+ * host, such as a login or maintenance page). `status` is an unexpected HTTP status, and `error` is a 5xx status.
  */
 export type ProbeFailureReason =
   | 'timeout'
@@ -16,13 +16,14 @@ export type ProbeFailureReason =
   | 'unreachable'
   | 'dns'
   | 'resolver'
+  | 'proxy'
   | 'elsewhere'
   | 'tls'
   | 'status'
   | 'error'
   | 'protocol';
 
-const INCONCLUSIVE_REASONS: ReadonlySet<ProbeFailureReason> = new Set(['resolver', 'elsewhere']);
+const INCONCLUSIVE_REASONS: ReadonlySet<ProbeFailureReason> = new Set(['resolver', 'proxy', 'elsewhere']);
 /** The endpoint responds, but not as expected. A misconfigured probe is more likely than an application outage. */
 const UNEXPECTED_RESPONSE_REASONS: ReadonlySet<ProbeFailureReason> = new Set(['status', 'protocol']);
 

@@ -37,11 +37,11 @@ export interface Bucket {
 
 export function openBucket(
   location: BucketLocation,
-  { clock, replicatorServices: { secrets, random } }: ReplicatorDeps,
+  { clock, replicatorServices: { secrets, random, proxyFor } }: ReplicatorDeps,
 ): Bucket {
-  const deps = { clock, secrets, random };
+  const deps = { clock, secrets, random, proxyFor };
   const store = s3Store(location, deps);
-  const requestWith = requester(location, s3Access(location, secrets, clock), deps);
+  const requestWith = requester(location, s3Access(location, secrets, clock, proxyFor), deps);
   const folder = {
     Bucket: location.bucket,
     Prefix: location.prefix === undefined ? '' : `${location.prefix}/`,

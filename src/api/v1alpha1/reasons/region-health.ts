@@ -19,7 +19,8 @@ export const regionHealthReasons = {
   NotAsked: 'The API server was not queried because the kubeconfig or its credentials are unusable.',
   // CredentialsCurrent
   CredentialsCurrent: "The kubeconfig's credentials are valid for more than a week, or have no known expiry.",
-  CredentialsExpireSoon: 'The token or client certificate of the kubeconfig expires within a week.',
+  CredentialsExpireSoon:
+    'The token or client certificate of the kubeconfig expires within a week, and has at most a fifth of its lifetime left.',
   CredentialsExpired: 'The token of the kubeconfig has expired.',
   // AccessRestricted
   AccessRestricted: 'Only the scenarios listed in spec.access may protect and restore in this region.',
