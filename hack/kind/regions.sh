@@ -33,6 +33,8 @@ contexts() {
   done
   KUBECONFIG=$(IFS=:; echo "${files[*]}") kubectl config view --flatten >"$all"
   chmod 600 "$all"
+  # The quick start requires this.
+  kubectl --kubeconfig="$all" config use-context objective >/dev/null
 }
 timed 'load images: csi' load localhost/antipode-kind/csi:1 "${CLUSTERS[@]}"
 timed 'load images: shop' load localhost/antipode-kind/shop:1 eu-west eu-north

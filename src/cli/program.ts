@@ -26,6 +26,7 @@ import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
 import { addPointsCommand } from './points-command.ts';
 import { addRecoverCommand } from './recover-command.ts';
+import { addRegionCommand } from './region/region-command.ts';
 import { addReportCommand } from './report-command.ts';
 import { addResticCommand } from './restic-command.ts';
 import { restrictedClient } from './restricted-client.ts';
@@ -53,6 +54,7 @@ const COMMANDS: readonly AddCommand[] = [
   addRecoverCommand,
   addExportCommand,
   addUndeleteCommand,
+  addRegionCommand,
   addKeyCommand,
   addResticCommand,
   addDoctorCommand,

@@ -2,9 +2,9 @@
  * Wraps a cluster client so that only reads and dry runs pass. Any other request
  * is rejected before it is sent, so a bug in the CLI cannot damage a
  * cluster. Each command declares its exceptions: creating a DRExecution,
- * patching one to control it, annotating a scenario (`open`), or
- * writing the Secret of the recovery key (`key`). Only `recover`, which takes the
- * operator's place, uses an unrestricted client.
+ * patching one to control it, annotating a scenario (`open`), writing the Secret
+ * of the recovery key (`key`), or a region's Secrets and RegionHealth (`region add`).
+ * Only `recover`, which takes the operator's place, uses an unrestricted client.
  */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
@@ -19,8 +19,8 @@ export class WriteRefusedError extends Error {
 /** What a command may write. Default of each: nothing. */
 export interface AllowedWrites {
   readonly create?: (object: KubeObject) => boolean;
-  /** The type of the objects that it may change. */
-  readonly patch?: ResourceType;
+  /** The types of the objects that it may change. */
+  readonly patch?: ResourceType | readonly ResourceType[];
 }
 
 export function restrictedClient(
@@ -37,7 +37,7 @@ export function restrictedClient(
     create: (object, signal) => (mayCreate?.(object) === true ? cluster.create(object, signal) : refuse()),
     replace: refuse,
     mergePatch: (type, key, patch, signal) =>
-      type === changeable ? cluster.mergePatch(type, key, patch, signal) : refuse(),
+      [changeable].flat().includes(type) ? cluster.mergePatch(type, key, patch, signal) : refuse(),
     remove: refuse,
     putSubresource: refuse,
   };

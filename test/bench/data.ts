@@ -26,9 +26,7 @@ async function prepared(): Promise<Site> {
     'hack/kind/local-path.sh; kubectl --context eu-west -n shop scale deployment/orders --replicas=0',
   );
   await site.follow('getting-started/quick-start', '1');
-  await site.follow('getting-started/quick-start', '2', (text) =>
-    text.replaceAll('--set mover.enabled', '--set bothWays=true --set mover.enabled'),
-  );
+  await site.follow('getting-started/quick-start', '2');
   await site.clusters.objective.kubectl(['create', 'namespace', 'dr']);
   return site;
 }

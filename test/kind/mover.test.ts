@@ -69,7 +69,7 @@ beforeAll(async () => {
   await source.kubectl(['-n', 'shop', 'rollout', 'status', 'deployment/files', '--timeout=180s']);
   await inFiles(source, WRITE_TREE);
   await site.follow('getting-started/quick-start', '1');
-  const values = '--set bothWays=true --set mover.bandwidth=20Mi --set mover.enabled';
+  const values = '--set mover.bandwidth=20Mi --set mover.enabled';
   await site.follow('getting-started/quick-start', '2', (text) =>
     text.replaceAll('--set mover.enabled', values),
   );

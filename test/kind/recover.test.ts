@@ -16,9 +16,7 @@ afterAll(() => site?.remove(), 300_000);
 test('PostgreSQL is recovered from the bucket and the key, and the returning operator fences the old region', async () => {
   const { source, recovery, objective } = site.clusters;
   await site.follow('getting-started/quick-start', '1');
-  await site.follow('getting-started/quick-start', '2', (text) =>
-    text.replaceAll('--set mover.enabled', '--set bothWays=true --set mover.enabled'),
-  );
+  await site.follow('getting-started/quick-start', '2');
   await site.follow('getting-started/quick-start', '3');
   const lost = await Promise.all(
     [source, objective].map(async ({ name }) => [name, await addressOf(name)] as const),

@@ -37,7 +37,7 @@ export const addDoctorCommand: AddCommand = (program, cli, ended) => {
     .action(async (options: DoctorOptions) => {
       const examine = async (objective: Cluster): Promise<Outcome> => {
         const findings = (await examineAll(objective, options, cli)).map(redactFinding);
-        const text = options.output === 'json' ? json({ findings }) : textOf(findings, styleOf(cli));
+        const text = options.output === 'json' ? json({ findings }) : findingsText(findings, styleOf(cli));
         const wrong = findings.filter(({ state }) => state === 'Wrong').length;
         return wrong === 0
           ? { kind: 'done', text, notes: [] }
@@ -87,7 +87,7 @@ const STATE_LABELS: Readonly<Record<Finding['state'], string>> = {
   Unknown: '?      ',
 };
 
-function textOf(findings: readonly Finding[], style: Style): string {
+export function findingsText(findings: readonly Finding[], style: Style): string {
   const paint = {
     Good: (text: string) => text,
     Look: style.warning,

@@ -7,6 +7,8 @@ import type { RegionObject } from '../../domain/overview/facts.ts';
 import { type Finding, good } from './finding.ts';
 
 const KUBECONFIG = 'correct the kubeconfig in its Secret; the operator reloads it immediately';
+const RENEW =
+  'run kubectl dr region add REGION --context CONTEXT, which installs a token that does not expire';
 const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   InvalidSpec: 'correct the field named in the message',
   RegionFailed: 'run kubectl dr status to see which scenarios need a failover',
@@ -15,8 +17,8 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   NoAnswer: 'restore the API server, or correct its address in the kubeconfig',
   Forbidden: "grant the kubeconfig's ServiceAccount the chart's RBAC roles in that region",
   NotReady: 'wait, or see why the API server is not ready',
-  CredentialsExpireSoon: 'create a new kubeconfig and replace it in its Secret',
-  CredentialsExpired: 'create a new kubeconfig and replace it in its Secret',
+  CredentialsExpireSoon: RENEW,
+  CredentialsExpired: RENEW,
   OpenToAll: 'set spec.access',
   NoZonesSeen:
     "allow the kubeconfig's ServiceAccount to list nodes, and label the nodes with their region and zone",
@@ -39,7 +41,7 @@ export function checkRegions(regions: readonly RegionObject[]): readonly Finding
         state: 'Wrong',
         about: 'regions',
         message: 'there is no RegionHealth',
-        remedy: 'create a RegionHealth for the source region and one for the recovery region',
+        remedy: 'run kubectl dr region add for the source region and for the recovery region',
       },
     ];
   return regions.flatMap((region) => [

@@ -1,8 +1,10 @@
 /** Runs the CLI as a user at a terminal would, against in-memory clusters with the scenario dr/shop. */
+
 import { randomBytes } from 'node:crypto';
 import { dump } from 'js-yaml';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { graphConfigMapName } from '../../../src/api/v1alpha1/graph-config-map.ts';
+import type { CliContext } from '../../../src/cli/context.ts';
 import { runProgram } from '../../../src/cli/program.ts';
 import { pack } from '../../../src/domain/graph/render/record-codec.ts';
 import { instant } from '../../../src/domain/time.ts';
@@ -106,6 +108,8 @@ export interface World {
   readonly answer?: string;
   /** The number of sleeps after which the user interrupts the program. Default: never. */
   readonly pauses?: number;
+  /** Replaces parts of the CLI's context, such as its clusters. */
+  readonly cli?: Partial<CliContext>;
 }
 
 /** Runs the CLI and returns its exit code, its output, and the resulting clusters and files. */
@@ -158,6 +162,7 @@ export async function run(args: readonly string[], world: World = {}) {
     },
     random: () => 0.5,
     signal: stop.signal,
+    ...world.cli,
   });
   return { code, stdout, stderr, objective, source, files };
 }

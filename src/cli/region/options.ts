@@ -1,0 +1,95 @@
+/** The options of `antipode region add`, and the parsers of their values. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Millis, minutes, parseDuration } from '../../domain/time.ts';
+import type { ClusterOptions } from '../objective.ts';
+import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../with-objective.ts';
+
+const PERMISSIONS = ['hooks', 'patches', 'replicators'] as const;
+
+/** The options that become fields of the RegionHealth. An absent option leaves its field unchanged. */
+export interface SpecOptions {
+  readonly region?: string;
+  readonly probe?: readonly string[];
+  readonly failureFor?: string;
+  readonly scenariosIn?: readonly string[];
+  readonly namespaces?: readonly string[];
+  readonly allow?: readonly string[];
+}
+
+/** The options that describe how the operator reaches the API server. */
+export interface RouteOptions {
+  readonly server?: string;
+  readonly tlsServerName?: string;
+  readonly certificateAuthority?: string;
+  readonly proxyUrl?: string;
+}
+
+export interface RegionOptions extends ClusterOptions, SpecOptions, RouteOptions {
+  readonly context: string;
+  readonly objectiveContext?: string;
+  readonly operatorNamespace: string;
+  readonly serviceAccount: string;
+  readonly serviceAccountNamespace: string;
+  readonly replace?: boolean;
+  readonly dryRun?: boolean;
+  readonly output: 'text' | 'yaml';
+  readonly wait: boolean;
+  readonly timeout: Millis;
+}
+
+export const withRegionOptions = (command: Command): Command =>
+  withImpersonationOptions(
+    command
+      .requiredOption('--context <name>', "kubeconfig context of the region's cluster")
+      .option('--objective-context <name>', 'context of the objective cluster (default: the current context)')
+      .option('--kubeconfig <file>', 'kubeconfig with both contexts (default: KUBECONFIG, ~/.kube/config)'),
+  )
+    .option('--region <label>', "the provider's name for the region (default: from the node labels)")
+    .option(
+      '--probe <[zone=]url>',
+      'an http://, https:// or tcp://HOST:PORT probe; can be repeated',
+      repeated,
+    )
+    .option('--failure-for <duration>', 'how long an outage lasts before the region is Failed (default: 60s)')
+    .option('--scenarios-in <list>', 'namespaces whose DRScenarios may use the region (default: all)', list)
+    .option('--namespaces <list>', 'namespaces that they may protect and restore into (default: all)', list)
+    .option('--allow <list>', `features that they may use: ${PERMISSIONS.join(', ')}`, permissions)
+    .option('--server <url>', "the API server's address for the operator (default: the context's)")
+    .option('--tls-server-name <name>', "name to expect in the API server's certificate")
+    .option(
+      '--certificate-authority <file>',
+      "the API server's CA; '' for a public one (default: the context's)",
+    )
+    .option('--proxy-url <url>', "the operator's proxy for this region; '' for none (default: the context's)")
+    .option(
+      '--service-account <name>',
+      'ServiceAccount that the chart created in the region',
+      'antipode-region',
+    )
+    .option('--service-account-namespace <name>', 'its namespace', 'antipode-system')
+    .addOption(operatorNamespaceOption())
+    .option('--replace', 'allow an existing region to point to a different cluster')
+    .option('--dry-run', 'change nothing; with -o yaml, print the Secret and the RegionHealth')
+    .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'yaml']).default('text'))
+    .option('--no-wait', 'do not wait for the operator to check the region')
+    .addOption(
+      new Option('--timeout <duration>', 'how long to wait for the operator')
+        .argParser(duration)
+        .default(minutes(3), '3m'),
+    );
+
+function list(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, ...text.split(',').map((item) => item.trim())];
+}
+
+function permissions(text: string, earlier?: readonly string[]): readonly string[] {
+  const names = list(text, earlier);
+  if (names.every((name) => PERMISSIONS.some((known) => known === name))) return names;
+  throw new InvalidArgumentError(`Choose from ${PERMISSIONS.join(', ')}.`);
+}
+
+function duration(text: string): Millis {
+  const parsed = parseDuration(text);
+  if (parsed === undefined) throw new InvalidArgumentError('It must be a duration, such as 90s or 5m.');
+  return parsed;
+}

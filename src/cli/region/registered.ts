@@ -1,0 +1,37 @@
+/** Reads the regions that the objective cluster already has, with their kubeconfigs. */
+import type { KubeObject } from '../../api/object.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import type { Connection } from '../../kube/kubeconfig.ts';
+import { kubeconfigSecretRef, kubeconfigText, regionConnection } from '../../kube/region-access.ts';
+import { SECRETS } from '../../kube/resource-types.ts';
+import type { CliContext } from '../context.ts';
+
+export const REGIONS = resourceOf(regionHealthKind);
+
+export interface RegisteredRegion {
+  readonly object: KubeObject;
+  /** Undefined if its kubeconfig is missing or invalid. */
+  readonly connection: Connection | undefined;
+}
+
+/** @throws KubeError */
+export async function readRegisteredRegions(
+  objective: Cluster,
+  namespace: string,
+  { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
+): Promise<readonly RegisteredRegion[]> {
+  const connectionOf = async (region: KubeObject): Promise<Connection | undefined> => {
+    const ref = kubeconfigSecretRef(region, namespace);
+    if ('kind' in ref) return undefined;
+    const read = kubeconfigText(
+      await objective.get(SECRETS, { namespace, name: ref.secretName }, signal),
+      ref,
+    );
+    const parsed = read.kind === 'text' ? regionConnection(read.text, ref, clock.now()) : read;
+    return parsed.kind === 'connection' ? parsed.connection : undefined;
+  };
+  const { items } = await objective.list(REGIONS, {}, signal);
+  return Promise.all(items.map(async (object) => ({ object, connection: await connectionOf(object) })));
+}

@@ -1,0 +1,55 @@
+/** Waits for the operator's own check of a region, because the user's machine may have routes that its Pod lacks. */
+import { regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { findCondition } from '../../domain/conditions.ts';
+import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { pollUntil } from '../../kube/poll.ts';
+import type { CliContext } from '../context.ts';
+import { type Finding, runCheck } from '../doctor/finding.ts';
+import { checkLeader } from '../doctor/operator.ts';
+import { checkRegions } from '../doctor/regions.ts';
+import { REGIONS } from './registered.ts';
+
+/** Covers several health checks, so that one slow first connection is not reported as a failure. */
+const SETTLING_PERIOD = seconds(20);
+
+export interface Verification {
+  readonly name: string;
+  /** The digest of the kubeconfig that was stored. */
+  readonly digest: string | undefined;
+  readonly operatorNamespace: string;
+  readonly timeout: Millis;
+}
+
+/** @throws KubeError */
+export async function verifyRegion(
+  objective: Cluster,
+  { name, digest, operatorNamespace, timeout }: Verification,
+  { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
+): Promise<readonly Finding[]> {
+  let firstReport: Millis | undefined;
+  const findings = await pollUntil({ clock, interval: seconds(1) }, signal, async (elapsed) => {
+    const region = await objective.get(REGIONS, { name }, signal);
+    const status = regionHealthStatus.safeParse(region?.['status']).data;
+    // There is no digest for an unusable kubeconfig, or from an earlier release of the operator.
+    const isCurrent =
+      status?.observedGeneration !== undefined &&
+      status.observedGeneration === region?.metadata.generation &&
+      (status.kubeconfigDigest ?? digest) === digest;
+    if (!isCurrent) return elapsed < timeout ? undefined : [notChecked(name, operatorNamespace, timeout)];
+    firstReport ??= elapsed;
+    const isHealthy = findCondition(status.conditions ?? [], 'Healthy')?.status === 'True';
+    const isSettled = isHealthy || elapsed >= Math.min(timeout, firstReport + SETTLING_PERIOD);
+    return isSettled ? checkRegions([{ name, status }]) : undefined;
+  });
+  // If nothing changed, the status could be from an operator that has stopped since.
+  const leader = await runCheck('operator', () => checkLeader(objective, operatorNamespace, clock, signal));
+  return [...findings, ...leader.filter(({ state }) => state !== 'Good')];
+}
+
+const notChecked = (name: string, namespace: string, timeout: Millis): Finding => ({
+  state: 'Wrong',
+  about: `region ${name}`,
+  message: `the operator has not checked it within ${formatDuration(timeout)}`,
+  remedy: `see kubectl -n ${namespace} get pods`,
+});
