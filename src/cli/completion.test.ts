@@ -13,7 +13,7 @@ const candidates = async (...words: readonly string[]) => {
 
 describe('completion', () => {
   it.each<[string, readonly string[], readonly string[]]>([
-    ['commands', ['re'], ['restore', 'resume', 'retry', 'report', 'recover', 'restic', ':4']],
+    ['commands', ['re'], ['restore', 'resume', 'retry', 'report', 'recover', 'region', 'restic', ':4']],
     ['scenarios', ['status', ''], ['shop', 'blog', ':4']],
     ['scenarios with the typed prefix', ['test', '--reason', 'audit', 'b'], ['blog', ':4']],
     ['no scenarios from another namespace', ['test', '-n', 'other', ''], [':4']],

@@ -99,7 +99,7 @@ describe('antipode doctor', () => {
       'has not renewed its lease for 1h2m',
       "the operator's log",
     ],
-    ['there are no regions', without('RegionHealth'), 'there is no RegionHealth', 'create a RegionHealth'],
+    ['there are no regions', without('RegionHealth'), 'there is no RegionHealth', 'region add'],
     [
       'a region is unreachable',
       [...installation, checkedRegion('eu-north', condition('Reachable', 'False', 'NoAnswer'))],
@@ -113,7 +113,7 @@ describe('antipode doctor', () => {
         checkedRegion('eu-north', condition('CredentialsCurrent', 'False', 'CredentialsExpireSoon')),
       ],
       'words of CredentialsExpireSoon',
-      'create a new kubeconfig',
+      'region add',
     ],
     [
       'a scenario is not feasible',

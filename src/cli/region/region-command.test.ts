@@ -40,10 +40,10 @@ function site({
   cluster,
   issuesTokens = true,
 }: Setting = {}) {
-  const west = memoryCluster('west', {}, (key, { objects, put }) => {
+  const west = memoryCluster('west', {}, (key, region) => {
     const data = { token: base64('durable'), 'ca.crt': base64(CERTIFICATE) };
-    const secret = objects.get(key);
-    if (secret !== undefined && issuesTokens) put({ ...secret, data });
+    const secret = region.objects.get(key);
+    if (secret !== undefined && issuesTokens) region.put({ ...secret, data });
   });
   const kubeSystem = (uid: string) => anObject('Namespace', 'kube-system', { metadata: { uid } });
   west.put(kubeSystem('first'), anObject('ServiceAccount', 'antipode-system/antipode-region'), ...nodes);
