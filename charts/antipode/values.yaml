@@ -81,6 +81,33 @@ affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""
 
+# Added to the operator's container and Pod, for example for a proxy or a private CA. See README.md.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Whether the operator and the console run as user and group 65532: Always, Never, or Auto, which omits the IDs
+# if the cluster serves security.openshift.io/v1.
+fixedIDs: Auto
+# For the operator and the console. Each field replaces the chart's default for that field. The defaults meet the
+# restricted Pod Security Standard.
+podSecurityContext: {}
+securityContext: {}
+
+podDisruptionBudget:
+  # Node drains evict one replica at a time. Delete your own budget first: a Pod with two cannot be evicted.
+  enabled: false
+
+networkPolicy:
+  # Allows ingress only to the HTTP port of the operator and the console.
+  enabled: false
+  # NetworkPolicy peers that may reach the operator's metrics, and the console. Empty: any.
+  metricsFrom: []
+  consoleFrom: []
+  # The operator's egress rules; DNS is added. Empty: unrestricted. They must allow every API server, store, probe
+  # and receiver: a region that the operator cannot reach looks like a failed one.
+  egress: []
+
 service:
   port: 8080
   annotations: {}
@@ -199,5 +226,5 @@ observers:
 
 # part=source, part=recovery, part=observer
 token:
-  # Creates a Secret with a token that does not expire. Otherwise use `kubectl create token`.
+  # Creates a Secret with a token that does not expire. `kubectl dr region add` does not need it.
   create: false

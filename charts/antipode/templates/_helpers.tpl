@@ -64,3 +64,49 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- define "antipode.hasMover" -}}
 {{- if and (.Values.mover).enabled (not (include "antipode.runs" .)) }}true{{ end -}}
 {{- end -}}
+
+{{/* Non-empty if Pods name their user and group. OpenShift assigns them from the namespace's range, and rejects others. */}}
+{{- define "antipode.hasFixedIDs" -}}
+{{- $mode := default "Auto" .Values.fixedIDs -}}
+{{- $openShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+{{- if or (eq $mode "Always") (and (eq $mode "Auto") (not $openShift)) }}true{{ end -}}
+{{- end -}}
+
+{{/* Takes `root`, and `hasStore` for a Pod that writes to the store volume. */}}
+{{- define "antipode.podSecurityContext" -}}
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- if .hasStore }}{{ $_ := set $context "fsGroupChangePolicy" "OnRootMismatch" }}{{ end -}}
+{{- if include "antipode.hasFixedIDs" .root -}}
+{{- $_ := set $context "runAsUser" 65532 -}}
+{{- $_ := set $context "runAsGroup" 65532 -}}
+{{- if .hasStore }}{{ $_ := set $context "fsGroup" 65532 }}{{ end -}}
+{{- end -}}
+{{- range $field, $value := .root.Values.podSecurityContext }}{{ $_ := set $context $field $value }}{{ end -}}
+{{- toYaml $context -}}
+{{- end -}}
+
+{{- define "antipode.securityContext" -}}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
+{{- range $field, $value := .Values.securityContext }}{{ $_ := set $context $field $value }}{{ end -}}
+{{- toYaml $context -}}
+{{- end -}}
+
+{{/* Fails if the extra variables and volumes conflict with the chart's own, or a mount has no volume. */}}
+{{- define "antipode.checkExtras" -}}
+{{- range .Values.extraEnv -}}
+{{- if eq .name "POD_NAME" }}{{ fail "extraEnv: POD_NAME identifies a replica in leader election and cannot be changed. Remove it." }}{{ end -}}
+{{- end -}}
+{{- $volumes := list "store" "tmp" -}}
+{{- range .Values.extraVolumes -}}
+{{- if has .name $volumes }}{{ fail (printf "extraVolumes: the name %s is already in use. Choose another." .name) }}{{ end -}}
+{{- $volumes = append $volumes .name -}}
+{{- end -}}
+{{- range .Values.extraVolumeMounts -}}
+{{- if not (has .name $volumes) }}{{ fail (printf "extraVolumeMounts: there is no volume named %s. Add it to extraVolumes." .name) }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The parentheses tolerate a missing values group after `helm upgrade --reuse-values` from an older chart. */}}
+{{- define "antipode.hasConsole" -}}
+{{- if and (eq .Values.part "operator") (.Values.console).enabled }}true{{ end -}}
+{{- end -}}

@@ -1,5 +1,4 @@
-{{- /* The parentheses tolerate a missing values group after `helm upgrade --reuse-values` from an older chart. */}}
-{{- if and (eq .Values.part "operator") (.Values.console).enabled }}
+{{- if include "antipode.hasConsole" . }}
 {{- $console := .Values.console }}
 {{- $name := printf "%s-console" (include "antipode.fullname" .) }}
 # This ServiceAccount has no RBAC permissions. Each console user supplies their own token.
@@ -38,10 +37,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        {{- include "antipode.podSecurityContext" (dict "root" .) | nindent 8 }}
       containers:
         - name: console
           image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
@@ -60,9 +56,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            {{- include "antipode.securityContext" . | nindent 12 }}
           {{- with $console.resources }}
           resources:
             {{- toYaml . | nindent 12 }}

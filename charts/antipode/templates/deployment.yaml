@@ -1,4 +1,5 @@
 {{- if include "antipode.runs" . }}
+{{- include "antipode.checkExtras" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -39,12 +40,7 @@ spec:
       # Allows time to finish the current write and release the Lease.
       terminationGracePeriodSeconds: 30
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        {{- include "antipode.podSecurityContext" (dict "root" . "hasStore" true) | nindent 8 }}
       containers:
         - name: operator
           image: {{ include "antipode.image" . | quote }}
@@ -82,6 +78,9 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - { name: http, containerPort: 8080, protocol: TCP }
           startupProbe:
@@ -98,9 +97,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            {{- include "antipode.securityContext" . | nindent 12 }}
           {{- with .Values.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
@@ -108,6 +105,9 @@ spec:
           volumeMounts:
             - { name: store, mountPath: /var/lib/antipode }
             - { name: tmp, mountPath: /tmp }
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: store
           {{- if .Values.store.existingClaim }}
@@ -123,6 +123,9 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 5Gi
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}

@@ -93,14 +93,30 @@ describe('The installed operator', () => {
   let removable: string;
 
   beforeAll(async () => {
-    removable = await render(['crds.install=false']);
-    await install(lab.objective, await render([]));
+    const optional = [
+      'podDisruptionBudget.enabled=true',
+      'networkPolicy.enabled=true',
+      'networkPolicy.egress[0].ports[0].port=443',
+    ];
+    removable = await render(['crds.install=false', ...optional]);
+    await install(lab.objective, await render(optional));
   });
 
   afterAll(() => uninstall(lab.objective, removable));
 
   it('is admitted under the restricted Pod Security Standard', async () => {
     const wait = ['wait', `deployment/${OPERATOR}`, '--for=condition=Available', '--timeout=120s'];
+
+    await expect(lab.objective.kubectl([...wait, '-n', RELEASE])).resolves.toContain('condition met');
+  });
+
+  it('does not block a node drain with its only replica', async () => {
+    const wait = [
+      'wait',
+      `poddisruptionbudget/${OPERATOR}`,
+      '--for=condition=DisruptionAllowed',
+      '--timeout=120s',
+    ];
 
     await expect(lab.objective.kubectl([...wait, '-n', RELEASE])).resolves.toContain('condition met');
   });
@@ -182,9 +198,14 @@ describe('The ServiceAccount for a source region', () => {
     await expectPermissions(lab.source, REGION, sourcePermissions);
   });
 
-  it('gets a working kubeconfig from the commands in the release notes', async () => {
+  it('gets a working kubeconfig for observers from the commands in the release notes', async () => {
     const directory = await mkdtemp(path.join(tmpdir(), 'antipode-chart-'));
-    const commands = shownCommands(await notes(['part=source']));
+    const values = ['part=source', 'observers.enabled=true', 'token.create=true'];
+    manifests = await render(values);
+    await install(lab.source, manifests);
+    const account = `${OPERATOR}-nodes`;
+    await lab.source.kubectl(['wait', `secret/${account}`, '-n', RELEASE, '--for=jsonpath={.data.token}']);
+    const commands = shownCommands(await notes(values));
 
     await runShown(lab.source, commands, directory);
     const kubeconfig = path.join(directory, 'eu-west.kubeconfig');
@@ -196,7 +217,7 @@ describe('The ServiceAccount for a source region', () => {
     ]);
     await rm(directory, { recursive: true });
 
-    expect(whoami.stdout).toContain(`system:serviceaccount:${RELEASE}:${REGION}`);
+    expect(whoami.stdout).toContain(`system:serviceaccount:${RELEASE}:${account}`);
   });
 });
 
@@ -255,7 +276,7 @@ describe('The ServiceAccount for a recovery region', () => {
 
 /** Extracts the commands that run in the region's cluster: the indented lines before the last block of the notes. */
 function shownCommands(text: string): string {
-  const here = text.slice(0, text.indexOf('SERVER must be'));
+  const here = text.slice(text.indexOf('Create its kubeconfig'), text.indexOf('SERVER must be'));
   return here
     .split('\n')
     .filter((line) => line.startsWith('  '))

@@ -23,7 +23,7 @@ async function grant(cluster: LabCluster, values: readonly string[]): Promise<vo
 it('An observer runs with --observer, and its replicas need no store', async () => {
   expect(await render(['part=observer', 'replicas=2'])).toContain('- --observer');
   expect(await render([])).not.toContain('--observer');
-  expect(await notes(['part=observer'])).toContain(`create token ${RELEASE}-antipode-reader`);
+  expect(await notes(['part=observer'])).toContain(`get secret ${RELEASE}-antipode-reader`);
 });
 
 it('An observer cannot start executions, and its reader may only read RegionHealths', async () => {

@@ -1,0 +1,124 @@
+/** The chart's values for security contexts, extra variables and volumes, disruptions and network access. */
+import { loadAll } from 'js-yaml';
+import { describe, expect, it } from 'vitest';
+import { arrayAt, at, fieldsAt, textAt } from '../../../src/api/fields.ts';
+import { CHART, helm, notes } from './helm.ts';
+
+const OPENSHIFT = ['--api-versions', 'security.openshift.io/v1'];
+const NON_ROOT = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } };
+
+/** Renders the operator and the console, and returns the objects of one kind: the console's first. */
+async function rendered(kind: string, values: object, flags: readonly string[] = []): Promise<unknown[]> {
+  const all = { crds: { install: false }, console: { enabled: true }, ...values };
+  const sets = Object.entries(all).flatMap(([key, value]) => [
+    '--set-json',
+    `${key}=${JSON.stringify(value)}`,
+  ]);
+  const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name') ?? '';
+  return loadAll(await helm(['template', 'antipode', CHART, ...sets, ...flags]))
+    .filter((object) => textAt(object, 'kind') === kind)
+    .toSorted((one, other) => nameOf(other).localeCompare(nameOf(one)));
+}
+
+const pods = async (values: object, flags?: readonly string[]) =>
+  (await rendered('Deployment', values, flags)).map((one) => fieldsAt(one, 'spec', 'template', 'spec'));
+const contexts = async (values: object, flags?: readonly string[]) =>
+  (await pods(values, flags)).map((pod) => at(pod, 'securityContext'));
+
+describe('Security contexts', () => {
+  const ids = { ...NON_ROOT, runAsUser: 65_532, runAsGroup: 65_532 };
+  const fixed = [ids, { ...ids, fsGroup: 65_532, fsGroupChangePolicy: 'OnRootMismatch' }];
+  const assigned = [NON_ROOT, { ...NON_ROOT, fsGroupChangePolicy: 'OnRootMismatch' }];
+
+  it.each([
+    ['fixed IDs by default', {}, [], fixed],
+    ['no IDs on OpenShift', {}, OPENSHIFT, assigned],
+    ['no IDs on OpenShift with values reused from an older chart', { fixedIDs: null }, OPENSHIFT, assigned],
+    ['fixed IDs on OpenShift on request', { fixedIDs: 'Always' }, OPENSHIFT, fixed],
+    ['no IDs elsewhere on request', { fixedIDs: 'Never' }, [], assigned],
+  ])('have %s', async (_what, values, flags, expected) => {
+    expect(await contexts(values, flags)).toEqual(expected);
+  });
+
+  it('take fields from the values, including false, and keep the other defaults', async () => {
+    const both = await pods({
+      podSecurityContext: { runAsUser: 1_000_680_000 },
+      securityContext: { readOnlyRootFilesystem: false },
+    });
+
+    const expected = {
+      securityContext: { ...ids, runAsUser: 1_000_680_000 },
+      containers: [{ securityContext: { readOnlyRootFilesystem: false, allowPrivilegeEscalation: false } }],
+    };
+    expect(both).toMatchObject([expected, expected]);
+  });
+});
+
+describe('Extra variables and volumes', () => {
+  it('are added to the operator, with their text unchanged', async () => {
+    const variable = { name: 'NO_PROXY', value: '{{ .svc }}, a: b' };
+    const volume = { name: 'ca', configMap: { name: 'private-ca' } };
+    const mount = { name: 'ca', mountPath: '/etc/ca' };
+
+    const [, pod] = await pods({ extraEnv: [variable], extraVolumes: [volume], extraVolumeMounts: [mount] });
+
+    expect(pod).toMatchObject({
+      containers: [
+        { env: [{ name: 'POD_NAME' }, variable], volumeMounts: [{ name: 'store' }, { name: 'tmp' }, mount] },
+      ],
+      volumes: [{ name: 'store' }, { name: 'tmp' }, volume],
+    });
+  });
+
+  it.each([
+    [{ extraEnv: [{ name: 'PORT', value: 1 }] }, 'extraEnv'],
+    [{ extraEnv: [{ name: 'POD_NAME', value: 'same' }] }, 'extraEnv: POD_NAME'],
+    [{ extraVolumes: [{ name: 'tmp', emptyDir: {} }] }, 'extraVolumes: the name tmp'],
+    [{ extraVolumeMounts: [{ name: 'ca', mountPath: '/etc/ca' }] }, 'extraVolumeMounts: there is no volume'],
+  ])('are rejected if they are %j', async (values, error) => {
+    await expect(pods(values)).rejects.toThrow(error);
+  });
+});
+
+describe.each([
+  ['PodDisruptionBudget', 'podDisruptionBudget', 'selector'],
+  ['NetworkPolicy', 'networkPolicy', 'podSelector'],
+])('A %s', (kind, value, selector) => {
+  it('is not added to an existing installation, or to a region', async () => {
+    expect(await rendered(kind, {})).toEqual([]);
+    expect(await rendered(kind, { [value]: null })).toEqual([]);
+    expect(await rendered(kind, { part: 'source', [value]: { enabled: true } })).toEqual([]);
+  });
+
+  it('selects the Pods of each Deployment', async () => {
+    const objects = await rendered(kind, { [value]: { enabled: true } });
+
+    const expected = (await rendered('Deployment', {})).map((one) => at(one, 'spec', 'selector'));
+    expect(objects.map((one) => at(one, 'spec', selector))).toEqual(expected);
+  });
+});
+
+it('The NetworkPolicy restricts egress only if rules are listed, and then still allows DNS', async () => {
+  const from = [{ podSelector: { matchLabels: { app: 'prometheus' } } }];
+  const rule = { ports: [{ port: 443 }] };
+
+  const [, open] = await rendered('NetworkPolicy', { networkPolicy: { enabled: true } });
+  const [, narrow] = await rendered('NetworkPolicy', {
+    networkPolicy: { enabled: true, metricsFrom: from, egress: [rule] },
+  });
+
+  expect(at(open, 'spec', 'policyTypes')).toEqual(['Ingress']);
+  expect(at(narrow, 'spec')).toMatchObject({ policyTypes: ['Ingress', 'Egress'], ingress: [{ from }] });
+  expect(arrayAt(narrow, 'spec', 'egress')).toEqual([
+    { ports: expect.arrayContaining([{ port: 53, protocol: 'UDP' }]) },
+    rule,
+  ]);
+});
+
+it.each(['operator', 'source', 'recovery'])('The notes for part=%s lead to region add', async (part) => {
+  expect(await notes([`part=${part}`])).toContain('kubectl dr region add NAME --context CONTEXT');
+});
+
+it.each(['source', 'observer'])('The notes for part=%s request no token that expires', async (part) => {
+  expect(await notes([`part=${part}`, 'observers.enabled=true'])).not.toContain('create token');
+});
