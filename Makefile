@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds release image
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -78,3 +78,10 @@ lab-binaries: node_modules/.installed ## Build all lab programs, including Veler
 crds: node_modules/.installed ## Regenerate CRDs, chart CRDs and reference docs from the schemas
 	@npx tsx hack/generate-crds.ts
 	@npx tsx hack/generate-docs.ts
+
+release: node_modules/.installed ## Build the chart, install.yaml, CLI, krew manifest, SBOM and checksums in dist/release (IMAGE=, DOWNLOAD_URL=)
+	@npx tsx hack/release/release.ts
+
+image: ## Build the operator's image, tagged with the version (IMAGE=repository ARGS="--push")
+	docker build $(ARGS) --build-arg REVISION="$$(git rev-parse HEAD)" \
+	  --tag "$(or $(IMAGE),antipode):$$(sed -n 's/^  "version": "\(.*\)",$$/\1/p' package.json)" .

@@ -17,8 +17,17 @@ const require = __createRequire(import.meta.url);
 const __filename = import.meta.filename;
 const __dirname = import.meta.dirname;`;
 
-/** @throws with esbuild's messages */
-export async function bundle(): Promise<void> {
+export interface BundledPackage {
+  readonly name: string;
+  readonly version: string;
+  /** An SPDX expression. */
+  readonly license: string | undefined;
+  /** The licence text, which must be distributed with the package. */
+  readonly text: string;
+}
+
+/** @returns the packages in the bundles @throws with esbuild's messages */
+export async function bundle(): Promise<readonly BundledPackage[]> {
   const { metafile } = await build({
     absWorkingDir: ROOT,
     entryPoints: ['src/main.ts', 'src/cli/main.ts', 'src/console-server.ts', 'src/mover/main.ts'],
@@ -35,8 +44,12 @@ export async function bundle(): Promise<void> {
     metafile: true,
   });
   const pages = await bundleConsole(join(DIST, 'console'));
-  const inputs = { ...metafile.inputs, ...pages.inputs };
-  writeFileSync(join(DIST, 'LICENSES.txt'), licensesOf(Object.keys(inputs)));
+  const packages = packagesOf(Object.keys({ ...metafile.inputs, ...pages.inputs }));
+  const licenses = packages.map(
+    ({ name, version, license, text }) => `${name} ${version} (${license})\n${text}`,
+  );
+  writeFileSync(join(DIST, 'LICENSES.txt'), licenses.join(`\n${'-'.repeat(80)}\n`));
+  return packages;
 }
 
 /** Drops Zod's fifty translations, which would be half of the console bundle. Only English is used. */
@@ -81,22 +94,21 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
   return { inputs: { ...pages.metafile.inputs, ...layout.metafile.inputs } };
 }
 
-/** Collects the licence texts that must be distributed with the bundled packages. */
-function licensesOf(inputs: readonly string[]): string {
+/** Describes the packages that the bundler's input files belong to. */
+function packagesOf(inputs: readonly string[]): readonly BundledPackage[] {
   const folders = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []));
-  return [...folders]
-    .toSorted()
-    .map((folder) => {
-      const path = join(ROOT, folder);
-      const packageJson: unknown = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'));
-      const [name, version, license] = ['name', 'version', 'license'].map((field) =>
-        textAt(packageJson, field),
-      );
-      const file = readdirSync(path).find((entry) => /^licen[cs]e/i.test(entry));
-      const text = file === undefined ? '' : `\n${readFileSync(join(path, file), 'utf8').trim()}\n`;
-      return `${name} ${version} (${license})\n${text}`;
-    })
-    .join(`\n${'-'.repeat(80)}\n`);
+  return [...folders].toSorted().map((folder) => {
+    const path = join(ROOT, folder);
+    const packageJson: unknown = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'));
+    const [name, version, license] = ['name', 'version', 'license'].map((field) =>
+      textAt(packageJson, field),
+    );
+    if (name === undefined || version === undefined)
+      throw new Error(`${folder}/package.json has no name or version`);
+    const file = readdirSync(path).find((entry) => /^licen[cs]e/i.test(entry));
+    const text = file === undefined ? '' : `\n${readFileSync(join(path, file), 'utf8').trim()}\n`;
+    return { name, version, license, text };
+  });
 }
 
 if (process.argv[1] === import.meta.filename) await bundle();

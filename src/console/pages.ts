@@ -1,6 +1,7 @@
-/** Reads the console's static files from one flat folder. */
+/** Reads the console's static files from one flat folder, or from the single executable that embeds them. */
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
+import { getAsset, isSea } from 'node:sea';
 import { textAt } from '../api/fields.ts';
 
 export interface Page {
@@ -21,6 +22,8 @@ const CONTENT_TYPES: Readonly<Partial<Record<string, string>>> = {
   '.map': 'application/json',
 };
 
+const NOT_FOUND = new Set(['ENOENT', 'ERR_SINGLE_EXECUTABLE_APPLICATION_ASSET_NOT_FOUND']);
+
 /**
  * The router allows no slash in a name. Files with other extensions are not served.
  * @param folder must end with a slash
@@ -31,9 +34,10 @@ export const pagesIn =
     const contentType = CONTENT_TYPES[extname(name)];
     if (contentType === undefined) return undefined;
     try {
-      return { contentType, body: await readFile(new URL(name, folder)) };
+      const body = isSea() ? Buffer.from(getAsset(name)) : await readFile(new URL(name, folder));
+      return { contentType, body };
     } catch (error) {
-      if (textAt(error, 'code') === 'ENOENT') return undefined;
+      if (NOT_FOUND.has(textAt(error, 'code') ?? '')) return undefined;
       throw error;
     }
   };

@@ -1,0 +1,22 @@
+name: Set up
+description: Installs Node.js and Go, and restores the lab's programs
+inputs:
+  cache:
+    description: Names the cache, because each Make target builds different programs. Empty disables it.
+    default: ""
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-node@v4
+      with:
+        node-version: 24
+    - uses: actions/setup-go@v5
+      with:
+        go-version: stable
+        cache: false
+    - if: inputs.cache != ''
+      uses: actions/cache@v4
+      with:
+        path: ~/.cache/antipode/lab
+        key: lab-${{ inputs.cache }}-${{ hashFiles('hack/lab/binaries.ts', 'hack/lab/binaries/**') }}
+        restore-keys: lab-${{ inputs.cache }}-
