@@ -226,5 +226,5 @@ observers:
 
 # part=source, part=recovery, part=observer
 token:
-  # Creates a Secret with a token that does not expire. `kubectl dr region add` does not need it.
+  # Creates a Secret with a token that does not expire. `kubectl dr region add` needs it only for --dry-run.
   create: false
