@@ -131,8 +131,8 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
-  # Base URL of a copy of docs/runbooks. Each alert links to NAME.md there.
-  runbooks: https://antipode.dev/docs/runbooks
+  # Base URL of a copy of docs/runbooks. Each alert links to NAME.md there. Empty: alerts only name the file.
+  runbooks: ""
 
 # A Grafana dashboard, as a ConfigMap with the label grafana_dashboard for Grafana's sidecar.
 dashboard:

@@ -69,7 +69,7 @@ describe.each(alerts)('$name', ({ name, rule }) => {
   });
 
   test('has a runbook, which the monitoring guide links to', () => {
-    expect(annotation('runbook_url')).toBe(`https://antipode.dev/docs/runbooks/${name}.md`);
+    expect(annotation('runbook')).toBe(`docs/runbooks/${name}.md`);
     expect(readFileSync(join(RUNBOOKS, `${name}.md`), 'utf8')).toContain(`# ${name}\n`);
     expect(guide).toContain(`[\`${name}\`](../runbooks/${name}.md)`);
   });

@@ -35,6 +35,13 @@ test('alerts link to the configured runbook location', async () => {
   expect(links.filter((link) => !link.startsWith('https://wiki.example.com/dr/A'))).toEqual([]);
 });
 
+test('alerts do not link to the former default address, which reused values still have', async () => {
+  const reused = 'prometheusRule.runbooks=https://antipode.dev/docs/runbooks';
+  const rule = await rendered('PrometheusRule', ['prometheusRule.enabled=true', reused]);
+
+  expect(JSON.stringify(rule)).not.toContain('runbook_url');
+});
+
 test('the dashboard ConfigMap has the default or configured label for the Grafana sidecar', async () => {
   const usual = await rendered('ConfigMap', ['dashboard.enabled=true']);
   const other = await rendered('ConfigMap', [

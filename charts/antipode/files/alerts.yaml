@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }} is missing its RPO"
           description: "The replicated data is {{ $value | humanizeDuration }} old. Run kubectl dr status: the Replicated, Feasible and ReplicatorsReady conditions show why."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeRPOMissed.md
+          runbook: docs/runbooks/AntipodeRPOMissed.md
       - alert: AntipodeNoRecoveryPoint
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase=~"Pending|Protecting"}) == 1
         for: 15m
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }} has no verified recovery point"
           description: "The application could not be recovered if its region failed now. Run kubectl dr status: the Accepted and Replicated conditions give the cause and the fix."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeNoRecoveryPoint.md
+          runbook: docs/runbooks/AntipodeNoRecoveryPoint.md
       - alert: AntipodeSuspended
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="Suspended"}) == 1
         for: 24h
@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }} has been suspended for a day"
           description: "Nothing is replicated while spec.suspend is true. Set it to false, or delete the scenario."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeSuspended.md
+          runbook: docs/runbooks/AntipodeSuspended.md
       - alert: AntipodeSpecNotAccepted
         expr: |
           max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Accepted", status="False"}) == 1
@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: "A change to {{ $labels.scenario }} was rejected"
           description: "The previously accepted spec stays in effect. Run kubectl dr status and correct what the Accepted condition names."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeSpecNotAccepted.md
+          runbook: docs/runbooks/AntipodeSpecNotAccepted.md
       - alert: AntipodeCapturesFail
         expr: |
           max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Replicated", status="False"}) == 1
@@ -58,7 +58,7 @@ groups:
         annotations:
           summary: "Captures of {{ $labels.scenario }} have failed for 30 minutes"
           description: "Earlier recovery points remain usable but are ageing. Run kubectl dr status: the Replicated condition gives the cause and the fix."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeCapturesFail.md
+          runbook: docs/runbooks/AntipodeCapturesFail.md
       - alert: AntipodeSourceVanished
         expr: |
           max without (instance, pod, condition, status) (antipode_scenario_condition{condition="SourceIntact", status="False"}) == 1
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "Mass deletion detected in the source region of {{ $labels.scenario }}"
           description: "The last complete recovery point is kept. Automatic failover is blocked until you restore the objects or confirm the deletion. Run kubectl dr status for the commands."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeSourceVanished.md
+          runbook: docs/runbooks/AntipodeSourceVanished.md
       - alert: AntipodeVolumeDataMissing
         expr: |
           max without (instance, pod, data) (antipode_volume_claims{data="missing"}) > 0
@@ -79,7 +79,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }}: {{ $value }} PVCs would be restored empty"
           description: "Their data is not in any recovery point. Run kubectl dr status for the cause. Exclude PVCs that may be empty in replication.volumes.claims."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeVolumeDataMissing.md
+          runbook: docs/runbooks/AntipodeVolumeDataMissing.md
       - alert: AntipodeVolumeDataUnprotected
         expr: |
           count without (pvc, reason) (max without (instance, pod) (antipode_volume_unprotected))
@@ -90,7 +90,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }}: the copies of {{ $value }} PVCs may not be restorable"
           description: "The recovery region has not restored them, a restore failed, or they were copied while in use. kubectl dr status names each PVC with the cause and the fix."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeVolumeDataUnprotected.md
+          runbook: docs/runbooks/AntipodeVolumeDataUnprotected.md
       - alert: AntipodePredictedRTOMissed
         expr: |
           max without (instance, pod, kind) (antipode_rto_seconds{kind="predicted"})
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: "A failover of {{ $labels.scenario }} is predicted to miss its RTO"
           description: "It would typically take {{ $value | humanizeDuration }}. The Feasible condition names the slowest steps: speed them up, or raise objectives.rto."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodePredictedRTOMissed.md
+          runbook: docs/runbooks/AntipodePredictedRTOMissed.md
       - alert: AntipodeNotFeasible
         expr: |
           max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Feasible", status="False"}) == 1
@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: "Preflight checks of {{ $labels.scenario }} are failing"
           description: "A failover would fail or miss its objectives. Run kubectl dr status: the Feasible condition gives the cause and the fix."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeNotFeasible.md
+          runbook: docs/runbooks/AntipodeNotFeasible.md
       - alert: AntipodeDNSNotReady
         expr: max without (instance, pod, condition, status) (antipode_scenario_condition{condition="DNSReady", status="False"}) == 1
         for: 15m
@@ -122,7 +122,7 @@ groups:
         annotations:
           summary: "DNS records of {{ $labels.scenario }} are wrong or cannot be switched"
           description: "Users may be sent to the wrong region. Run kubectl dr status: the DNSReady condition gives the DNS servers' answer and the likely cause."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeDNSNotReady.md
+          runbook: docs/runbooks/AntipodeDNSNotReady.md
 
       - alert: AntipodeExecutionFailed
         expr: max without (instance, pod, phase) (antipode_last_execution{phase="Failed"}) == 1
@@ -131,7 +131,7 @@ groups:
         annotations:
           summary: "The last {{ $labels.kind }} of {{ $labels.scenario }} failed"
           description: "{{ if match `Switchover|Failback` $labels.kind }}Run kubectl dr report for the active region and the fix{{ else }}Part of the application may be missing. Run kubectl dr report, fix the failed steps and start the execution again: it continues from the current state{{ end }}."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
+          runbook: docs/runbooks/AntipodeExecutionFailed.md
       - alert: AntipodeUnprotectedAfterFailover
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="FailedOver"}) == 1
         for: 1h
@@ -140,7 +140,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }} is not protected in its new region"
           description: "Nothing has been replicated since the application moved. Run kubectl dr status to see why replication has not been reversed."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeUnprotectedAfterFailover.md
+          runbook: docs/runbooks/AntipodeUnprotectedAfterFailover.md
       # States that need an administrator alert after 5 minutes, others after an hour. A running execution controls the fences.
       - record: antipode:scenario_closing
         expr: |
@@ -159,7 +159,7 @@ groups:
         annotations:
           summary: "{{ $labels.scenario }} may be running in both regions (split-brain) or in neither"
           description: "The previous region is not fenced, or you must choose the active region. Run kubectl dr status and follow the Fenced condition."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionNotClosed.md
+          runbook: docs/runbooks/AntipodeRegionNotClosed.md
 
       - alert: AntipodeProofFailed
         expr: max without (instance, pod) (antipode_proof_succeeded) == 0 unless antipode:scenario_away
@@ -168,7 +168,7 @@ groups:
         annotations:
           summary: "The last DR test of {{ $labels.scenario }} failed"
           description: "A failover would probably fail in the same way. Run kubectl dr report for the failed step or check, fix it, then run kubectl dr test."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofFailed.md
+          runbook: docs/runbooks/AntipodeProofFailed.md
       # Before the first successful test there is no age, so count the hours during which a test was scheduled instead.
       - alert: AntipodeProofOverdue
         expr: |
@@ -188,7 +188,7 @@ groups:
         annotations:
           summary: "No DR test of {{ $labels.scenario }} has passed for {{ $value | humanizeDuration }}"
           description: "That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofOverdue.md
+          runbook: docs/runbooks/AntipodeProofOverdue.md
 
       - alert: AntipodeRegionFailed
         expr: max without (instance, pod, verdict) (antipode_region_verdict{verdict="Failed"}) == 1
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: "Region {{ $labels.region }} is down"
           description: "Applications that are active there are unavailable. Run kubectl dr status -A, then kubectl dr failover or kubectl dr approve for each scenario that is not failing over automatically."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionFailed.md
+          runbook: docs/runbooks/AntipodeRegionFailed.md
       - alert: AntipodeRegionUnreachable
         expr: max without (instance, pod, verdict) (antipode_region_verdict{verdict="Unreachable"}) == 1
         for: 10m
@@ -206,7 +206,7 @@ groups:
         annotations:
           summary: "The API server of region {{ $labels.region }} is unreachable"
           description: "Nothing can be replicated from or restored into this region. Run kubectl dr doctor, then restore the API server or correct the kubeconfig."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionUnreachable.md
+          runbook: docs/runbooks/AntipodeRegionUnreachable.md
       - alert: AntipodeCredentialsExpire
         expr: max without (instance, pod, condition, status) (antipode_region_condition{condition="CredentialsCurrent", status="False"}) == 1
         for: 5m
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "The credentials for region {{ $labels.region }} expire within a week or have expired"
           description: "Without them nothing can be replicated from or restored into this region. Replace the kubeconfig in the Secret that the RegionHealth names."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeCredentialsExpire.md
+          runbook: docs/runbooks/AntipodeCredentialsExpire.md
 
       - alert: AntipodeOperatorDown
         expr: absent(antipode_leader == 1)
@@ -224,11 +224,11 @@ groups:
         annotations:
           summary: "No Antipode operator replica is the leader"
           description: "Nothing is replicated, and a region failure would go undetected. Check the operator's Pods and logs."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeOperatorDown.md
+          runbook: docs/runbooks/AntipodeOperatorDown.md
       - alert: AntipodeOperatorRestarts
         expr: changes(antipode_process_start_time_seconds[1h]) > 2
         labels: { severity: warning }
         annotations:
           summary: "The Antipode operator restarted {{ $value }} times within an hour"
           description: "Each restart interrupts captures, and alerts with a pending period may never fire. Check why the container terminated; a common cause is its memory limit."
-          runbook_url: https://antipode.dev/docs/runbooks/AntipodeOperatorRestarts.md
+          runbook: docs/runbooks/AntipodeOperatorRestarts.md

@@ -1,6 +1,10 @@
 {{- if and (eq .Values.part "operator") (.Values.prometheusRule).enabled }}
-{{- $published := "https://antipode.dev/docs/runbooks" }}
-{{- $runbooks := default $published .Values.prometheusRule.runbooks | trimSuffix "/" }}
+{{- $rules := .Files.Get "files/alerts.yaml" }}
+{{- $runbooks := default "" .Values.prometheusRule.runbooks | trimSuffix "/" }}
+{{- /* `helm upgrade --reuse-values` keeps the default of 0.2.0, an address that the project does not serve. */}}
+{{- if not (has $runbooks (list "" "https://antipode.dev/docs/runbooks")) }}
+{{- $rules = replace "runbook: docs/runbooks" (printf "runbook_url: %s" $runbooks) $rules }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -12,5 +16,5 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- .Files.Get "files/alerts.yaml" | replace $published $runbooks | nindent 2 }}
+  {{- $rules | nindent 2 }}
 {{- end }}

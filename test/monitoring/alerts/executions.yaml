@@ -20,7 +20,7 @@ tests:
             exp_annotations:
               summary: The last Failover of dr/shop failed
               description: "Part of the application may be missing. Run kubectl dr report, fix the failed steps and start the execution again: it continues from the current state."
-              runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
+              runbook: docs/runbooks/AntipodeExecutionFailed.md
       - { eval_time: 40m, alertname: AntipodeExecutionFailed }
 
   - name: a failed DR test fires until one succeeds, and nothing fires before the first test
@@ -53,7 +53,7 @@ tests:
             exp_annotations:
               summary: No DR test of dr/shop has passed for 2h 10m 0s
               description: That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail.
-              runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofOverdue.md
+              runbook: docs/runbooks/AntipodeProofOverdue.md
 
   - name: a scenario that was never tested is overdue after twice its interval, even across a restart
     interval: 1m

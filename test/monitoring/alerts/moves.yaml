@@ -44,4 +44,4 @@ tests:
             exp_annotations:
               summary: The last Failback of dr/shop failed
               description: Run kubectl dr report for the active region and the fix.
-              runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
+              runbook: docs/runbooks/AntipodeExecutionFailed.md

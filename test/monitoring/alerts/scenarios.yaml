@@ -20,7 +20,7 @@ tests:
             exp_annotations:
               summary: dr/shop is missing its RPO
               description: "The replicated data is 7m 0s old. Run kubectl dr status: the Replicated, Feasible and ReplicatorsReady conditions show why."
-              runbook_url: https://antipode.dev/docs/runbooks/AntipodeRPOMissed.md
+              runbook: docs/runbooks/AntipodeRPOMissed.md
 
   - name: the RPO alert keeps firing while another replica takes over, and resolves when there is a new point
     interval: 1m
