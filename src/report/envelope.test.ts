@@ -33,6 +33,15 @@ test('the DSSE test vector is parsed, and its signature verifies against our enc
   ).toBe(true);
 });
 
+test('a verifier that skips signatures with foreign key IDs finds a valid one', () => {
+  const opened = openEnvelope(seal('t', Buffer.from('lost 41s'), privateKey));
+  if (opened === undefined) throw new Error('it cannot be opened');
+  const signatures = opened.signatures.filter(({ keyid }) => keyid === undefined);
+
+  expect(isSignedBy({ ...opened, signatures }, publicKey.key)).toBe(true);
+  expect(opened.signatures[0]?.keyid).toBe(publicKey.id);
+});
+
 test('lengths are counted in bytes, not characters', () => {
   expect(Buffer.from(preAuthEncoding('é', Buffer.from('ü!'))).toString()).toBe('DSSEv1 2 é 3 ü!');
 });

@@ -12,7 +12,7 @@ export interface Envelope {
   readonly payloadType: string;
   readonly payload: Uint8Array;
   readonly signatures: readonly {
-    /** Informational only. The key ID is not signed. */
+    /** A hint for finding the key. It is not signed. */
     readonly keyid?: string | undefined;
     readonly sig: Uint8Array;
   }[];
@@ -25,14 +25,20 @@ export function preAuthEncoding(type: string, body: Uint8Array): Uint8Array {
 }
 
 /** An envelope with one signature, ready to be serialised as JSON. */
-export function signedEnvelope(payloadType: string, payload: Uint8Array, { id, key }: SigningKey): object {
+export function signedEnvelope(payloadType: string, payload: Uint8Array, { id, key }: SigningKey) {
   const sig = sign(null, preAuthEncoding(payloadType, payload), key).toString('base64');
   return { payload: Buffer.from(payload).toString('base64'), payloadType, signatures: [{ keyid: id, sig }] };
 }
 
-/** The text of an envelope with one signature. */
-export const seal = (payloadType: string, payload: Uint8Array, key: SigningKey): string =>
-  `${JSON.stringify(signedEnvelope(payloadType, payload, key))}\n`;
+/**
+ * The text of an envelope that other programs verify too. It has the signature twice: with our key ID, and without.
+ * DSSE does not define key IDs, and go-securesystemslib skips a signature whose ID differs from the one it computes.
+ */
+export function seal(payloadType: string, payload: Uint8Array, key: SigningKey): string {
+  const signed = signedEnvelope(payloadType, payload, key);
+  const signatures = signed.signatures.flatMap((signature) => [signature, { sig: signature.sig }]);
+  return `${JSON.stringify({ ...signed, signatures })}\n`;
+}
 
 const bytes = z.string().transform((text, context) => {
   const decoded = Buffer.from(text, 'base64');
