@@ -7,6 +7,7 @@ import type { KubeObject } from './api/object.ts';
 import { drExecutionKind } from './api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from './api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from './api/v1alpha1/kind-definition.ts';
+import { TEST_ANNOTATION } from './api/v1alpha1/notification-test.ts';
 import { RUNS_IN_ANNOTATION } from './api/v1alpha1/placement.ts';
 import { recoveryPointKind } from './api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from './api/v1alpha1/region-health.ts';
@@ -79,6 +80,7 @@ export function startTriggers(
     { of: runsIn, act: scenarioChanged },
     notifyReaction,
     { ...notifyReaction, of: generation },
+    { ...notifyReaction, of: testRequest },
   ]);
   const executionInformer = watch(objective, drExecutionKind, signal, [
     { of: generationAndEnd, act: (key) => executions.add(keyText(key)) },
@@ -97,6 +99,7 @@ export function startTriggers(
     { of: verdict, act: everyScenario },
     { of: withheld, act: everyScenario },
     notifyReaction,
+    { ...notifyReaction, of: testRequest },
   ]);
   return {
     async synced(waiting) {
@@ -136,6 +139,7 @@ const noticeIds = (object: KubeObject): string =>
     .map(({ id }) => id)
     .join(' ');
 const runsIn = ({ metadata }: KubeObject): string => metadata.annotations?.[RUNS_IN_ANNOTATION] ?? '';
+const testRequest = ({ metadata }: KubeObject): string => metadata.annotations?.[TEST_ANNOTATION] ?? '';
 const verdict = (object: KubeObject): string => storedRegion(object).status?.verdict ?? '';
 const withheld = (object: KubeObject): string => String(storedRegion(object).status?.withheld !== undefined);
 const phase = (object: KubeObject): string => storedExecution(object).status?.phase ?? '';

@@ -2,8 +2,8 @@
  * Wraps a cluster client so that only reads and dry runs pass. Any other request
  * is rejected before it is sent, so a bug in the CLI cannot damage a
  * cluster. Each command declares its exceptions: creating a DRExecution,
- * patching one to control it, annotating a scenario (`open`), writing the Secret
- * of the recovery key (`key`), or a region's Secrets and RegionHealth (`region add`).
+ * patching one to control it, annotating a scenario (`open`) or region (`notify test`), writing
+ * the Secret of the recovery key (`key`), or a region's Secrets and RegionHealth (`region add`).
  * Only `recover`, which takes the operator's place, uses an unrestricted client.
  */
 import type { KubeObject } from '../api/object.ts';

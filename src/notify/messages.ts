@@ -1,7 +1,7 @@
-/** Builds the HTTP requests for receivers: a signed CloudEvent for webhooks, or alerts for Alertmanager. */
+/** Builds the HTTP requests for receivers: signed CloudEvents, chat messages, and alerts. */
 import type { Alert } from '../domain/notify/alertmanager-alerts.ts';
 import { cloudEventOf } from '../domain/notify/cloud-event.ts';
-import type { StatusNotification } from '../domain/notify/notification.ts';
+import type { Notice } from '../domain/notify/notification.ts';
 import { type Instant, millis, toSeconds } from '../domain/time.ts';
 import type { Message } from './post.ts';
 import { signatureOf } from './sign.ts';
@@ -12,7 +12,7 @@ import { signatureOf } from './sign.ts';
  */
 export function webhookMessage(
   url: string,
-  news: StatusNotification,
+  news: Notice,
   secret: string | undefined,
   now: Instant,
 ): Message | undefined {
@@ -32,11 +32,14 @@ export function webhookMessage(
   };
 }
 
-export const alertsMessage = (url: string, alerts: readonly Alert[]): Message => ({
-  url: alertsUrl(url),
-  body: JSON.stringify(alerts),
+export const jsonMessage = (url: string, body: object): Message => ({
+  url,
+  body: JSON.stringify(body),
   headers: { 'content-type': 'application/json' },
 });
+
+export const alertsMessage = (url: string, alerts: readonly Alert[]): Message =>
+  jsonMessage(alertsUrl(url), alerts);
 
 /** Keeps any path prefix that Alertmanager is served under. */
 function alertsUrl(url: string): string {

@@ -25,7 +25,7 @@ describe('a message', () => {
   const post = (to: string) => poster(systemClock)({ url: to, headers: {}, body: '{}' }, never);
 
   it.each([
-    [204, { kind: 'taken' }],
+    [204, { kind: 'taken', status: 204 }],
     [503, { kind: 'away', message: 'responded with status 503' }],
     [429, { kind: 'away', message: 'responded with status 429' }],
     [400, { kind: 'refused', message: 'responded with status 400', excerpt: 'x'.repeat(200) }],

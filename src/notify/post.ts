@@ -12,10 +12,14 @@ export interface Message {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
+  /** PEM certificates to trust instead of the system's. */
+  readonly ca?: string | undefined;
+  /** The IP address to connect to. Default: one of the host's addresses. */
+  readonly address?: string | undefined;
 }
 
 export type Posted =
-  | { readonly kind: 'taken' }
+  | { readonly kind: 'taken'; readonly status: number }
   /** The receiver rejected this message. `excerpt` is the start of the response body, for the log only. */
   | { readonly kind: 'refused'; readonly message: string; readonly excerpt: string }
   /** The receiver is unreachable or temporarily unavailable. */
@@ -36,16 +40,16 @@ export function poster(clock: Clock): Post {
   };
 }
 
-function send({ url, headers, body }: Message, clock: Clock, signal: AbortSignal): Promise<Posted> {
+function send({ url, headers, ...rest }: Message, clock: Clock, signal: AbortSignal): Promise<Posted> {
   const request = {
     url: new URL(url),
     method: 'POST',
     headers: { 'user-agent': 'antipode', ...headers },
-    body,
+    ...rest,
   } as const;
   return requestOnce(request, clock, signal, async (response) => {
     const { statusCode: status } = response;
-    if (status >= 200 && status < 300) return { kind: 'taken' };
+    if (status >= 200 && status < 300) return { kind: 'taken', status };
     const message = `responded with status ${status}`;
     if (status >= 500 || status === 429) return { kind: 'away', message };
     return { kind: 'refused', message, excerpt: await readExcerpt(response.body) };

@@ -1,8 +1,6 @@
 /** Reads the keys that sign webhook requests. */
-import { textAt } from '../api/fields.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { KubeError } from '../kube/errors.ts';
-import { secretReader } from '../kube/secrets.ts';
+import { receiverSecrets } from './receiver-secrets.ts';
 
 export const KEY_FORMAT = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
 
@@ -17,21 +15,10 @@ export type SigningKeys = (
   signal: AbortSignal,
 ) => Promise<SigningKey>;
 
-/** A scenario can reference only Secrets in its own namespace, where the operator needs explicit RBAC permission. */
 export function signingKeys(objective: Pick<Cluster, 'get'>, operatorNamespace: string): SigningKeys {
-  return async (namespace = operatorNamespace, secretName, signal) => {
-    const subject = `Secret ${namespace}/${secretName}`;
-    try {
-      const data = await secretReader(objective, namespace)(secretName, signal);
-      if (data === undefined) return { kind: 'unreadable', message: `${subject} does not exist` };
-      return { kind: 'read', key: Buffer.from(textAt(data, 'key') ?? '', 'base64').toString('utf8') };
-    } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      const message =
-        error.code === 'Forbidden'
-          ? `the operator is not permitted to read ${subject}: grant access with a Role in that namespace`
-          : `${subject} cannot be read: ${error.message}`;
-      return { kind: 'unreadable', message };
-    }
+  const read = receiverSecrets(objective, operatorNamespace);
+  return async (namespace, secretName, signal) => {
+    const secret = await read(namespace, secretName, signal);
+    return secret.kind === 'read' ? { kind: 'read', key: secret.values['key'] ?? '' } : secret;
   };
 }

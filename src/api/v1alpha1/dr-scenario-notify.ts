@@ -24,24 +24,68 @@ export const notifyEvent = z.enum([
 ]);
 export type NotifyEvent = z.infer<typeof notifyEvent>;
 
+const connectionSecret = objectName
+  .optional()
+  .describe(
+    "Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.",
+  );
+
+/** Credentials go only to the URL in their own Secret. Otherwise, whoever can edit a scenario could redirect them. */
+const oneAddress = {
+  rule: 'has(self.url) != has(self.connectionSecret)',
+  message: 'set exactly one of url and connectionSecret',
+};
+
+const webhook = z
+  .object({
+    url: url
+      .optional()
+      .describe(
+        'Each event is POSTed to this URL. If the URL is a credential, use `connectionSecret` instead.',
+      ),
+    connectionSecret,
+    format: z
+      .enum(['CloudEvents', 'Slack', 'Teams', 'PagerDuty'])
+      .optional()
+      .describe(
+        'CloudEvents (the default): one CloudEvent per event. Slack: a message for an incoming webhook. Teams: an Adaptive Card for a Workflows webhook. PagerDuty: Events API v2 alerts that are triggered and resolved; `connectionSecret` needs `routingKey`, and its `url` is optional.',
+      ),
+    secretName: objectName
+      .optional()
+      .describe(
+        "Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.",
+      ),
+  })
+  .meta({
+    'x-kubernetes-validations': [
+      oneAddress,
+      {
+        rule: "!has(self.format) || self.format != 'PagerDuty' || has(self.connectionSecret)",
+        message: 'format PagerDuty needs connectionSecret, a Secret with the key routingKey',
+      },
+      {
+        rule: "!has(self.secretName) || !has(self.format) || self.format == 'CloudEvents'",
+        message:
+          'secretName only signs CloudEvents: for a URL or credentials in a Secret, use connectionSecret',
+      },
+    ],
+  });
+export type WebhookFormat = NonNullable<z.infer<typeof webhook>['format']>;
+
 const receiver = z
   .object({
     name: dnsLabel.describe('Unique name of the receiver.'),
-    webhook: z
-      .object({
-        url: url.describe('Each event is POSTed to this URL as a CloudEvent.'),
-        secretName: objectName
-          .optional()
-          .describe(
-            "Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.",
-          ),
-      })
-      .optional()
-      .describe('Sends events to a webhook.'),
+    webhook: webhook.optional().describe('Sends events to a webhook, Slack, Teams or PagerDuty.'),
     alertmanager: z
       .object({
-        url: url.describe('Address of Alertmanager, without `/api/v2/alerts`.'),
+        url: url
+          .optional()
+          .describe(
+            'Address of Alertmanager, without `/api/v2/alerts`. Alerts are sent to every IP address of the host, so use a headless Service for several replicas.',
+          ),
+        connectionSecret,
       })
+      .meta({ 'x-kubernetes-validations': [oneAddress] })
       .optional()
       .describe('Sends events to Alertmanager.'),
     events: z
@@ -67,6 +111,11 @@ const receiver = z
       {
         rule: "!has(self.alertmanager) || !has(self.order) || self.order == 'AtOnce'",
         message: 'order AfterNames is only allowed for webhooks: Alertmanager is always notified immediately',
+      },
+      {
+        rule: "!has(self.webhook) || !has(self.webhook.format) || self.webhook.format != 'PagerDuty' || !has(self.order) || self.order == 'AtOnce'",
+        message:
+          'order AfterNames is not allowed with format PagerDuty, which is always notified immediately',
       },
     ],
   });

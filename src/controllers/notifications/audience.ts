@@ -1,10 +1,12 @@
 /** Determines the active subscriptions and the current notifications, for both detection and delivery. */
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { notificationsOf } from '../../domain/notify/from-status.ts';
 import type { StatusNotification } from '../../domain/notify/notification.ts';
 import { isReceiverUrlAllowed } from '../../domain/notify/receiver-allowlist.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
+import type { EventRecorder } from '../../kube/events.ts';
 
 /** The cached resources of the objective cluster. */
 export interface Watched {
@@ -29,15 +31,25 @@ export interface Audience {
 
 export function audienceOf(watched: Watched, { receivers, allowed }: NotifyOptions): Audience {
   const all = subscriptionsOf(watched.scenarios(), receivers);
-  const isAllowed = (subscription: Subscription): boolean =>
-    subscription.scenario === undefined || isReceiverUrlAllowed(addressOf(subscription.receiver), allowed);
+  const isAllowed = ({ scenario, receiver }: Subscription): boolean => {
+    const url = (receiver.webhook ?? receiver.alertmanager)?.url;
+    // A URL in a Secret is checked each time that it is read.
+    return scenario === undefined || url === undefined || isReceiverUrlAllowed(url, allowed);
+  };
   return {
     subscriptions: all.filter(isAllowed),
     refused: all.filter((subscription) => !isAllowed(subscription)),
   };
 }
 
-const addressOf = ({ webhook, alertmanager }: Receiver): string => webhook?.url ?? alertmanager?.url ?? '';
+export const NOT_ALLOWED =
+  'this Antipode installation does not allow its URL; ask an administrator to add it to the chart value access.receivers';
+
+export function reportNotAllowed({ receiver, scenario }: Subscription, events: EventRecorder): void {
+  if (scenario === undefined) return;
+  const message = `receiver ${receiver.name} in spec.notify gets no notifications: ${NOT_ALLOWED}`;
+  events.record(scenario, 'Warning', 'ReceiverNotAllowed' satisfies DRScenarioReason, message);
+}
 
 export const currentNotifications = ({
   regions,

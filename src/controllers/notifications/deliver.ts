@@ -11,14 +11,13 @@ import {
 } from '../../domain/notify/alertmanager-alerts.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
-import { alertsMessage } from '../../notify/messages.ts';
-import { audienceOf, currentNotifications, type NotifyOptions, type Watched } from './audience.ts';
+import { postToReplicas } from '../../notify/alertmanager-replicas.ts';
+import { audienceOf, currentNotifications } from './audience.ts';
+import { deliverToPagerDuty } from './pagerduty.ts';
+import { isTestKey, sendTest, type TestDeps } from './send-test.ts';
 import { deliverToWebhook, type WebhookDeps } from './webhook.ts';
 
-export interface DeliverDeps extends WebhookDeps {
-  readonly watched: Watched;
-  readonly notify: NotifyOptions;
-}
+export type DeliverDeps = WebhookDeps & TestDeps;
 
 /** The controller loop logs this error and retries with backoff. */
 class DeliveryError extends Error {
@@ -32,6 +31,7 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
   const fired = new Map<string, readonly Alert[]>();
   return async (key, signal) => {
     const name = keyText(key);
+    if (isTestKey(name)) return sendTest(name, deps, signal);
     const subscription = audienceOf(deps.watched, deps.notify).subscriptions.find(
       (candidate) => candidate.key === name,
     );
@@ -40,36 +40,45 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
       return done;
     }
     const { webhook } = subscription.receiver;
+    const deliver = webhook?.format === 'PagerDuty' ? deliverToPagerDuty : deliverToWebhook;
     const result =
       webhook === undefined
         ? await sendAlerts(subscription, fired, deps, signal)
-        : await deliverToWebhook(subscription, webhook, deps, signal);
+        : await deliver(subscription, deps, signal);
     if (typeof result !== 'string') return result;
-    const message = `cannot deliver notifications to receiver ${subscription.receiver.name}: ${result}; delivery will be retried`;
-    if (subscription.scenario !== undefined)
-      deps.events.record(
-        subscription.scenario,
-        'Warning',
-        'NotificationDelayed' satisfies DRScenarioReason,
-        message,
-      );
-    throw new DeliveryError(message);
+    throw new DeliveryError(reportDelay(subscription, result, deps));
   };
+}
+
+/** @returns the message of the Event */
+function reportDelay({ receiver, scenario }: Subscription, cause: string, { events }: DeliverDeps): string {
+  const message = `cannot deliver notifications to receiver ${receiver.name}: ${cause}; delivery will be retried`;
+  if (scenario !== undefined)
+    events.record(scenario, 'Warning', 'NotificationDelayed' satisfies DRScenarioReason, message);
+  return message;
 }
 
 /** @returns when to resend the alerts, or why delivery failed */
 async function sendAlerts(
-  { key, receiver, accepts }: Subscription,
+  subscription: Subscription,
   fired: Map<string, readonly Alert[]>,
-  { watched, clock, post }: DeliverDeps,
+  deps: DeliverDeps,
   signal: AbortSignal,
 ): Promise<Next | string> {
-  const now = clock.now();
-  const firing = alertsOf(currentNotifications(watched).filter(accepts), now);
+  const { key, accepts } = subscription;
+  const now = deps.clock.now();
+  const firing = alertsOf(currentNotifications(deps.watched).filter(accepts), now);
   const alerts = withResolved(firing, fired.get(key) ?? [], now);
-  if (alerts.length === 0 || receiver.alertmanager === undefined) return done;
-  const posted = await post(alertsMessage(receiver.alertmanager.url, alerts), signal);
-  if (posted.kind !== 'taken') return posted.message;
-  fired.set(key, firing);
-  return firing.length === 0 ? done : after(ALERT_RESEND_INTERVAL);
+  // Recorded before sending: a request that times out may still have arrived, and then needs a resolution.
+  fired.set(key, alerts);
+  if (alerts.length === 0) return done;
+  const connection = await deps.connect(subscription, signal);
+  if (connection.kind === 'unusable') return connection.message;
+  const answers = await postToReplicas(alerts, connection, deps.addressesOf, signal);
+  const problems = answers.flatMap((posted) => (posted.kind === 'taken' ? [] : posted.message));
+  if (problems.length === answers.length) return problems.join('; ');
+  // No backoff while a replica accepts alerts: they would expire there because another replica is down.
+  if (problems.length > 0)
+    deps.log.warn({ receiver: key }, reportDelay(subscription, problems.join('; '), deps));
+  return after(ALERT_RESEND_INTERVAL);
 }

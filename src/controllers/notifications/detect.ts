@@ -1,13 +1,21 @@
 /** Detects new notifications in resource statuses and queues them for their subscribers. It sends nothing. */
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+
 import { findNewNotifications } from '../../domain/notify/deduplicate.ts';
 import { outboxEntries, withinSize } from '../../domain/notify/outbox.ts';
+import { receivesState } from '../../domain/notify/subscriptions.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import { done, type Reconcile } from '../../kube/reconciler.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
-import { audienceOf, currentNotifications, type NotifyOptions, type Watched } from './audience.ts';
+import {
+  audienceOf,
+  currentNotifications,
+  type NotifyOptions,
+  reportNotAllowed,
+  type Watched,
+} from './audience.ts';
 import type { Ledger } from './ledger-config-map.ts';
+import { requestedTests } from './send-test.ts';
 
 export interface DetectionDeps {
   readonly watched: Watched;
@@ -23,11 +31,8 @@ export function detectionReconciler(deps: DetectionDeps): Reconcile {
   const { watched, notify, ledger, clock, events, deliveries } = deps;
   return async (_key, signal) => {
     const { subscriptions, refused } = audienceOf(watched, notify);
-    for (const { receiver, scenario } of refused) {
-      if (scenario === undefined) continue;
-      const message = `receiver ${receiver.name} in spec.notify gets no notifications: this Antipode installation does not allow its URL; ask an administrator to add it to the chart value access.receivers`;
-      events.record(scenario, 'Warning', 'ReceiverNotAllowed' satisfies DRScenarioReason, message);
-    }
+    for (const subscription of refused) reportNotAllowed(subscription, events);
+    for (const key of requestedTests(watched)) deliveries.add(key);
     if (subscriptions.length === 0) return done;
     const present = new Set(
       [...watched.regions(), ...watched.scenarios()].map(({ metadata }) => metadata.uid ?? ''),
@@ -38,11 +43,16 @@ export function detectionReconciler(deps: DetectionDeps): Reconcile {
       const { news, told } = findNewNotifications(currentNotifications(watched), present, before.told, now);
       if (news.length === 0) return before;
       const wanted = before.letters.filter(({ to }) => to.some((key) => keys.has(key)));
-      return { told, letters: withinSize([...wanted, ...outboxEntries(news, subscriptions, now)]) };
+      const incidents = Object.fromEntries(Object.entries(before.incidents).filter(([key]) => keys.has(key)));
+      return {
+        told,
+        incidents,
+        letters: withinSize([...wanted, ...outboxEntries(news, subscriptions, now)]),
+      };
     }, signal);
     const waiting = new Set(letters.flatMap(({ to }) => to));
     for (const { key, receiver } of subscriptions)
-      if (receiver.alertmanager !== undefined || waiting.has(key)) deliveries.add(key);
+      if (receivesState(receiver) || waiting.has(key)) deliveries.add(key);
     return done;
   };
 }

@@ -1,6 +1,7 @@
 /**
- * Stores the IDs of past notifications and the webhook outbox in one ConfigMap in the operator's namespace, so that a
- * restart neither loses nor repeats notifications. It is written only when a notification is queued or delivered.
+ * Stores the IDs of past notifications, the webhook outbox and the open PagerDuty alerts in one ConfigMap in the
+ * operator's namespace, so that a restart neither loses nor repeats notifications. It is written only when a
+ * notification is queued or delivered.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -10,6 +11,8 @@ import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { notifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { CONFIG_MAPS } from '../../api/v1alpha1/graph-config-map.ts';
 import type { RecordedIds } from '../../domain/notify/deduplicate.ts';
+import type { Incidents } from '../../domain/notify/incidents.ts';
+import { OUTCOMES } from '../../domain/notify/notification.ts';
 import type { OutboxEntry } from '../../domain/notify/outbox.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 
@@ -19,6 +22,8 @@ export const LEDGER_NAME = 'antipode-notifications';
 export interface Records {
   readonly told: RecordedIds;
   readonly letters: readonly OutboxEntry[];
+  /** By subscription key. */
+  readonly incidents: Readonly<Record<string, Incidents>>;
 }
 
 export interface Ledger {
@@ -48,10 +53,15 @@ const news = z.object({
   until: z.string().optional(),
   region: z.string().optional(),
   scenario: z.string().optional(),
+  outcome: z.enum(OUTCOMES).optional(),
   summary: z.string(),
   action: z.string(),
 });
 const letters = z.array(z.object({ news, at: z.string(), to: z.array(z.string()) }));
+const incident = news
+  .pick({ event: true, since: true, region: true, scenario: true })
+  .extend({ sent: z.string().optional() });
+const incidents = z.record(z.string(), z.record(z.string(), incident));
 const told = z.record(z.string(), z.array(z.string()));
 
 export function createLedger({ objective, namespace, assertLeading }: LedgerDeps): Ledger {
@@ -84,6 +94,7 @@ function recordsIn(object: KubeObject | undefined): Records {
   return {
     told: told.safeParse(valueOf('told')).data ?? {},
     letters: letters.safeParse(valueOf('letters')).data ?? [],
+    incidents: incidents.safeParse(valueOf('incidents')).data ?? {},
   };
 }
 
@@ -92,6 +103,10 @@ function configMapOf(namespace: string, records: Records): KubeObject {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: LEDGER_NAME, namespace },
-    data: { told: JSON.stringify(records.told), letters: JSON.stringify(records.letters) },
+    data: {
+      told: JSON.stringify(records.told),
+      letters: JSON.stringify(records.letters),
+      incidents: JSON.stringify(records.incidents),
+    },
   };
 }

@@ -10,7 +10,7 @@ import { minutes } from '../../domain/time.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
 import { keyFromText } from '../../kube/reconciler.ts';
 import type { Message, Posted } from '../../notify/post.ts';
-import { signingKeys } from '../../notify/signing-keys.ts';
+import { connector } from './connect.ts';
 import { deliveryReconciler } from './deliver.ts';
 import { detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger-config-map.ts';
@@ -25,7 +25,7 @@ let scenario = aScenario();
 let others: readonly KubeObject[] = [];
 let byDefault: readonly Receiver[] = [];
 let allowed: readonly string[] | undefined;
-let answer: Posted = { kind: 'taken' };
+let answer: Posted = { kind: 'taken', status: 200 };
 let posted: Message[] = [];
 let events: string[] = [];
 
@@ -36,7 +36,7 @@ beforeEach(() => {
   others = [];
   byDefault = notify.parse([{ name: 'pager', webhook }]);
   allowed = undefined;
-  answer = { kind: 'taken' };
+  answer = { kind: 'taken', status: 200 };
   posted = [];
   events = [];
 });
@@ -49,6 +49,9 @@ function started(): { reconcile: () => Promise<unknown> } {
   const waiting = new Set<string>();
   const record = (_object: KubeObject, _type: string, reason: string) => void events.push(reason);
   const common = {
+    objective: cluster.cluster,
+    namespace: 'antipode',
+    assertLeading: () => {},
     watched,
     notify: { receivers: byDefault, allowed },
     ledger,
@@ -59,11 +62,14 @@ function started(): { reconcile: () => Promise<unknown> } {
   const notice = detectionReconciler({ ...common, deliveries: { add: (key) => void waiting.add(key) } });
   const deliver: Reconcile = deliveryReconciler({
     ...common,
-    signingKey: signingKeys(cluster.cluster, 'antipode'),
-    post: async (message) => {
-      posted.push(message);
-      return answer;
-    },
+    addressesOf: async () => [],
+    connect: connector({
+      ...common,
+      post: async (message) => {
+        posted.push(message);
+        return answer;
+      },
+    }),
   });
   return {
     reconcile: async () => {
@@ -83,7 +89,7 @@ describe('a webhook', () => {
     others = [...others, anExecution({ started: 1, names: [2], phase: 'Succeeded', finished: 3 })];
     await started().reconcile();
     posted = [];
-    answer = { kind: 'taken' };
+    answer = { kind: 'taken', status: 200 };
     const operator = started();
     await operator.reconcile();
     await operator.reconcile();
@@ -166,7 +172,7 @@ describe('a receiver that is not allowed', () => {
 });
 
 describe('Alertmanager', () => {
-  it('receives the alert while a region is down, and its resolution once', async () => {
+  it('receives the alert while a region is down, and its resolution for five minutes', async () => {
     byDefault = notify.parse([{ name: 'on-call', alertmanager: { url: 'http://alerts.example.com/am/' } }]);
     others = [aRegion('Failed', 0, 3)];
     const operator = started();
@@ -175,12 +181,15 @@ describe('Alertmanager', () => {
     ]);
     await clock.advance(minutes(1));
     others = [aRegion('Healthy', 1)];
-    await operator.reconcile();
-    await operator.reconcile();
+    const end = clock.now();
+    for (let minute = 0; minute < 8; minute += 1) {
+      await operator.reconcile();
+      await clock.advance(minutes(1));
+    }
 
-    expect(posted.map(({ url }) => url)).toEqual(Array(2).fill('http://alerts.example.com/am/api/v2/alerts'));
-    const [first, last] = posted.map(({ body }) => JSON.parse(body)[0]);
-    expect(Date.parse(first.endsAt)).toBeGreaterThan(clock.now());
-    expect(last).toEqual({ ...first, endsAt: new Date(clock.now()).toISOString() });
+    expect(posted.map(({ url }) => url)).toEqual(Array(7).fill('http://alerts.example.com/am/api/v2/alerts'));
+    const [first, ...ends] = posted.map(({ body }) => JSON.parse(body)[0]);
+    expect(Date.parse(first.endsAt)).toBeGreaterThan(end);
+    expect(ends).toEqual(ends.map(() => ({ ...first, endsAt: new Date(end).toISOString() })));
   });
 });

@@ -3,15 +3,16 @@
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
+import { hostAddresses } from '../../notify/alertmanager-replicas.ts';
 import { poster } from '../../notify/post.ts';
-import { signingKeys } from '../../notify/signing-keys.ts';
+import { connector } from './connect.ts';
 import { type DeliverDeps, deliveryReconciler } from './deliver.ts';
 import { type DetectionDeps, detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger-config-map.ts';
 
 interface NotificationsDeps
   extends Omit<DetectionDeps, 'ledger' | 'clock'>,
-    Omit<DeliverDeps, 'ledger' | 'post' | 'signingKey' | 'clock'> {
+    Omit<DeliverDeps, 'ledger' | 'connect' | 'addressesOf' | 'clock'> {
   readonly clock: Clock;
   readonly objective: Cluster;
   /** The operator's namespace. */
@@ -25,10 +26,9 @@ export function notificationReconcilers(deps: NotificationsDeps): {
   readonly deliveries: Reconcile;
 } {
   const ledger = createLedger(deps);
-  const post = poster(deps.clock);
-  const signingKey = signingKeys(deps.objective, deps.namespace);
+  const connect = connector({ ...deps, post: poster(deps.clock) });
   return {
     news: detectionReconciler({ ...deps, ledger }),
-    deliveries: deliveryReconciler({ ...deps, ledger, post, signingKey }),
+    deliveries: deliveryReconciler({ ...deps, ledger, connect, addressesOf: hostAddresses() }),
   };
 }

@@ -2,36 +2,35 @@
 
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { slackMessageOf, teamsMessageOf } from '../../domain/notify/chat-messages.ts';
 import { isStale } from '../../domain/notify/deduplicate.ts';
+import type { Notice } from '../../domain/notify/notification.ts';
 import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/notify/outbox.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
-import type { Clock } from '../../domain/time.ts';
+import type { Clock, Instant } from '../../domain/time.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
 import { done, type Next } from '../../kube/reconciler.ts';
-import { webhookMessage } from '../../notify/messages.ts';
-import type { Post } from '../../notify/post.ts';
-import { KEY_FORMAT, type SigningKeys } from '../../notify/signing-keys.ts';
+import { jsonMessage, webhookMessage } from '../../notify/messages.ts';
+import type { Posted } from '../../notify/post.ts';
+import { KEY_FORMAT } from '../../notify/signing-keys.ts';
+import type { Connect, Connection } from './connect.ts';
 import type { Ledger, Records } from './ledger-config-map.ts';
-
-type Webhook = NonNullable<Receiver['webhook']>;
 
 export interface WebhookDeps {
   readonly ledger: Ledger;
-  readonly post: Post;
-  readonly signingKey: SigningKeys;
+  readonly connect: Connect;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
   readonly events: EventRecorder;
 }
 
 /** How many notifications are sent between two writes to the ledger. */
-const BATCH_SIZE = 10;
+export const BATCH_SIZE = 10;
 
 /** @returns the cause if any notification was not delivered */
 export async function deliverToWebhook(
   subscription: Subscription,
-  webhook: Webhook,
   deps: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Next | string> {
@@ -55,7 +54,7 @@ export async function deliverToWebhook(
   for (const entry of lost) if (released.includes(entry)) giveUp(entry, subscription, deps);
   let problem: string | undefined;
   for (let first = 0; first < due.length; first += BATCH_SIZE) {
-    const sent = await send(due.slice(first, first + BATCH_SIZE), subscription, webhook, deps, signal);
+    const sent = await send(due.slice(first, first + BATCH_SIZE), subscription, deps, signal);
     await settle(sent.accepted);
     problem = sent.problem ?? problem;
     if (sent.isUnavailable) break;
@@ -73,33 +72,43 @@ interface Sent {
 
 async function send(
   letters: readonly OutboxEntry[],
-  { key, scenario }: Subscription,
-  { url, secretName }: Webhook,
-  { post, signingKey, clock, log }: WebhookDeps,
+  subscription: Subscription,
+  { connect, clock, log }: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Sent> {
   const accepted: OutboxEntry[] = [];
-  const secret =
-    secretName === undefined ? undefined : await signingKey(scenario?.metadata.namespace, secretName, signal);
-  if (secret?.kind === 'unreadable') return { accepted, problem: secret.message, isUnavailable: true };
+  const connection = await connect(subscription, signal);
+  if (connection.kind === 'unusable') return { accepted, problem: connection.message, isUnavailable: true };
   let problem: string | undefined;
   for (const entry of letters) {
-    const message = webhookMessage(url, entry.news, secret?.key, clock.now());
-    if (message === undefined)
-      return {
-        accepted,
-        problem: `Secret ${secretName} has no signing key: ${KEY_FORMAT}`,
-        isUnavailable: true,
-      };
-    const posted = await post(message, signal);
+    const posted = await postNotice(entry.news, subscription.receiver, connection, clock.now(), signal);
     if (posted.kind === 'taken') accepted.push(entry);
     else problem = posted.message;
     // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
     if (posted.kind === 'away') return { accepted, problem, isUnavailable: true };
     if (posted.kind === 'refused')
-      log.warn({ receiver: key, id: entry.news.id, answer: posted.excerpt }, 'a notification was refused');
+      log.warn(
+        { receiver: subscription.key, id: entry.news.id, answer: posted.excerpt },
+        'a notification was refused',
+      );
   }
   return { accepted, problem, isUnavailable: false };
+}
+
+/** Sends one event in the receiver's format. */
+export async function postNotice(
+  notice: Notice,
+  { webhook }: Receiver,
+  { url, signingKey, post }: Connection,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<Posted> {
+  if (webhook?.format === 'Slack') return post(jsonMessage(url, slackMessageOf(notice)), signal);
+  if (webhook?.format === 'Teams') return post(jsonMessage(url, teamsMessageOf(notice)), signal);
+  const message = webhookMessage(url, notice, signingKey, now);
+  return message === undefined
+    ? { kind: 'away', message: `Secret ${webhook?.secretName} has no signing key: ${KEY_FORMAT}` }
+    : post(message, signal);
 }
 
 function giveUp({ news }: OutboxEntry, { key, receiver, scenario }: Subscription, deps: WebhookDeps): void {

@@ -20,7 +20,7 @@ describe('an alert', () => {
   });
 
   it('is resolved as soon as its state ends', () => {
-    const before = alertsOf(notificationsOf(aRegion('Failed', 1, 3)), at(2));
+    const before = alertsOf(notificationsOf(aRegion('Failed', 1, 3)), at(8));
     const now = alertsOf(notificationsOf(aRegion('Healthy', 9)), at(9));
     expect(withResolved(now, before, at(9))).toEqual([{ ...before[0], endsAt: minute(9) }]);
   });
@@ -29,6 +29,18 @@ describe('an alert', () => {
     const ended = notificationsOf(anExecution({ names: [4], phase: 'Failed', finished: 5 }));
     expect(namesOf(alertsOf(ended, at(6)))).toEqual(['AntipodeNamesMoved', 'AntipodeFailoverEnded']);
     expect(alertsOf(ended, at(66))).toEqual([]);
+  });
+
+  it('for a failed failover is critical, and ends when a later one succeeds', () => {
+    const failed = anExecution({ phase: 'Failed', finished: 1 });
+    const succeeded = anExecution({ name: 'again', phase: 'Succeeded', finished: 2 });
+    const labelsOf = (...executions: (typeof failed)[]) =>
+      alertsOf(executions.flatMap(notificationsOf), at(3)).map(({ labels }) => labels);
+
+    expect(labelsOf(failed)).toMatchObject([
+      { outcome: 'Failed', severity: 'critical', namespace: 'dr', scenario: 'dr/shop' },
+    ]);
+    expect(labelsOf(failed, succeeded)).toMatchObject([{ outcome: 'Succeeded', severity: 'warning' }]);
   });
 
   it('keeps only the newest occurrence for a scenario', () => {

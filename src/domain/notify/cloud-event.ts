@@ -1,18 +1,10 @@
 /** Formats a notification for webhooks as CloudEvents 1.0 in structured JSON mode. Pure. */
-import { NOTIFY_EVENTS } from './catalogue.ts';
-import type { StatusNotification } from './notification.ts';
+import { factsOf } from './catalogue.ts';
+import type { Notice } from './notification.ts';
 
-export function cloudEventOf({
-  id,
-  source,
-  event,
-  since,
-  region,
-  scenario,
-  summary,
-  action,
-}: StatusNotification) {
-  const { type, severity } = NOTIFY_EVENTS[event];
+export function cloudEventOf(notice: Notice) {
+  const { id, source, event, outcome, since, region, scenario, summary, action } = notice;
+  const { type, severity } = factsOf(notice);
   return {
     specversion: '1.0',
     id,
@@ -21,6 +13,6 @@ export function cloudEventOf({
     subject: scenario ?? region,
     time: since,
     datacontenttype: 'application/json',
-    data: { event, severity, region, scenario, summary, action },
+    data: { event, severity, outcome, region, scenario, summary, action },
   };
 }

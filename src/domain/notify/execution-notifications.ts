@@ -133,22 +133,26 @@ function dnsSwitched(execution: KubeObject): readonly StatusNotification[] {
 }
 
 interface End {
+  readonly outcome: StatusNotification['outcome'];
   readonly verb: string;
   readonly action: string;
 }
 
 const ENDS: Readonly<Record<string, End>> = {
   Succeeded: {
+    outcome: 'Succeeded',
     verb: 'succeeded',
     action:
       'Its report lists any data loss. The Fenced and Protected conditions of the DRScenario show when the old region is fenced and the application is protected again.',
   },
   Failed: {
+    outcome: 'Failed',
     verb: 'failed',
     action:
       'Fix the reported problem, then run kubectl dr failover again. Resources that are already ready are kept.',
   },
   Refused: {
+    outcome: 'Refused',
     verb: 'was refused',
     action: 'Nothing was changed. Follow the instructions in the message, then create another DRExecution.',
   },
@@ -160,16 +164,19 @@ function endOfPlanned(execution: KubeObject): End {
   const { conditions = [], steps = [] } = storedExecution(execution).status ?? {};
   if (!conditions.some((condition) => condition.reason === reason))
     return {
+      outcome: 'Failed',
       verb: 'failed',
       action: 'It was not rolled back. Fix the reported problem in the region where the application is now.',
     };
   const reopen = steps.find((step) => step.kind === 'Reopen');
   return reopen === undefined || reopen.phase === 'Succeeded'
     ? {
+        outcome: 'RolledBack',
         verb: 'was rolled back',
         action: 'The application stays in its original region, and no data was lost.',
       }
     : {
+        outcome: 'Failed',
         verb: 'failed',
         action:
           'The application may be down. Follow the instructions in the Fenced condition of the DRScenario.',
@@ -184,6 +191,7 @@ function ended(execution: KubeObject): readonly StatusNotification[] {
   return [
     createNotification(execution, {
       event: 'FailoverEnded',
+      outcome: end.outcome,
       since: until,
       until,
       scenario,

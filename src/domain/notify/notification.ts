@@ -6,6 +6,8 @@ import { truncate } from '../../api/truncate.ts';
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 
+export const OUTCOMES = ['Succeeded', 'Failed', 'RolledBack', 'Refused'] as const;
+
 /** Stored in the ledger ConfigMap, so the member names must not change. */
 export interface StatusNotification {
   /** The deduplication key, derived from the object, the event and its time. */
@@ -23,11 +25,27 @@ export interface StatusNotification {
   readonly region?: string | undefined;
   /** `namespace/name`. */
   readonly scenario?: string | undefined;
+  /** How the execution ended. Only for `FailoverEnded`. */
+  readonly outcome?: (typeof OUTCOMES)[number] | undefined;
   /** What happened, since when, in a sentence or two. */
   readonly summary: string;
   /** What it means, and what to do. */
   readonly action: string;
 }
+
+/** The content of a message to a receiver: a notification, or a test message. */
+export type Notice = Omit<StatusNotification, 'event' | 'uid'> & { readonly event: NotifyEvent | 'Test' };
+
+/** Whether a move of the same scenario has succeeded since this one ended. */
+export const isSuperseded = (
+  ended: Pick<StatusNotification, 'event' | 'scenario' | 'since'>,
+  all: readonly StatusNotification[],
+): boolean =>
+  ended.event === 'FailoverEnded' &&
+  all.some(
+    ({ outcome, scenario, since }) =>
+      outcome === 'Succeeded' && scenario === ended.scenario && since > ended.since,
+  );
 
 /** Errors from clusters and stores can be long, but a summary must fit on a phone and many are stored in the ledger. */
 const MAX_SUMMARY_LENGTH = 600;

@@ -2,7 +2,7 @@
 import type { NotifyEvent, Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { type Instant, toRfc3339 } from '../time.ts';
 import type { StatusNotification } from './notification.ts';
-import type { Subscription } from './subscriptions.ts';
+import { receivesState, type Subscription } from './subscriptions.ts';
 
 /** An outbox entry. It is stored in the ledger ConfigMap, so the member names must not change. */
 export interface OutboxEntry {
@@ -16,13 +16,13 @@ export interface OutboxEntry {
 /** In bytes. A ConfigMap is limited to 1 MiB, and the recorded notification IDs share it. */
 const MAX_OUTBOX_BYTES = 600_000;
 
-/** Creates entries for webhooks only. Alertmanager repeatedly receives the current state instead. */
+/** Creates no entries for Alertmanager and PagerDuty, which receive the current state instead. */
 export function outboxEntries(
   news: readonly StatusNotification[],
   subscriptions: readonly Subscription[],
   now: Instant,
 ): readonly OutboxEntry[] {
-  const webhooks = subscriptions.filter(({ receiver }) => receiver.webhook !== undefined);
+  const webhooks = subscriptions.filter(({ receiver }) => !receivesState(receiver));
   return news
     .map((notification) => ({
       news: notification,

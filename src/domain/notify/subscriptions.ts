@@ -49,3 +49,7 @@ export function subscriptionsOf(
 
 const wants = ({ events }: Receiver, { event }: StatusNotification): boolean =>
   events?.includes(event) ?? true;
+
+/** Alertmanager and PagerDuty track which alerts are firing. Other receivers get a stream of events. */
+export const receivesState = ({ webhook }: Receiver): boolean =>
+  webhook === undefined || webhook.format === 'PagerDuty';

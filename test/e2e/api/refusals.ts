@@ -67,6 +67,46 @@ export const scenarioRefusals: readonly Refusal[] = [
     'order AfterNames is only allowed for webhooks',
   ),
   refusal(
+    'a webhook with a URL and the credentials of a Secret',
+    scenario({
+      notify: [{ name: 'pager', webhook: { url: 'https://hooks.example.com', connectionSecret: 'a' } }],
+    }),
+    'spec.notify[0].webhook',
+    'set exactly one of url and connectionSecret',
+  ),
+  refusal(
+    'an Alertmanager without an address',
+    scenario({ notify: [{ name: 'pager', alertmanager: {} }] }),
+    'spec.notify[0].alertmanager',
+    'set exactly one of url and connectionSecret',
+  ),
+  refusal(
+    'a PagerDuty receiver without a Secret',
+    scenario({
+      notify: [{ name: 'pager', webhook: { url: 'https://hooks.example.com', format: 'PagerDuty' } }],
+    }),
+    'spec.notify[0].webhook',
+    'format PagerDuty needs connectionSecret',
+  ),
+  refusal(
+    'a PagerDuty receiver with order AfterNames',
+    scenario({
+      notify: [
+        { name: 'pager', webhook: { connectionSecret: 'a', format: 'PagerDuty' }, order: 'AfterNames' },
+      ],
+    }),
+    'spec.notify[0]',
+    'order AfterNames is not allowed with format PagerDuty',
+  ),
+  refusal(
+    'a Slack receiver with a signing key',
+    scenario({
+      notify: [{ name: 'chat', webhook: { connectionSecret: 'a', format: 'Slack', secretName: 'a' } }],
+    }),
+    'spec.notify[0].webhook',
+    'secretName only signs CloudEvents',
+  ),
+  refusal(
     'a hook without an action',
     hook({}),
     'spec.replication.hooks[0]',

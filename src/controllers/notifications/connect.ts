@@ -1,0 +1,78 @@
+/** Gathers a receiver's URL and credentials. Every delivery starts here, so the allowlist also covers URLs in Secrets. */
+import { isReceiverUrlAllowed } from '../../domain/notify/receiver-allowlist.ts';
+import type { Subscription } from '../../domain/notify/subscriptions.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import type { EventRecorder } from '../../kube/events.ts';
+import { parseConnectionSecret, withConnectionSecret } from '../../notify/connection-secret.ts';
+import type { Post } from '../../notify/post.ts';
+import { receiverSecrets } from '../../notify/receiver-secrets.ts';
+import { signingKeys } from '../../notify/signing-keys.ts';
+import { NOT_ALLOWED, type NotifyOptions, reportNotAllowed } from './audience.ts';
+
+export interface Connection {
+  readonly kind: 'usable';
+  /** May be a credential. Never log it. */
+  readonly url: string;
+  /** Adds the credentials to each message. */
+  readonly post: Post;
+  readonly routingKey?: string | undefined;
+  readonly signingKey?: string | undefined;
+}
+
+type Connected = Connection | { readonly kind: 'unusable'; readonly message: string };
+export type Connect = (subscription: Subscription, signal: AbortSignal) => Promise<Connected>;
+
+interface ConnectDeps {
+  readonly objective: Pick<Cluster, 'get'>;
+  /** The operator's namespace. */
+  readonly namespace: string;
+  readonly notify: NotifyOptions;
+  readonly events: EventRecorder;
+  readonly post: Post;
+}
+
+const unusable = (message: string): Connected => ({ kind: 'unusable', message });
+
+export function connector(deps: ConnectDeps): Connect {
+  const readSigningKey = signingKeys(deps.objective, deps.namespace);
+  return async (subscription, signal) => {
+    const { receiver, scenario } = subscription;
+    const connection = await addressOf(subscription, deps, signal);
+    if (connection.kind === 'unusable') return connection;
+    if (scenario !== undefined && !isReceiverUrlAllowed(connection.url, deps.notify.allowed)) {
+      reportNotAllowed(subscription, deps.events);
+      return unusable(NOT_ALLOWED);
+    }
+    const secretName = receiver.webhook?.secretName;
+    if (secretName === undefined) return connection;
+    const secret = await readSigningKey(scenario?.metadata.namespace, secretName, signal);
+    return secret.kind === 'read' ? { ...connection, signingKey: secret.key } : unusable(secret.message);
+  };
+}
+
+async function addressOf(
+  { receiver: { webhook, alertmanager }, scenario }: Subscription,
+  { objective, namespace, post }: ConnectDeps,
+  signal: AbortSignal,
+): Promise<Connected> {
+  const { url, connectionSecret } = webhook ?? alertmanager ?? {};
+  if (connectionSecret === undefined) {
+    // The CRD's validation rules do not cover the default receivers.
+    if (webhook?.format === 'PagerDuty') return unusable('format PagerDuty needs connectionSecret');
+    return url === undefined ? unusable('set url or connectionSecret') : { kind: 'usable', url, post };
+  }
+  const secret = await receiverSecrets(objective, namespace)(
+    scenario?.metadata.namespace,
+    connectionSecret,
+    signal,
+  );
+  if (secret.kind === 'unreadable') return unusable(secret.message);
+  const parsed = parseConnectionSecret(secret.values, webhook?.format);
+  if (typeof parsed === 'string') return unusable(`${secret.subject} ${parsed}`);
+  return {
+    kind: 'usable',
+    url: parsed.url,
+    routingKey: parsed.routingKey,
+    post: withConnectionSecret(post, parsed),
+  };
+}

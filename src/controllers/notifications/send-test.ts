@@ -1,0 +1,141 @@
+/**
+ * Sends the test messages that `kubectl dr notify test` requests, with the same connections and formats as real
+ * notifications, and publishes the answers. Response bodies are not published: a scenario's author could otherwise
+ * read from any address that the operator reaches.
+ */
+import type { KubeObject } from '../../api/object.ts';
+import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { CONFIG_MAPS } from '../../api/v1alpha1/graph-config-map.ts';
+import {
+  TEST_RESULT_KEY,
+  type TestAnswer,
+  type TestRequest,
+  type TestResult,
+  testRequestOf,
+  testResultKey,
+  testResultOf,
+} from '../../api/v1alpha1/notification-test.ts';
+import { alertOf } from '../../domain/notify/alertmanager-alerts.ts';
+import type { Notice } from '../../domain/notify/notification.ts';
+import type { Subscription } from '../../domain/notify/subscriptions.ts';
+import { pendingTest, testedSubscriptions, testNotice } from '../../domain/notify/test-message.ts';
+import type { Clock } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { done, keyText, type Next } from '../../kube/reconciler.ts';
+import { type AddressesOf, postToReplicas } from '../../notify/alertmanager-replicas.ts';
+import type { Posted } from '../../notify/post.ts';
+import type { NotifyOptions, Watched } from './audience.ts';
+import type { Connect } from './connect.ts';
+import { postToPagerDuty } from './pagerduty.ts';
+import { postNotice } from './webhook.ts';
+
+export interface TestDeps {
+  readonly watched: Watched;
+  readonly notify: NotifyOptions;
+  readonly objective: Pick<Cluster, 'get' | 'apply'>;
+  /** The operator's namespace. */
+  readonly namespace: string;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly connect: Connect;
+  readonly addressesOf: AddressesOf;
+  /** Throws when this replica no longer leads. */
+  readonly assertLeading: () => void;
+}
+
+/** The queue key for the default receivers, and the prefix for scenarios. No subscription key has a colon. */
+const TEST_KEY = 'test:';
+
+export const isTestKey = (key: string): boolean => key.startsWith(TEST_KEY);
+
+const testKeyOf = ({ metadata }: KubeObject): string =>
+  metadata.namespace === undefined ? TEST_KEY : `${TEST_KEY}${keyText(metadata)}`;
+
+const annotated = (watched: Watched): readonly KubeObject[] =>
+  [...watched.regions(), ...watched.scenarios()].filter((object) => testRequestOf(object) !== undefined);
+
+/** Returns the queue keys of the requested tests. */
+export const requestedTests = (watched: Watched): readonly string[] => annotated(watched).map(testKeyOf);
+
+/** @throws KubeError */
+export async function sendTest(key: string, deps: TestDeps, signal: AbortSignal): Promise<Next> {
+  const objects = annotated(deps.watched).filter((object) => testKeyOf(object) === key);
+  const request = pendingTest(objects, deps.clock.now());
+  if (request === undefined) return done;
+  const scenario = key === TEST_KEY ? undefined : objects[0];
+  const place = testResultKey(scenario?.metadata, deps.namespace);
+  const before = testResultOf(await deps.objective.get(CONFIG_MAPS, place, signal));
+  if (before?.id === request.id && before.answers !== undefined) return done;
+  const publish = (result: TestResult) => {
+    deps.assertLeading();
+    const configMap = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { ...place, ...(scenario && { ownerReferences: [ownerOf(scenario)] }) },
+      data: { [TEST_RESULT_KEY]: JSON.stringify(result) },
+    };
+    return deps.objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
+  };
+  // If the result cannot be written, fail before sending. Otherwise every retry would page someone.
+  await publish({ id: request.id });
+  await publish({ id: request.id, answers: await answersTo(request, scenario, deps, signal) });
+  return done;
+}
+
+const ownerOf = ({ apiVersion, kind, metadata: { name, uid = '' } }: KubeObject) => ({
+  apiVersion,
+  kind,
+  name,
+  uid,
+});
+
+function answersTo(
+  request: TestRequest,
+  scenario: KubeObject | undefined,
+  deps: TestDeps,
+  signal: AbortSignal,
+): Promise<TestAnswer[]> {
+  const notice = testNotice(request, scenario, deps.clock.now());
+  return Promise.all(
+    testedSubscriptions(request, scenario, deps.notify.receivers).map(async (subscription) => {
+      const { name, webhook } = subscription.receiver;
+      const answers = await postTest(notice, subscription, deps, signal);
+      return {
+        receiver: name,
+        format: webhook === undefined ? 'Alertmanager' : (webhook.format ?? 'CloudEvents'),
+        accepted: answers.every(({ kind }) => kind === 'taken'),
+        answer: answers
+          .map((posted) =>
+            posted.kind === 'taken' ? `responded with status ${posted.status}` : posted.message,
+          )
+          .join('; '),
+      };
+    }),
+  );
+}
+
+async function postTest(
+  notice: Notice,
+  subscription: Subscription,
+  { connect, addressesOf, clock }: TestDeps,
+  signal: AbortSignal,
+): Promise<readonly Posted[]> {
+  const { receiver } = subscription;
+  const connection = await connect(subscription, signal);
+  if (connection.kind === 'unusable') return [{ kind: 'away', message: connection.message }];
+  if (receiver.webhook === undefined)
+    return postToReplicas([alertOf(notice, clock.now())], connection, addressesOf, signal);
+  if (receiver.webhook.format !== 'PagerDuty')
+    return [await postNotice(notice, receiver, connection, clock.now(), signal)];
+  const dedupKey = `antipode-${notice.id}`;
+  const triggered = await postToPagerDuty(dedupKey, notice, connection, signal);
+  if (triggered.kind !== 'taken') return [triggered];
+  const resolved = await postToPagerDuty(dedupKey, undefined, connection, signal);
+  return resolved.kind === 'taken'
+    ? [resolved]
+    : [
+        {
+          ...resolved,
+          message: `the test alert was triggered but not resolved: ${resolved.message}; resolve it in PagerDuty`,
+        },
+      ];
+}

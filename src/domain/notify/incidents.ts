@@ -1,0 +1,125 @@
+/**
+ * Decides which PagerDuty alerts to trigger and resolve. PagerDuty alerts never expire, so the triggered ones are
+ * recorded and compared with the current state. Pure.
+ */
+import { distinctName } from '../../api/ownership.ts';
+import type { Instant } from '../time.ts';
+import { factsOf } from './catalogue.ts';
+import { isStale } from './deduplicate.ts';
+import { isSuperseded, type Notice, type StatusNotification } from './notification.ts';
+
+/** Stored in the ledger ConfigMap, so the member names must not change. */
+export interface Incident extends Pick<StatusNotification, 'event' | 'since' | 'region' | 'scenario'> {
+  /** The ID of the notification that PagerDuty last accepted. Undefined if it has confirmed none. */
+  readonly sent?: string | undefined;
+}
+
+/** The alerts that may be open, by dedup key. */
+export type Incidents = Readonly<Record<string, Incident>>;
+
+export interface IncidentChange {
+  readonly key: string;
+  /** The notification to trigger. Undefined resolves the alert. */
+  readonly trigger?: StatusNotification;
+}
+
+export interface IncidentFacts {
+  /** All current notifications, including those that the receiver does not subscribe to. */
+  readonly current: readonly StatusNotification[];
+  readonly accepts: (news: StatusNotification) => boolean;
+  /** The names of the existing regions, and `namespace/name` of the existing scenarios. */
+  readonly subjects: ReadonlySet<string>;
+}
+
+/** Lists triggers first, so that a problem that turns into another one always has an open alert. */
+export function incidentChanges(
+  facts: IncidentFacts,
+  open: Incidents,
+  now: Instant,
+): readonly IncidentChange[] {
+  const firing = new Map(
+    facts.current
+      .filter((news) => facts.accepts(news) && isProblem(news, facts, now))
+      .toSorted((a, b) => a.since.localeCompare(b.since))
+      .map((news) => [dedupKeyOf(news), news]),
+  );
+  const triggers = [...firing]
+    .filter(([key, { id }]) => open[key]?.sent !== id)
+    .map(([key, trigger]) => ({ key, trigger }));
+  const resolves = Object.entries(open)
+    .filter(([key, incident]) => !firing.has(key) && hasEnded(incident, facts))
+    .map(([key]) => ({ key }));
+  return [...triggers, ...resolves];
+}
+
+/**
+ * Applies changes to the record.
+ * @param stage `intended` before sending, because a trigger may arrive although no response does
+ */
+export function withChanges(
+  open: Incidents,
+  changes: readonly IncidentChange[],
+  stage: 'intended' | 'accepted',
+): Incidents {
+  const result = new Map(Object.entries(open));
+  for (const { key, trigger } of changes) {
+    const before = result.get(key);
+    if (trigger !== undefined) {
+      const { event, since, region, scenario, id } = trigger;
+      result.set(key, { event, since, region, scenario, sent: stage === 'accepted' ? id : undefined });
+    } else if (stage === 'accepted') result.delete(key);
+    // If the problem returns before the resolution is confirmed, it must be triggered again.
+    else if (before !== undefined) result.set(key, { ...before, sent: undefined });
+  }
+  return Object.fromEntries(result);
+}
+
+const subjectOf = ({ scenario, region }: Pick<Notice, 'scenario' | 'region'>): string =>
+  scenario ?? region ?? '';
+
+const dedupKeyOf = (news: StatusNotification): string =>
+  distinctName(`antipode-${news.event}`, [subjectOf(news), news.outcome ?? ''], 63);
+
+const isOneTimeFailure = (event: Incident['event']): boolean =>
+  event === 'FailoverEnded' || event === 'ProofFailed';
+
+function isProblem(news: StatusNotification, { current, subjects }: IncidentFacts, now: Instant): boolean {
+  if (!subjects.has(subjectOf(news))) return false;
+  if (!isOneTimeFailure(news.event)) return news.until === undefined && news.event !== 'RegionRecovered';
+  return news.outcome !== 'Succeeded' && !isStale(news.until, now) && !isSuperseded(news, current);
+}
+
+const VERDICTS: readonly Incident['event'][] = ['RegionFailing', 'RegionFailed', 'RegionRecovered'];
+
+/** Decides for an alert whose notification is no longer current. */
+function hasEnded(incident: Incident, { current, subjects }: IncidentFacts): boolean {
+  if (!subjects.has(subjectOf(incident))) return true;
+  if (isOneTimeFailure(incident.event)) return isSuperseded(incident, current);
+  // A region whose state has become unknown has not recovered.
+  return (
+    !VERDICTS.includes(incident.event) ||
+    current.some(({ event, region }) => region === incident.region && VERDICTS.includes(event))
+  );
+}
+
+/** The body for PagerDuty's Events API v2. @param trigger undefined resolves the alert */
+export function pagerDutyEventOf(routingKey: string, dedupKey: string, trigger: Notice | undefined) {
+  const keys = { routing_key: routingKey, dedup_key: dedupKey };
+  if (trigger === undefined) return { ...keys, event_action: 'resolve' };
+  const { event, outcome, since, region, scenario, summary, action, source } = trigger;
+  return {
+    ...keys,
+    event_action: 'trigger',
+    client: 'Antipode',
+    payload: {
+      summary,
+      source: subjectOf(trigger) || 'antipode',
+      severity: factsOf(trigger).severity,
+      timestamp: since || undefined,
+      component: scenario,
+      group: region,
+      class: event,
+      custom_details: { action, outcome, object: source },
+    },
+  };
+}
