@@ -62,9 +62,9 @@ failovers:
   perHour: 0
 
 # Default notification receivers for scenarios without spec.notify, in the same format.
-# Secrets with signing keys are in the namespace of this release.
+# Their Secrets are in the namespace of this release.
 #   - name: pager
-#     webhook: { url: https://hooks.example.com/dr, secretName: pager-key }
+#     webhook: { format: PagerDuty, connectionSecret: pagerduty }
 #   - name: on-call
 #     alertmanager: { url: http://alertmanager.monitoring.svc.cluster.local:9093 }
 notify: []

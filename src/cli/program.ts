@@ -21,6 +21,7 @@ import {
 } from './execution-commands.ts';
 import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
 import { addKeyCommand } from './key-command.ts';
+import { addNotifyCommand } from './notify-command.ts';
 import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
@@ -57,6 +58,7 @@ const COMMANDS: readonly AddCommand[] = [
   addRegionCommand,
   addKeyCommand,
   addResticCommand,
+  addNotifyCommand,
   addDoctorCommand,
   addConsoleCommand,
   addCompletionCommand,

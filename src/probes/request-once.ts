@@ -21,6 +21,10 @@ export interface SingleRequest {
   readonly body?: string;
   /** Default: a direct connection. */
   readonly proxyFor?: ProxyFor | undefined;
+  /** PEM certificates to trust instead of the system's. */
+  readonly ca?: string | undefined;
+  /** The IP address for a direct connection. Default: the host is resolved. */
+  readonly address?: string | undefined;
 }
 
 /**
@@ -29,7 +33,7 @@ export interface SingleRequest {
  * @throws ProbeFailure, ProxyError, or what the socket, TLS or HTTP parser threw
  */
 export async function requestOnce<T>(
-  { url, proxyFor, ...request }: SingleRequest,
+  { url, proxyFor, ca, address, ...request }: SingleRequest,
   clock: Clock,
   signal: AbortSignal,
   read: (response: Dispatcher.ResponseData) => T | Promise<T>,
@@ -37,8 +41,10 @@ export async function requestOnce<T>(
   const proxy = proxyFor?.(url);
   const resolve = (host: string) => resolveHost(host, clock, signal);
   const tunnel = proxy === undefined ? undefined : await openTunnel(proxy, url, { signal, resolve });
+  // The signal aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
+  const options = { signal, ...(ca !== undefined && { ca }) };
   const connect =
-    tunnel === undefined ? toAddress(await resolve(url.hostname), signal) : overTunnel(tunnel, signal);
+    tunnel === undefined ? toAddress(address ?? (await resolve(url.hostname)), options) : overTunnel(tunnel, options);
   const agent = new Agent({ pipelining: 0, maxHeaderSize: MAX_HEADER_BYTES, connect });
   try {
     // undici honours a request's signal only once connected, which never happens if packets are dropped.
@@ -56,10 +62,14 @@ export async function requestOnce<T>(
   }
 }
 
-const toAddress = (address: string, signal: AbortSignal): buildConnector.connector =>
+interface ConnectOptions {
+  readonly signal: AbortSignal;
+  readonly ca?: string;
+}
+
+const toAddress = (address: string, connection: ConnectOptions): buildConnector.connector =>
   buildConnector({
-    // Aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
-    signal,
+    ...connection,
     lookup: (_host, options, callback) =>
       options.all === true
         ? callback(null, [{ address, family: isIP(address) }])
@@ -67,6 +77,6 @@ const toAddress = (address: string, signal: AbortSignal): buildConnector.connect
   });
 
 const overTunnel =
-  (httpSocket: Socket, signal: AbortSignal): buildConnector.connector =>
+  (httpSocket: Socket, connection: ConnectOptions): buildConnector.connector =>
   (to, done) =>
-    buildConnector({ signal, port: Number(to.port) })({ ...to, httpSocket }, done);
+    buildConnector({ ...connection, port: Number(to.port) })({ ...to, httpSocket }, done);
