@@ -858,6 +858,30 @@ spec:
                             x-kubernetes-list-map-keys:
                               - key
                               - from
+                          text:
+                            description: Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                from:
+                                  description: Text in the source region. It is not a pattern.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
+                                to:
+                                  description: Text in the recovery region.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
+                              required:
+                                - from
+                                - to
+                            minItems: 1
+                            maxItems: 64
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - from
                           namespaces:
                             description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                             type: array
@@ -1466,6 +1490,30 @@ spec:
                                     x-kubernetes-list-type: map
                                     x-kubernetes-list-map-keys:
                                       - key
+                                      - from
+                                  text:
+                                    description: Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        from:
+                                          description: Text in the source region. It is not a pattern.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 1024
+                                        to:
+                                          description: Text in the recovery region.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 1024
+                                      required:
+                                        - from
+                                        - to
+                                    minItems: 1
+                                    maxItems: 64
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
                                       - from
                                   namespaces:
                                     description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.

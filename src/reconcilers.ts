@@ -125,7 +125,7 @@ export function createReconcilers(
   const turns = createFailoverQueue({ ...queues, clock, watched, limits: options.failovers });
   const { notify, namespace } = options;
   return {
-    ...notificationReconcilers({ ...common, ...queues, watched, notify, namespace }),
+    ...notificationReconcilers({ ...common, ...queues, watched, notify, namespace, proxyFor: deps.proxyFor }),
     hooks: hooks.reconcile,
     turns: turns.reconcile,
     evidence: evidenceReconciler({

@@ -1,6 +1,7 @@
 /** Checks from the operator that a record's new addresses are serving. */
 import type { AddressCheck, AddressRequest } from '../domain/dns/address-check.ts';
 import { isReceiverUrlAllowed } from '../domain/notify/receiver-allowlist.ts';
+import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
@@ -13,6 +14,7 @@ export interface CheckAddressesDeps {
   readonly clock: Clock;
   /** The URL prefixes that a scenario may call. Undefined allows any. */
   readonly allowedUrls: readonly string[] | undefined;
+  readonly proxyFor?: ProxyFor | undefined;
 }
 
 /** @returns why an address is not serving, or undefined if all are */
@@ -33,7 +35,7 @@ export async function checkAddresses(
 /** @returns why the request failed, if it did */
 async function send(
   request: AddressRequest,
-  { clock, allowedUrls }: CheckAddressesDeps,
+  { clock, allowedUrls, proxyFor }: CheckAddressesDeps,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const what = request.kind === 'tcp' ? `port ${request.port}` : `GET ${request.url.href}`;
@@ -44,8 +46,11 @@ async function send(
       if (request.kind === 'tcp') return probeTcp(request, clock, bounded).then(() => undefined);
       // The Host header also selects and verifies the TLS certificate.
       const headers = { 'user-agent': 'antipode-probe', host: request.host };
-      return requestOnce({ url: request.url, method: 'GET', headers }, clock, bounded, ({ statusCode }) =>
-        statusCode < 400 ? undefined : `${what}: status ${statusCode}`,
+      return requestOnce(
+        { url: request.url, method: 'GET', headers, proxyFor },
+        clock,
+        bounded,
+        ({ statusCode }) => (statusCode < 400 ? undefined : `${what}: status ${statusCode}`),
       );
     });
   } catch (error) {

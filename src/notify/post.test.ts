@@ -39,6 +39,16 @@ describe('a message', () => {
     expect(seen.at(-1)).toBe('POST /302');
   });
 
+  it('goes through the proxy', async () => {
+    server.once('connect', (request, socket) => {
+      seen.push(`CONNECT ${request.url}`);
+      socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+    });
+    const message = { url: 'https://receiver.invalid/', headers: {}, body: '{}' };
+    expect(await poster(systemClock, () => url)(message, never)).toMatchObject({ kind: 'away' });
+    expect(seen.at(-1)).toBe('CONNECT receiver.invalid:443');
+  });
+
   it('reports a refused connection as unavailable', async () => {
     const gone = createServer();
     await new Promise<void>((resolve) => gone.listen(0, '127.0.0.1', resolve));

@@ -1,8 +1,9 @@
 /** POSTs one message. Redirects are not followed, so a message reaches only the allowed URL. */
+import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
-import { requestOnce } from '../probes/request-once.ts';
+import { requestOnce, type SingleRequest } from '../probes/request-once.ts';
 
 const TIMEOUT = seconds(10);
 /** How much of a response body is logged. */
@@ -28,10 +29,12 @@ export type Posted =
 export type Post = (message: Message, signal: AbortSignal) => Promise<Posted>;
 
 /** @returns a function that throws only the reason of its signal */
-export function poster(clock: Clock): Post {
+export function poster(clock: Clock, proxyFor?: ProxyFor): Post {
   return async (message, signal) => {
     try {
-      return await withinDeadline(clock, TIMEOUT, signal, (bounded) => send(message, clock, bounded));
+      return await withinDeadline(clock, TIMEOUT, signal, (bounded) =>
+        send({ ...message, proxyFor }, clock, bounded),
+      );
     } catch (error) {
       signal.throwIfAborted();
       const isLate = error instanceof DeadlineExceededError;
@@ -40,7 +43,11 @@ export function poster(clock: Clock): Post {
   };
 }
 
-function send({ url, headers, ...rest }: Message, clock: Clock, signal: AbortSignal): Promise<Posted> {
+function send(
+  { url, headers, ...rest }: Message & Pick<SingleRequest, 'proxyFor'>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Posted> {
   const request = {
     url: new URL(url),
     method: 'POST',

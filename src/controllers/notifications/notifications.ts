@@ -1,5 +1,6 @@
 /** Wires up the reconcilers that detect and deliver notifications. */
 
+import type { ProxyFor } from '../../domain/proxy.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
@@ -15,6 +16,7 @@ interface NotificationsDeps
     Omit<DeliverDeps, 'ledger' | 'connect' | 'addressesOf' | 'clock'> {
   readonly clock: Clock;
   readonly objective: Cluster;
+  readonly proxyFor?: ProxyFor | undefined;
   /** The operator's namespace. */
   readonly namespace: string;
   /** Throws when this replica no longer leads. */
@@ -26,7 +28,7 @@ export function notificationReconcilers(deps: NotificationsDeps): {
   readonly deliveries: Reconcile;
 } {
   const ledger = createLedger(deps);
-  const connect = connector({ ...deps, post: poster(deps.clock) });
+  const connect = connector({ ...deps, post: poster(deps.clock, deps.proxyFor) });
   return {
     news: detectionReconciler({ ...deps, ledger }),
     deliveries: deliveryReconciler({ ...deps, ledger, connect, addressesOf: hostAddresses() }),

@@ -23,7 +23,7 @@ export function webhookTransport(
 ): Transport {
   const {
     clock,
-    replicatorServices: { signingKey, allowedUrls },
+    replicatorServices: { signingKey, allowedUrls, proxyFor },
   } = deps;
   return {
     interval: seconds(5),
@@ -52,7 +52,7 @@ export function webhookTransport(
       try {
         return await withinDeadline(clock, TIMEOUT, signal, (bounded) =>
           requestOnce(
-            { url: new URL(url), method: 'POST', headers, body },
+            { url: new URL(url), method: 'POST', headers, body, proxyFor },
             clock,
             bounded,
             async (response): Promise<Reply> => {

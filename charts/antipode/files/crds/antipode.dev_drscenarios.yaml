@@ -1247,8 +1247,8 @@ spec:
                       type: array
                       items:
                         x-kubernetes-validations:
-                          - rule: has(self.storageClasses) || has(self.ingressClasses) || has(self.images) || has(self.nodeLabels) || has(self.namespaces) || has(self.patch)
-                            message: 'a transform must change something: set storageClasses, ingressClasses, images, nodeLabels, namespaces or patch'
+                          - rule: has(self.storageClasses) || has(self.ingressClasses) || has(self.images) || has(self.nodeLabels) || has(self.text) || has(self.namespaces) || has(self.patch)
+                            message: 'a transform must change something: set storageClasses, ingressClasses, images, nodeLabels, text, namespaces or patch'
                           - rule: '!has(self.patch) || has(self.match)'
                             message: 'patch needs match: it would change every object'
                           - rule: '!has(self.namespaces) || !has(self.match)'
@@ -1394,6 +1394,30 @@ spec:
                             x-kubernetes-list-type: map
                             x-kubernetes-list-map-keys:
                               - key
+                              - from
+                          text:
+                            description: Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                from:
+                                  description: Text in the source region. It is not a pattern.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
+                                to:
+                                  description: Text in the recovery region.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
+                              required:
+                                - from
+                                - to
+                            minItems: 1
+                            maxItems: 64
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
                               - from
                           namespaces:
                             description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
@@ -1690,8 +1714,8 @@ spec:
                           source:
                             description: Target while the source region is active.
                             x-kubernetes-validations:
-                              - rule: has(self.addresses) != has(self.service)
-                                message: set exactly one of addresses and service
+                              - rule: '[has(self.addresses), has(self.service), has(self.ingress), has(self.gateway)].exists_one(isSet, isSet)'
+                                message: set exactly one of addresses, service, ingress and gateway
                             type: object
                             properties:
                               addresses:
@@ -1727,14 +1751,60 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 63
+                                required:
+                                  - namespace
+                                  - name
+                              ingress:
+                                description: Use the addresses in the status of this Ingress in the region.
+                                type: object
+                                properties:
+                                  namespace:
+                                    description: Namespace of the Ingress.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  name:
+                                    description: Name of the Ingress.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - namespace
+                                  - name
+                              gateway:
+                                description: Use the addresses in the status of this Gateway in the region.
+                                type: object
+                                properties:
+                                  namespace:
+                                    description: Namespace of the Gateway.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  name:
+                                    description: Name of the Gateway.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
                                 required:
                                   - namespace
                                   - name
                           recovery:
                             description: Target while the recovery region is active.
                             x-kubernetes-validations:
-                              - rule: has(self.addresses) != has(self.service)
-                                message: set exactly one of addresses and service
+                              - rule: '[has(self.addresses), has(self.service), has(self.ingress), has(self.gateway)].exists_one(isSet, isSet)'
+                                message: set exactly one of addresses, service, ingress and gateway
                             type: object
                             properties:
                               addresses:
@@ -1773,6 +1843,80 @@ spec:
                                 required:
                                   - namespace
                                   - name
+                              ingress:
+                                description: Use the addresses in the status of this Ingress in the region.
+                                type: object
+                                properties:
+                                  namespace:
+                                    description: Namespace of the Ingress.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  name:
+                                    description: Name of the Ingress.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - namespace
+                                  - name
+                              gateway:
+                                description: Use the addresses in the status of this Gateway in the region.
+                                type: object
+                                properties:
+                                  namespace:
+                                    description: Namespace of the Gateway.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                  name:
+                                    description: Name of the Gateway.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                        message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - namespace
+                                  - name
+                          check:
+                            description: 'How the operator checks each new address before it switches the record. Default: TCP for an Ingress or Gateway, otherwise None.'
+                            type: object
+                            properties:
+                              protocol:
+                                description: 'TCP: the address accepts a connection. HTTP, HTTPS: it answers a GET request for the record''s hostname with a status below 400. None: no check.'
+                                type: string
+                                enum:
+                                  - TCP
+                                  - HTTP
+                                  - HTTPS
+                                  - None
+                              port:
+                                description: 'Default: 80 for HTTP, 443 for HTTPS. For TCP, the port of the Service, Ingress or Gateway, or else 443.'
+                                type: integer
+                                minimum: 1
+                                maximum: 65535
+                                format: int32
+                              path:
+                                description: 'Path of the HTTP or HTTPS request. Default: `/`.'
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^/[!-~]*$')
+                                    message: must start with / and contain no spaces, e.g. /healthz
+                                type: string
+                                minLength: 1
+                                maxLength: 1024
+                            required:
+                              - protocol
                         required:
                           - hostname
                           - source
@@ -2077,6 +2221,8 @@ spec:
                         message: set exactly one of webhook and alertmanager
                       - rule: '!has(self.alertmanager) || !has(self.order) || self.order == ''AtOnce'''
                         message: 'order AfterNames is only allowed for webhooks: Alertmanager is always notified immediately'
+                      - rule: '!has(self.webhook) || !has(self.webhook.format) || self.webhook.format != ''PagerDuty'' || !has(self.order) || self.order == ''AtOnce'''
+                        message: order AfterNames is not allowed with format PagerDuty, which is always notified immediately
                     type: object
                     properties:
                       name:
@@ -2088,17 +2234,40 @@ spec:
                         minLength: 1
                         maxLength: 63
                       webhook:
-                        description: Sends events to a webhook.
+                        description: Sends events to a webhook, Slack, Teams or PagerDuty.
+                        x-kubernetes-validations:
+                          - rule: has(self.url) != has(self.connectionSecret)
+                            message: set exactly one of url and connectionSecret
+                          - rule: '!has(self.format) || self.format != ''PagerDuty'' || has(self.connectionSecret)'
+                            message: format PagerDuty needs connectionSecret, a Secret with the key routingKey
+                          - rule: '!has(self.secretName) || !has(self.format) || self.format == ''CloudEvents'''
+                            message: 'secretName only signs CloudEvents: for a URL or credentials in a Secret, use connectionSecret'
                         type: object
                         properties:
                           url:
-                            description: Each event is POSTed to this URL as a CloudEvent.
+                            description: Each event is POSTed to this URL. If the URL is a credential, use `connectionSecret` instead.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^https?://[^\s/@\\]+(/[^\s\\]*)?$')
                                 message: must be an http or https URL without user and password, e.g. https://hooks.example.com/dr
                             type: string
                             minLength: 1
                             maxLength: 2048
+                          connectionSecret:
+                            description: Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          format:
+                            description: 'CloudEvents (the default): one CloudEvent per event. Slack: a message for an incoming webhook. Teams: an Adaptive Card for a Workflows webhook. PagerDuty: Events API v2 alerts that are triggered and resolved; `connectionSecret` needs `routingKey`, and its `url` is optional.'
+                            type: string
+                            enum:
+                              - CloudEvents
+                              - Slack
+                              - Teams
+                              - PagerDuty
                           secretName:
                             description: Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                             x-kubernetes-validations:
@@ -2107,22 +2276,29 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 253
-                        required:
-                          - url
                       alertmanager:
                         description: Sends events to Alertmanager.
+                        x-kubernetes-validations:
+                          - rule: has(self.url) != has(self.connectionSecret)
+                            message: set exactly one of url and connectionSecret
                         type: object
                         properties:
                           url:
-                            description: Address of Alertmanager, without `/api/v2/alerts`.
+                            description: Address of Alertmanager, without `/api/v2/alerts`. Alerts are sent to every IP address of the host, so use a headless Service for several replicas.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^https?://[^\s/@\\]+(/[^\s\\]*)?$')
                                 message: must be an http or https URL without user and password, e.g. https://hooks.example.com/dr
                             type: string
                             minLength: 1
                             maxLength: 2048
-                        required:
-                          - url
+                          connectionSecret:
+                            description: Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                            type: string
+                            minLength: 1
+                            maxLength: 253
                       events:
                         description: 'Event types to send. Default: all.'
                         type: array
@@ -2622,6 +2798,30 @@ spec:
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - key
+                                  - from
+                              text:
+                                description: Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    from:
+                                      description: Text in the source region. It is not a pattern.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 1024
+                                    to:
+                                      description: Text in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 1024
+                                  required:
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
                                   - from
                               namespaces:
                                 description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
@@ -4027,6 +4227,30 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - key
                                   - from
+                              text:
+                                description: Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    from:
+                                      description: Text in the source region. It is not a pattern.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 1024
+                                    to:
+                                      description: Text in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 1024
+                                  required:
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - from
                               namespaces:
                                 description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                                 type: array
@@ -4282,6 +4506,44 @@ spec:
                                     required:
                                       - namespace
                                       - name
+                                  ingress:
+                                    description: Use the addresses in the status of this Ingress in the region.
+                                    type: object
+                                    properties:
+                                      namespace:
+                                        description: Namespace of the Ingress.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      name:
+                                        description: Name of the Ingress.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    required:
+                                      - namespace
+                                      - name
+                                  gateway:
+                                    description: Use the addresses in the status of this Gateway in the region.
+                                    type: object
+                                    properties:
+                                      namespace:
+                                        description: Namespace of the Gateway.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      name:
+                                        description: Name of the Gateway.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    required:
+                                      - namespace
+                                      - name
                               recovery:
                                 description: Target while the recovery region is active.
                                 type: object
@@ -4315,6 +4577,70 @@ spec:
                                     required:
                                       - namespace
                                       - name
+                                  ingress:
+                                    description: Use the addresses in the status of this Ingress in the region.
+                                    type: object
+                                    properties:
+                                      namespace:
+                                        description: Namespace of the Ingress.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      name:
+                                        description: Name of the Ingress.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    required:
+                                      - namespace
+                                      - name
+                                  gateway:
+                                    description: Use the addresses in the status of this Gateway in the region.
+                                    type: object
+                                    properties:
+                                      namespace:
+                                        description: Namespace of the Gateway.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 63
+                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      name:
+                                        description: Name of the Gateway.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    required:
+                                      - namespace
+                                      - name
+                              check:
+                                description: 'How the operator checks each new address before it switches the record. Default: TCP for an Ingress or Gateway, otherwise None.'
+                                type: object
+                                properties:
+                                  protocol:
+                                    description: 'TCP: the address accepts a connection. HTTP, HTTPS: it answers a GET request for the record''s hostname with a status below 400. None: no check.'
+                                    type: string
+                                    enum:
+                                      - TCP
+                                      - HTTP
+                                      - HTTPS
+                                      - None
+                                  port:
+                                    description: 'Default: 80 for HTTP, 443 for HTTPS. For TCP, the port of the Service, Ingress or Gateway, or else 443.'
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 65535
+                                    format: int32
+                                  path:
+                                    description: 'Path of the HTTP or HTTPS request. Default: `/`.'
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 1024
+                                    pattern: ^\/[!-~]*$
+                                required:
+                                  - protocol
                             required:
                               - hostname
                               - source
@@ -4574,35 +4900,51 @@ spec:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           webhook:
-                            description: Sends events to a webhook.
+                            description: Sends events to a webhook, Slack, Teams or PagerDuty.
                             type: object
                             properties:
                               url:
-                                description: Each event is POSTed to this URL as a CloudEvent.
+                                description: Each event is POSTed to this URL. If the URL is a credential, use `connectionSecret` instead.
                                 type: string
                                 minLength: 1
                                 maxLength: 2048
                                 pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
+                              connectionSecret:
+                                description: Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                              format:
+                                description: 'CloudEvents (the default): one CloudEvent per event. Slack: a message for an incoming webhook. Teams: an Adaptive Card for a Workflows webhook. PagerDuty: Events API v2 alerts that are triggered and resolved; `connectionSecret` needs `routingKey`, and its `url` is optional.'
+                                type: string
+                                enum:
+                                  - CloudEvents
+                                  - Slack
+                                  - Teams
+                                  - PagerDuty
                               secretName:
                                 description: Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                            required:
-                              - url
                           alertmanager:
                             description: Sends events to Alertmanager.
                             type: object
                             properties:
                               url:
-                                description: Address of Alertmanager, without `/api/v2/alerts`.
+                                description: Address of Alertmanager, without `/api/v2/alerts`. Alerts are sent to every IP address of the host, so use a headless Service for several replicas.
                                 type: string
                                 minLength: 1
                                 maxLength: 2048
                                 pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
-                            required:
-                              - url
+                              connectionSecret:
+                                description: Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           events:
                             description: 'Event types to send. Default: all.'
                             type: array
@@ -5841,6 +6183,7 @@ spec:
                               - RecoveryRefuses
                               - DeployerInterferes
                               - RecoveryTooSmall
+                              - DependsOnSourceRegion
                               - RTOTooShort
                               - RPOTooShort
                           message:
@@ -5865,7 +6208,7 @@ spec:
                         type: object
                         properties:
                           object:
-                            description: 'The missing dependency: an object, hostname or IP address.'
+                            description: The missing dependency (an object, hostname or IP address), or the object that uses it.
                             type: string
                             maxLength: 600
                           message:

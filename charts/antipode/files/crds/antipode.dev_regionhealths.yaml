@@ -319,6 +319,35 @@ spec:
                         - name
                   required:
                     - observers
+                autoscaling:
+                  description: Declares that the cluster adds nodes on demand. Preflight checks then report a lack of nodes as a note.
+                  type: object
+                  properties:
+                    limits:
+                      description: How far the cluster can grow. An absent limit is not checked.
+                      type: object
+                      properties:
+                        cpu:
+                          x-kubernetes-int-or-string: true
+                          description: Total CPU of all nodes, e.g. `200`.
+                          x-kubernetes-validations:
+                            - rule: 'type(self) == int ? int(self) >= 1 : string(self).matches(r''^[1-9][0-9]*([.][0-9]+)?(m|[kMGTP]|[KMGTP]i)?$'')'
+                              message: must be a positive quantity, e.g. 200 for cpu or 800Gi for memory
+                        memory:
+                          x-kubernetes-int-or-string: true
+                          description: Total memory of all nodes, e.g. `800Gi`.
+                          x-kubernetes-validations:
+                            - rule: 'type(self) == int ? int(self) >= 1 : string(self).matches(r''^[1-9][0-9]*([.][0-9]+)?(m|[kMGTP]|[KMGTP]i)?$'')'
+                              message: must be a positive quantity, e.g. 200 for cpu or 800Gi for memory
+                    nodeStartTime:
+                      description: How long a new node takes to become ready. It is added to an RTO prediction without measurements.
+                      default: 3m
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                          message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                      type: string
+                      minLength: 2
+                      maxLength: 16
                 access:
                   description: Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, all scenarios have full access.
                   type: array
@@ -462,6 +491,10 @@ spec:
                   description: UID of the kube-system namespace of the cluster in which the region's nodes were last seen.
                   type: string
                   maxLength: 128
+                kubeconfigDigest:
+                  description: Digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.
+                  type: string
+                  maxLength: 64
                 objective:
                   description: True if Antipode itself runs in this region, which then cannot be a source or recovery region. Absent otherwise, or if the objective cluster's nodes have no region label.
                   type: boolean

@@ -78,7 +78,7 @@ export async function switchDnsRecord(
   }
   const region = deps.clusters.region(plan.recoveryRegion);
   const check = (checks: readonly AddressCheck[]) =>
-    checkAddresses(checks, { clock: deps.clock, allowedUrls: deps.replicatorServices.allowedUrls }, signal);
+    checkAddresses(checks, { ...deps.replicatorServices, clock: deps.clock }, signal);
   const published = await deps.announcer.announce(
     { scenario, record, side: 'recovery', regionName: plan.recoveryRegion, region, check },
     signal,
