@@ -147,7 +147,10 @@ export function asNewReplica(cluster: KubeObject, archiveName: string): KubeObje
   return { ...cluster, spec };
 }
 
-/** A standalone clone for a DR test, without anything that reaches production: archives, Services or a cloud identity. */
+/**
+ * A clone for a DR test, without anything that reaches production: archives, Services or a cloud identity. It starts as
+ * a replica, because CloudNativePG cannot start the base backup of a standby as a primary.
+ */
 export function testClone(replica: KubeObject, namespace: string): KubeObject {
   const { name, namespace: own } = replica.metadata;
   const settings = without(sharedSettings(replica), [
@@ -163,6 +166,7 @@ export function testClone(replica: KubeObject, namespace: string): KubeObject {
     instances: 1,
     postgresql: without(fieldsAt(settings, 'postgresql'), ['synchronous']),
     managed: without(fieldsAt(settings, 'managed'), ['services']),
+    replica: { enabled: true, source: 'replica' },
     externalClusters: [externalCluster('replica', name, `${name}-rw.${own}.svc`)],
     bootstrap: { pg_basebackup: { source: 'replica', ...application(replica) } },
   };

@@ -1,6 +1,7 @@
 /** The replicator for a CloudNativePG Cluster. */
+import type { KubeObject } from '../../api/object.ts';
 import type { CloudNativePGSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { describePhase } from '../../domain/cloudnative-pg/cluster.ts';
+import { describePhase, isReplica } from '../../domain/cloudnative-pg/cluster.ts';
 import { cloneOpening, testClone } from '../../domain/cloudnative-pg/manifests.ts';
 import { drTestIdentity, drTestNamespace } from '../../domain/dr-test/namespace-names.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
@@ -21,7 +22,7 @@ import { copyCertificates, copyReferences } from './credentials.ts';
 import type { Pair } from './pair.ts';
 import { replication } from './replicate.ts';
 import { demote, prepareDemotion, promote } from './roles.ts';
-import { siteIn } from './site.ts';
+import { type Site, siteIn } from './site.ts';
 
 export function cloudNativePGReplicator(
   settings: CloudNativePGSpec,
@@ -52,10 +53,7 @@ async function cloneForTest(
   const namespace = drTestNamespace(drTestId, from.namespace);
   const site = siteIn(to.region, { namespace, name: to.name }, deps);
   const clone = await site.read(signal);
-  if (clone !== undefined)
-    return conditionOf(clone, 'Ready')?.status === 'True'
-      ? finished(`${site.title} is a running clone of the replica`)
-      : waiting(`${site.title}: ${describePhase(clone)}`);
+  if (clone !== undefined) return promoteClone(clone, site, signal);
   const replica = await to.read(signal);
   if (replica === undefined) return failed(`there is no replica: ${to.title} does not exist`);
   const wanted = testClone(replica, namespace);
@@ -69,4 +67,15 @@ async function cloneForTest(
     return waiting(`${to.title} has no certificates yet`);
   await createIfAbsent(wanted, to.api(), signal);
   return waiting(`cloning ${to.title}`);
+}
+
+/** @throws KubeError */
+async function promoteClone(clone: KubeObject, site: Site, signal: AbortSignal): Promise<Progress> {
+  if (conditionOf(clone, 'Ready')?.status !== 'True')
+    return waiting(`${site.title}: ${describePhase(clone)}`);
+  if (isReplica(clone)) await site.patch(clone, { spec: { replica: { enabled: false } } }, signal);
+  const instance = await site.instance(clone, signal);
+  return typeof instance !== 'string' && instance.isPrimary
+    ? finished(`${site.title} is a writable clone of the replica`)
+    : waiting(`promoting ${site.title}`);
 }
