@@ -152,6 +152,9 @@ export async function protectReplicatedShop(site: Site): Promise<void> {
   ]);
   await site.follow('getting-started/quick-start', '2');
   await site.follow('configure/cloudnative-pg', 'Set it up');
+  const failure = JSON.stringify({ spec: { failure: { for: '30s', recoverAfter: '20s' } } });
+  for (const { name } of [site.clusters.source, site.clusters.recovery])
+    await site.clusters.objective.kubectl(['patch', `rh/${name}`, '--type=merge', '-p', failure]);
   await site.follow('getting-started/quick-start', '3', (text) =>
     text.startsWith('# shop.yaml') ? text.replace('rpo: 1m', 'rpo: 3m') + REPLICATORS : text,
   );

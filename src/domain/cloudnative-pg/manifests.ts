@@ -164,6 +164,9 @@ export function testClone(replica: KubeObject, namespace: string): KubeObject {
   const spec = {
     ...settings,
     instances: 1,
+    // The defaults would delay the cleanup by minutes.
+    smartShutdownTimeout: 1,
+    stopDelay: 20,
     postgresql: without(fieldsAt(settings, 'postgresql'), ['synchronous']),
     managed: without(fieldsAt(settings, 'managed'), ['services']),
     replica: { enabled: true, source: 'replica' },
