@@ -50,7 +50,7 @@ async function round({ clusters }: Site, from: Cluster, to: Cluster, name: strin
   await health('wait', '--for=jsonpath={.status.verdict}=Failed', '--timeout=3m');
 
   const started = Date.now();
-  const [writableAt, { phase, report }] = await Promise.all([
+  const [writableAt, { phase, report, steps = [] }] = await Promise.all([
     firstWrite(to, 'orders'),
     scenario.execute(name, 'Failover'),
   ]);
@@ -58,11 +58,13 @@ async function round({ clusters }: Site, from: Cluster, to: Cluster, name: strin
   const scripted = await promoteWithKubectl(to);
 
   const verdictAt = Date.parse(await health('get', '-o', 'jsonpath={.status.verdictSince}'));
+  const { startedAt = '', finishedAt = '' } = steps.find(({ id }) => id === 'promote/orders') ?? {};
   const result = {
     lost: (await ordersOf(from, to, since)).missingMillis,
     reported: report?.replicators?.find((each) => each.name === 'orders')?.lostMillis ?? Number.NaN,
     sinceVerdict: writableAt - verdictAt,
     antipode: writableAt - started,
+    step: Date.parse(finishedAt) - Date.parse(startedAt),
     scripted,
   };
   console.log(name, result, await query(to, 'SELECT count(*) FROM orders'));
@@ -90,6 +92,7 @@ try {
     { what: 'reported loss, at most', value: worst('reported'), unit: 's' },
     { what: 'writable after the verdict, at most', value: worst('sinceVerdict'), unit: 's', limit: 30 },
     { what: 'promotion by Antipode', value: median((each) => each.antipode) / 1000, unit: 's' },
+    { what: 'its promote step', value: median((each) => each.step) / 1000, unit: 's' },
     { what: 'promotion with kubectl', value: median((each) => each.scripted) / 1000, unit: 's' },
     {
       what: 'Antipode / kubectl',

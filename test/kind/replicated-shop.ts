@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { bash, bashWithLibrary } from '../../hack/kind/bash.ts';
-import { addressOf } from '../../hack/kind/clusters.ts';
+import { addressOf, shopIn } from '../../hack/kind/clusters.ts';
 import { compareOrders, type Orders } from '../../hack/kind/orders.ts';
 import type { Cluster, Clusters } from '../../hack/lab/types.ts';
 import type { DRExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
@@ -150,7 +150,11 @@ export async function protectReplicatedShop(site: Site): Promise<void> {
     addQueue(site.clusters),
     site.follow('getting-started/quick-start', '1'),
   ]);
-  await site.follow('getting-started/quick-start', '2');
+  // Either region can be killed, so both need a probe.
+  const northProbe = `--probe eu-north-1a=${await shopIn('eu-north')}`;
+  await site.follow('getting-started/quick-start', '2', (text) =>
+    text.replace('--context eu-north --scenarios-in', `--context eu-north ${northProbe} --scenarios-in`),
+  );
   await site.follow('configure/cloudnative-pg', 'Set it up');
   const failure = JSON.stringify({ spec: { failure: { for: '30s', recoverAfter: '20s' } } });
   for (const { name } of [site.clusters.source, site.clusters.recovery])
