@@ -44,7 +44,9 @@ export async function requestOnce<T>(
   // The signal aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
   const options = { signal, ...(ca !== undefined && { ca }) };
   const connect =
-    tunnel === undefined ? toAddress(address ?? (await resolve(url.hostname)), options) : overTunnel(tunnel, options);
+    tunnel === undefined
+      ? toAddress(address ?? (await resolve(url.hostname)), options)
+      : overTunnel(tunnel, options);
   const agent = new Agent({ pipelining: 0, maxHeaderSize: MAX_HEADER_BYTES, connect });
   try {
     // undici honours a request's signal only once connected, which never happens if packets are dropped.
