@@ -1,5 +1,5 @@
 /** Copies a bucket between two real S3 servers with rclone. BUCKET_OBJECTS=100000 runs it at full size. */
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PutObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -61,10 +61,13 @@ beforeAll(async () => {
     recovery: await sideOn(north, 'north'),
     maxDeletions: 10,
   };
-  for (let index = 0; index < OBJECTS; index += 1) {
-    mkdirSync(pathIn(west, `old-${Math.floor(index / 100)}`), { recursive: true });
-    writeFileSync(pathIn(west, `old-${Math.floor(index / 100)}`, String(index)), `invoice ${index}`);
-  }
+  const client = clientOf(west);
+  for (let folder = 0; folder < OBJECTS / 100; folder += 1)
+    await Promise.all(
+      Array.from({ length: 100 }, (_, index) => `old-${folder}/${index}`).map((Key) =>
+        client.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body: Key })),
+      ),
+    );
   await apply(lab.source, [aNamespace(BUCKET), aDeployment(BUCKET, 'web')]);
   const spec = {
     objectives: { rpo: '20s', rto: '10m' },
