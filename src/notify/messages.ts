@@ -2,9 +2,9 @@
 import type { Alert } from '../domain/notify/alertmanager-alerts.ts';
 import { cloudEventOf } from '../domain/notify/cloud-event.ts';
 import type { Notice } from '../domain/notify/notification.ts';
-import { type Instant, millis, toSeconds } from '../domain/time.ts';
+import type { Instant } from '../domain/time.ts';
 import type { Message } from './post.ts';
-import { signatureOf } from './sign.ts';
+import { webhookHeaders } from './sign.ts';
 
 /**
  * @param secret the signing secret; undefined sends the message unsigned
@@ -17,18 +17,12 @@ export function webhookMessage(
   now: Instant,
 ): Message | undefined {
   const body = JSON.stringify(cloudEventOf(news));
-  const timestamp = Math.floor(toSeconds(millis(now)));
-  const signature = secret === undefined ? undefined : signatureOf(secret, news.id, timestamp, body);
-  if (secret !== undefined && signature === undefined) return undefined;
+  const headers = webhookHeaders(secret, news.id, body, now);
+  if (headers === undefined) return undefined;
   return {
     url,
     body,
-    headers: {
-      'content-type': 'application/cloudevents+json; charset=utf-8',
-      'webhook-id': news.id,
-      'webhook-timestamp': String(timestamp),
-      ...(signature === undefined ? {} : { 'webhook-signature': signature }),
-    },
+    headers: { 'content-type': 'application/cloudevents+json; charset=utf-8', ...headers },
   };
 }
 

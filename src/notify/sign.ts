@@ -1,5 +1,6 @@
 /** Signs messages according to Standard Webhooks 1.0.0, so that a receiver can verify their origin and integrity. */
 import { createHmac } from 'node:crypto';
+import { type Instant, millis, toSeconds } from '../domain/time.ts';
 
 /** Lengths of a key that the scheme allows, in bytes. */
 const MIN_KEY_BYTES = 24;
@@ -18,6 +19,23 @@ export function signatureOf(secret: string, id: string, seconds: number, body: s
       : `v1,${createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')}`,
   );
   return signatures.length < keys.length ? undefined : signatures.join(' ');
+}
+
+/**
+ * @param secret the signing secret; undefined sends the request unsigned
+ * @returns undefined if the secret is invalid
+ */
+export function webhookHeaders(
+  secret: string | undefined,
+  id: string,
+  body: string,
+  now: Instant,
+): Readonly<Record<string, string>> | undefined {
+  const timestamp = Math.floor(toSeconds(millis(now)));
+  const headers = { 'webhook-id': id, 'webhook-timestamp': String(timestamp) };
+  if (secret === undefined) return headers;
+  const signature = signatureOf(secret, id, timestamp, body);
+  return signature === undefined ? undefined : { ...headers, 'webhook-signature': signature };
 }
 
 function keyOf(text: string): Buffer | undefined {

@@ -3,7 +3,7 @@ import type { WebhookSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts'
 import { isReceiverUrlAllowed } from '../../domain/notify/receiver-allowlist.ts';
 import { formatDuration, laterBy, seconds, toRfc3339 } from '../../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
-import { signatureOf } from '../../notify/sign.ts';
+import { webhookHeaders } from '../../notify/sign.ts';
 import { KEY_FORMAT } from '../../notify/signing-keys.ts';
 import { explainFailure } from '../../probes/failure.ts';
 import { requestOnce } from '../../probes/request-once.ts';
@@ -37,17 +37,9 @@ export function webhookTransport(
       if (secret?.kind === 'unreadable') return error(secret.message);
       const askedAt = clock.now();
       const body = JSON.stringify({ ...call, deadline: toRfc3339(laterBy(askedAt, TIMEOUT)) });
-      const timestamp = Math.floor(askedAt / 1000);
-      const signature = secret && signatureOf(secret.key, call.id, timestamp, body);
-      if (secret !== undefined && signature === undefined)
-        return error(`Secret ${secretName} has no signing key: ${KEY_FORMAT}`);
-      const headers = {
-        'user-agent': 'antipode',
-        'content-type': 'application/json',
-        'webhook-id': call.id,
-        'webhook-timestamp': String(timestamp),
-        ...(signature !== undefined && { 'webhook-signature': signature }),
-      };
+      const signed = webhookHeaders(secret?.key, call.id, body, askedAt);
+      if (signed === undefined) return error(`Secret ${secretName} has no signing key: ${KEY_FORMAT}`);
+      const headers = { 'user-agent': 'antipode', 'content-type': 'application/json', ...signed };
       deps.assertLeading();
       try {
         return await withinDeadline(clock, TIMEOUT, signal, (bounded) =>
