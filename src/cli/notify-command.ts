@@ -1,4 +1,5 @@
 /** `antipode notify test`: asks the operator to send a test message, and prints each receiver's answer. */
+
 import { CONFIG_MAPS } from '../api/v1alpha1/graph-config-map.ts';
 import {
   TEST_ANNOTATION,
@@ -7,13 +8,12 @@ import {
   testResultKey,
   testResultOf,
 } from '../api/v1alpha1/notification-test.ts';
-import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
-import { resourceOf } from '../controllers/resources.ts';
 import { seconds, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Key } from '../kube/reconciler.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
+import { REGIONS } from './read-overview.ts';
 import { SCENARIOS, type ScenarioKey } from './read-scenario.ts';
 import { table } from './table.ts';
 import { json, line } from './terminal-escape.ts';
@@ -25,7 +25,6 @@ import {
   withObjective,
 } from './with-objective.ts';
 
-const REGIONS = resourceOf(regionHealthKind);
 const WAIT_SECONDS = 60;
 
 interface TestOptions extends AnswerOptions {

@@ -2,7 +2,9 @@
 import { isIP } from 'node:net';
 import { dnsErrorCode, withNewResolver } from '../dns/resolver.ts';
 import type { Alert } from '../domain/notify/alertmanager-alerts.ts';
+import { bareHost } from '../domain/proxy.ts';
 import { seconds } from '../domain/time.ts';
+import { isLoopbackName } from '../probes/resolve.ts';
 import { alertsMessage } from './messages.ts';
 import type { Post, Posted } from './post.ts';
 
@@ -14,7 +16,7 @@ export type AddressesOf = (host: string, signal: AbortSignal) => Promise<readonl
 /** @param servers DNS servers to use instead of the system's */
 export function hostAddresses(servers?: readonly string[]): AddressesOf {
   return async (host, signal) => {
-    if (isIP(host.replace(/^\[|\]$/g, '')) !== 0 || /(^|\.)localhost$/.test(host)) return [];
+    if (isIP(bareHost({ hostname: host })) !== 0 || isLoopbackName(host)) return [];
     return withNewResolver({ servers, timeout: QUERY_TIMEOUT }, signal, async (resolver) => {
       // A dual-stack replica has an address in each family, and needs each alert only once.
       const v4 = await resolver.resolve4(host).catch(noAddresses);

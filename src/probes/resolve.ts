@@ -7,6 +7,7 @@ import type { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { dnsErrorCode, withNewResolver } from '../dns/resolver.ts';
 import { classifyNetworkError } from '../domain/network-errors.ts';
+import { bareHost } from '../domain/proxy.ts';
 import { type Clock, millis } from '../domain/time.ts';
 import { ProbeFailure } from './failure.ts';
 
@@ -20,7 +21,7 @@ const isNameNotFound = (code: string): boolean => classifyNetworkError(code)?.ca
 const IPV4_GRACE_PERIOD = millis(500);
 
 /** Loopback names are never sent to DNS (RFC 6761). */
-const isLoopbackName = (host: string): boolean => host === 'localhost' || host.endsWith('.localhost');
+export const isLoopbackName = (host: string): boolean => host === 'localhost' || host.endsWith('.localhost');
 
 /**
  * @param host a name or an address; an IPv6 address may be in brackets, as in URLs
@@ -35,7 +36,7 @@ export async function resolveHost(
   signal: AbortSignal,
   servers?: readonly string[],
 ): Promise<string> {
-  const bare = host.replace(/^\[|\]$/g, '');
+  const bare = bareHost({ hostname: host });
   if (isIP(bare) !== 0) return bare;
   if (isLoopbackName(bare)) return '127.0.0.1';
   return withNewResolver({ servers }, signal, async (resolver) => {

@@ -1,4 +1,5 @@
 /** `antipode region add`: connects a region's cluster to the operator. Running it again changes only what differs. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { dump } from 'js-yaml';
 import { type Fields, fieldsAt, isFields } from '../../api/fields.ts';
@@ -12,12 +13,13 @@ import { type CliContext, styleOf } from '../context.ts';
 import { findingsText } from '../doctor/doctor-command.ts';
 import { chooseConnection } from '../objective.ts';
 import { type Outcome, problem } from '../outcome.ts';
+import { REGIONS } from '../read-overview.ts';
 import { restrictedClient } from '../restricted-client.ts';
 import { line } from '../terminal-escape.ts';
 import { type AddCommand, withObjective } from '../with-objective.ts';
 import { type RegionRequest, regionManifests } from './manifests.ts';
 import { type RegionOptions, withRegionOptions } from './options.ts';
-import { REGIONS, readRegisteredRegions } from './registered.ts';
+import { readRegisteredRegions } from './registered.ts';
 import { TOKEN_SECRET_TYPE } from './token.ts';
 import { verifyRegion } from './verify.ts';
 

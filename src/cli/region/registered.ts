@@ -1,14 +1,12 @@
 /** Reads the regions that the objective cluster already has, with their kubeconfigs. */
+
 import type { KubeObject } from '../../api/object.ts';
-import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Connection } from '../../kube/kubeconfig.ts';
 import { kubeconfigSecretRef, kubeconfigText, regionConnection } from '../../kube/region-access.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
-
-export const REGIONS = resourceOf(regionHealthKind);
+import { REGIONS } from '../read-overview.ts';
 
 export interface RegisteredRegion {
   readonly object: KubeObject;

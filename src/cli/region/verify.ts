@@ -1,4 +1,5 @@
 /** Waits for the operator's own check of a region, because the user's machine may have routes that its Pod lacks. */
+
 import { regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
@@ -8,7 +9,7 @@ import type { CliContext } from '../context.ts';
 import { type Finding, runCheck } from '../doctor/finding.ts';
 import { checkLeader } from '../doctor/operator.ts';
 import { checkRegions } from '../doctor/regions.ts';
-import { REGIONS } from './registered.ts';
+import { REGIONS } from '../read-overview.ts';
 
 /** Covers several health checks, so that one slow first connection is not reported as a failure. */
 const SETTLING_PERIOD = seconds(20);
