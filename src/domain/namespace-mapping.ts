@@ -10,3 +10,7 @@ export function namespaceMapper({ replication }: DRScenarioSpec): (name: string)
   );
   return (name) => to.get(name) ?? name;
 }
+
+/** Renames the namespace in `Kind/namespace/name`. The key of a cluster-scoped object is unchanged. */
+export const renameNamespaceInKey = (key: string, rename: (namespace: string) => string): string =>
+  key.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, rename);

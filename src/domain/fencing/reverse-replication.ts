@@ -7,7 +7,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { Placement, Reversed } from '../../api/v1alpha1/placement.ts';
-import { namespaceMapper } from '../namespace-mapping.ts';
+import { namespaceMapper, renameNamespaceInKey } from '../namespace-mapping.ts';
 import { reversedReplicator } from '../replicators/subjects.ts';
 
 type Direction = Pick<Placement, 'reversed'> | undefined;
@@ -32,7 +32,7 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
   const { resources, dependencies, replication, dns, verification } = spec;
   const mapNamespace = namespaceMapper(spec);
   const mapName = (text: string) => text.replace(/^[^/]+(?=\/)/, mapNamespace);
-  const mapKey = (text: string) => text.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, mapNamespace);
+  const mapKey = (text: string) => renameNamespaceInKey(text, mapNamespace);
   const exclude = [...(resources.exclude ?? []).map(mapKey), ...strangers];
   const { snapshotClass: _, recoverySnapshotClass, mover, ...volumes } = replication.volumes;
   return {

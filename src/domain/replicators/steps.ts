@@ -1,11 +1,11 @@
-/** Adds the replicators to the plan of an execution, and applies their admission rules. Pure. */
+/** Adds the replicators to the plan of an execution. Pure. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PlannedReplicator, ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { drTestNamespace } from '../dr-test/namespace-names.ts';
 import type { PlannedPoint } from '../execution/dns-dependencies.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
-import { namespaceMapper } from '../namespace-mapping.ts';
+import { namespaceMapper, renameNamespaceInKey } from '../namespace-mapping.ts';
 import { clientUnits } from './clients.ts';
 import { replicatorMethodOf, replicatorsOf } from './subjects.ts';
 
@@ -33,7 +33,7 @@ export function afterReplicators(
       ? (namespace: string) => drTestNamespace(use.drTestId, namespace)
       : namespaceMapper(spec);
   const links = replicatorsOf(spec).map((replicator) => {
-    const clients = replicator.clients?.map((key) => key.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, rename));
+    const clients = replicator.clients?.map((key) => renameNamespaceInKey(key, rename));
     const { id } = pendingStep('drTestId' in use ? 'Clone' : 'Promote', replicator.name);
     return { id, units: new Set(clientUnits({ ...replicator, clients }, point)) };
   });
