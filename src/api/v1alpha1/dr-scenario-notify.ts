@@ -30,7 +30,7 @@ const connectionSecret = objectName
     "Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.",
   );
 
-/** Credentials go only to the URL in their own Secret. Otherwise, whoever can edit a scenario could redirect them. */
+/** Credentials go only to the URL in their own Secret. Otherwise, a user who can edit a scenario could redirect them. */
 const oneAddress = {
   rule: 'has(self.url) != has(self.connectionSecret)',
   message: 'set exactly one of url and connectionSecret',

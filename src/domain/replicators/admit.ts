@@ -12,7 +12,10 @@ export function describeUnreadyReplica(
   return unready && `replicator ${unready.name} is ${unready.state}: ${unready.message}`;
 }
 
-/** Whoever names an older point wants to go back in time, which a promotion does not do. Undefined without replicators. */
+/**
+ * A promotion uses the replica's newest data, even if the failover restores an older recovery point.
+ * @returns undefined if the scenario has no replicators
+ */
 export function describeOlderPoint(
   point: string,
   spec: DRScenarioSpec,
