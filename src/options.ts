@@ -25,6 +25,7 @@ export interface Options {
   readonly access: AccessPolicy;
   /** An image with Node.js, for the Pods that check whether a DR test is isolated. */
   readonly probeImage: string;
+  readonly probePullSecret: string | undefined;
   readonly notify: NotifyOptions;
   readonly failovers: FailoverLimits;
   readonly lease: { readonly duration: Millis; readonly renewDeadline: Millis; readonly retryPeriod: Millis };
@@ -52,6 +53,7 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --allowed-stores LIST     comma-separated directories and buckets (s3://bucket/folder, gs://…, az://…,
                             https://server/bucket/folder) that scenarios may use as their store (default: any)
   --probe-image IMAGE       image with Node.js, for the Pods that check whether a DR test is isolated (default antipode)
+  --probe-pull-secret NAME  Secret in the operator's namespace with which DR tests pull that image (default: none)
   --notify JSON             notification receivers, in the format of a DRScenario's spec.notify, for scenarios that
                             define none (default [])
   --allowed-receivers LIST  comma-separated URLs that spec.notify may use, including all paths below them
@@ -102,6 +104,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     logLevel: read['log-level'],
     isObserver: read.observer,
     probeImage: read['probe-image'],
+    probePullSecret: read['probe-pull-secret'],
     access: {
       isClosed,
       stores: allowedOf(isClosed, read['allowed-stores']),
@@ -128,6 +131,7 @@ function readFlags(args: readonly string[]) {
         'closed-regions': { type: 'boolean', default: false },
         'allowed-stores': { type: 'string' },
         'probe-image': { type: 'string', default: 'antipode' },
+        'probe-pull-secret': { type: 'string' },
         notify: { type: 'string', default: '[]' },
         'allowed-receivers': { type: 'string' },
         'failovers-at-once': { type: 'string', default: '10' },

@@ -158,6 +158,10 @@ export function createReconcilers(
       watched,
       objectiveUid,
       probeImage: options.probeImage,
+      probePullSecret:
+        options.probePullSecret === undefined
+          ? undefined
+          : { namespace: options.namespace, name: options.probePullSecret },
       evidence: queues.evidence,
       lifetime: leadership.signal,
     }),

@@ -150,9 +150,11 @@ source:
   customGroups: []
 
 tests:
-  # Image of the Pods that check a DR test's network isolation. Any image that has `node` and can be pulled in
-  # the recovery region. Default: the operator's image.
+  # Image of the Pods that check a DR test's network isolation. Any image that has `node` and a numeric non-root
+  # user, and can be pulled in the recovery region. Default: the operator's image.
   probeImage: ""
+  # A Secret in the operator's namespace with which that image is pulled. It is copied to each DR test's namespaces.
+  probePullSecret: ""
 
 # part=recovery
 recovery:

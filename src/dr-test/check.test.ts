@@ -21,7 +21,7 @@ function run(check: object, calls: Partial<Cluster>, object?: KubeObject) {
   const [parsed] = verification.parse({ checks: [{ name: 'it works', ...check }] }).checks;
   if (parsed === undefined) throw new Error('there is no check');
   const place = {
-    target: partialCluster('eu-north', calls),
+    target: partialCluster('eu-north', { discover: async () => [], ...calls }),
     namespaceOf: (namespace: string) => `drill-x1-${namespace}`,
     object: () => object,
   };

@@ -14,6 +14,7 @@ import { createIfAbsent } from '../kube/create-if-absent.ts';
 import type { KubeError } from '../kube/errors.ts';
 import { podsFor } from '../replication/hooks/pods.ts';
 import { getOne } from '../replication/volumes/kinds.ts';
+import { requestService } from './request-service.ts';
 
 /** Locates the resources of the DR test. */
 export interface CheckContext {
@@ -24,6 +25,8 @@ export interface CheckContext {
   readonly object: (key: string) => KubeObject | undefined;
   /** Set in a production namespace, where the Job of an earlier run may still exist. It identifies this run. */
   readonly productionRun?: string;
+  /** Set in a DR test whose isolation is verified. */
+  readonly helperNamespace?: string;
 }
 
 export type CheckResult =
@@ -66,7 +69,7 @@ function parseReference(text: string): {
 async function request(
   { service, scheme, method, path, headers = [], body, expect }: NonNullable<CheckSpec['http']>,
   timeout: Millis,
-  { target, namespaceOf }: CheckContext,
+  { target, namespaceOf, helperNamespace }: CheckContext,
   signal: AbortSignal,
 ): Promise<CheckResult> {
   const { namespace, name, port } = parseReference(service);
@@ -81,7 +84,7 @@ async function request(
     body,
     timeout,
   };
-  const { status, text } = await target.proxyToService(serviceRequest, signal);
+  const { status, text } = await requestService(serviceRequest, helperNamespace, target, signal);
   const excerpt = text === '' ? '' : `: ${beginningOf(text)}`;
   const isWanted = expect.status === undefined ? status >= 200 && status < 300 : status === expect.status;
   const summary = `${method} ${path} returned ${status}`;

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
-import { anObject } from '../../test/support/objects.ts';
 import { partialCluster } from '../../test/support/region.ts';
+import { arrayAt, fieldsAt } from '../api/fields.ts';
 import { type KubeObject, objectKey, refKey } from '../api/object.ts';
+import { EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { type DrTestSandbox, isolate } from './isolate.ts';
@@ -15,38 +16,52 @@ const typeOf = (group: string, kind: string): ResourceType => ({
   namespaced: kind !== 'Namespace',
   verbs: [],
 });
-const types = [
+const TYPES = [
   typeOf('', 'Namespace'),
   typeOf('', 'Pod'),
   typeOf('', 'Service'),
-  typeOf('discovery.k8s.io', 'EndpointSlice'),
+  typeOf('apps', 'Deployment'),
 ];
 
-/** Builds an in-memory cluster in which the test decides how Pods end. */
-function region(services: readonly KubeObject[] = []) {
-  const objects = new Map(services.map((object) => [objectKey(object), object]));
+/** Builds an in-memory cluster in which the helper is ready at once, and the test decides how probes end. */
+function region(types = TYPES) {
+  const objects = new Map<string, KubeObject>();
+  const pods = new Map<string | undefined, KubeObject>();
   const made: string[] = [];
   const cluster: Cluster = partialCluster('eu-north', {
     discover: async () => types,
     get: async ({ group, kind }, key) => objects.get(refKey({ group, kind, ...key })),
-    list: async () => ({ items: [], resourceVersion: '1' }),
+    list: async (_, { labelSelector }) => ({
+      items: [pods.get(labelSelector)].filter((pod) => pod !== undefined),
+      resourceVersion: '1',
+    }),
     remove: async () => false,
     create: async (object) => {
       if (objects.has(objectKey(object)))
         throw new KubeError('AlreadyExists', 'there', { cluster: 'eu-north' });
-      objects.set(objectKey(object), object);
+      const spec = { ...fieldsAt(object, 'spec'), clusterIP: '10.0.0.7' };
+      objects.set(objectKey(object), { ...object, spec, status: { readyReplicas: 1 } });
       made.push(objectKey(object));
       return object;
     },
   });
-  const end = (name: string, phase: string) => {
-    const key = `Pod/drill-x1-shop/${name}`;
-    const pod = objects.get(key);
-    if (pod !== undefined) objects.set(key, { ...pod, status: { phase } });
+  /** Runs the passes that create the probe, ends it, and returns the result of the next pass. */
+  const afterProbe = async (probe: string, exitCode: number, message = '', settings = sandbox) => {
+    for (const _ of [1, 2])
+      expect(await isolate(settings, cluster, never)).toMatchObject({ kind: 'waiting' });
+    expect(made).toContain(`Job.batch/drill-x1/antipode-probe-${probe}`);
+    pods.set(`antipode.dev/drill-probe=${probe}`, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: probe },
+      status: { containerStatuses: [{ state: { terminated: { exitCode, message } } }] },
+    });
+    return isolate(settings, cluster, never);
   };
-  return { cluster, made, end, objects };
+  return { cluster, made, afterProbe, objects };
 }
 
+const PROBE = { image: 'antipode', tolerations: [], pullSecret: undefined };
 const sandbox: DrTestSandbox = {
   id: 'x1',
   namespaces: new Map([
@@ -54,49 +69,64 @@ const sandbox: DrTestSandbox = {
     ['drill-x1-data', { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } }],
   ]),
   owner: { namespace: 'dr', name: 'audit', uid: 'uid-1', objective: 'o' },
-  probeImage: 'antipode',
+  probe: PROBE,
 };
-const POLICY = 'NetworkPolicy.networking.k8s.io/drill-x1-shop/antipode-drill';
 
-it('a DR test starts once a probe connects without the policy and is blocked with it', async () => {
-  const { cluster, made, end } = region();
-  expect(await isolate(sandbox, cluster, never)).toMatchObject({ kind: 'waiting' });
-  // The policy must not exist yet, or a failed connection would show nothing.
-  expect(made).not.toContain(POLICY);
-  end('antipode-probe-open', 'Succeeded');
-  expect(await isolate(sandbox, cluster, never)).toMatchObject({ kind: 'waiting' });
-  expect(made.indexOf(POLICY)).toBeLessThan(made.indexOf('Pod/drill-x1-shop/antipode-probe-closed'));
-  end('antipode-probe-closed', 'Succeeded');
-  expect(await isolate(sandbox, cluster, never)).toEqual({ kind: 'closed' });
+it("a DR test starts once a probe is isolated, and its Pods can read the helper's address", async () => {
+  const { afterProbe, objects } = region();
+  expect(await afterProbe('isolation', 0)).toEqual({ kind: 'closed' });
+  expect(objects.get('ConfigMap/drill-x1-data/antipode-isolation')).toMatchObject({
+    data: { ANTIPODE_HELPER_ADDRESS: '10.0.0.7' },
+  });
 });
 
 it.each([
-  ['antipode-probe-open', 'no connectivity even without a NetworkPolicy'],
-  ['antipode-probe-closed', 'connected despite the NetworkPolicy'],
-])('a DR test does not start when %s fails', async (failing, message) => {
-  const { cluster, end } = region();
-  for (const name of ['antipode-probe-open', 'antipode-probe-closed']) {
-    await isolate(sandbox, cluster, never);
-    end(name, name === failing ? 'Failed' : 'Succeeded');
-  }
-  expect(await isolate(sandbox, cluster, never)).toEqual({
+  [EXIT_CODES.leak, 'is not isolated'],
+  [EXIT_CODES.cutOff, 'cannot verify'],
+  [EXIT_CODES.noDns, 'cannot resolve names'],
+  [137, 'the probe failed'],
+])('a DR test does not start when the probe exits with %d', async (exitCode, message) => {
+  expect(await region().afterProbe('isolation', exitCode)).toEqual({
     kind: 'open',
     message: expect.stringContaining(message),
   });
 });
 
-it('the probe targets cluster Pods instead of the API server where possible', async () => {
-  const spec = {
-    clusterIP: '10.0.0.10',
-    ports: [
-      { name: 'dns', port: 53 },
-      { name: 'metrics', port: 9153 },
-    ],
+it('a DNS server that is not a Pod is allowed on port 53 only, and must then answer', async () => {
+  const { afterProbe, objects } = region();
+  await afterProbe('isolation', EXIT_CODES.noDns, 'a.svc was not resolved by 169.254.169.254');
+  const policy = objects.get('NetworkPolicy.networking.k8s.io/drill-x1-data/antipode-drill-dns');
+  expect(arrayAt(policy, 'spec', 'egress')).toEqual([
+    {
+      to: [{ ipBlock: { cidr: '169.254.169.254/32' } }],
+      ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })),
+    },
+  ]);
+  expect(await afterProbe('dns', 0)).toEqual({ kind: 'closed' });
+});
+
+it("the probe has the pull Secret and the application's tolerations, and on OpenShift no user ID", async () => {
+  const { afterProbe, objects } = region([
+    ...TYPES,
+    typeOf('security.openshift.io', 'SecurityContextConstraints'),
+  ]);
+  const pullSecret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'registry', uid: '1' },
+    data: { a: 'b' },
   };
-  const { cluster, objects } = region([anObject('Service', 'kube-system/kube-dns', { spec })]);
-  await isolate(sandbox, cluster, never);
-  const pod = objects.get('Pod/drill-x1-shop/antipode-probe-open');
-  expect(JSON.stringify(pod)).toContain('"open","60","10.0.0.10","9153"');
+  const tolerations = [{ key: 'team', operator: 'Exists' }];
+  await afterProbe('isolation', 0, '', { ...sandbox, probe: { ...PROBE, pullSecret, tolerations } });
+  const spec = fieldsAt(
+    objects.get('Job.batch/drill-x1/antipode-probe-isolation'),
+    'spec',
+    'template',
+    'spec',
+  );
+  expect(spec).toMatchObject({ tolerations, imagePullSecrets: [{ name: 'antipode-isolation' }] });
+  expect(spec?.['securityContext']).not.toHaveProperty('runAsUser');
+  expect(objects.get('Secret/drill-x1-shop/antipode-isolation')).toMatchObject({ data: { a: 'b' } });
 });
 
 it('nothing is created without the permission to delete it', async () => {

@@ -90,9 +90,11 @@ export interface ExecRequest {
   /** Program and arguments; no shell. */
   readonly command: readonly string[];
   readonly timeout: Millis;
+  /** How much of the output is kept. Default: 1 KiB. */
+  readonly maxOutputBytes?: number;
 }
 
-/** `output` is the last 1 KiB of stderr, or of stdout if stderr is empty. */
+/** `output` is the end of stderr, or of stdout if stderr is empty. */
 export type ExecResult =
   | { readonly kind: 'exited'; readonly code: number; readonly output: string }
   /** `message` comes from the container runtime. */
@@ -103,7 +105,7 @@ export type ExecResult =
 export interface ServiceRequest {
   readonly namespace: string;
   readonly service: string;
-  /** The port's name or number. May be undefined if the Service has only one port. */
+  /** The port's name or number. May be undefined if the Service's only port has no name. */
   readonly port: string | undefined;
   readonly scheme: 'http' | 'https';
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';

@@ -28,6 +28,11 @@ export class ExecReader {
   #stdout: Buffer = Buffer.alloc(0);
   #stderr: Buffer = Buffer.alloc(0);
   #end: ExecEnd | undefined;
+  readonly #limit: number;
+
+  constructor(limit: number = MAX_OUTPUT_BYTES) {
+    this.#limit = limit;
+  }
 
   /** Undefined while the program runs. */
   get end(): ExecEnd | undefined {
@@ -44,10 +49,10 @@ export class ExecReader {
     const channel = message.length === 0 ? STDIN : message.readUInt8(0);
     switch (channel) {
       case STDOUT:
-        this.#stdout = tail(this.#stdout, content);
+        this.#stdout = tail(this.#stdout, content, this.#limit);
         break;
       case STDERR:
-        this.#stderr = tail(this.#stderr, content);
+        this.#stderr = tail(this.#stderr, content, this.#limit);
         break;
       case STATUS:
         // Servers open every channel with an empty message.
@@ -59,9 +64,8 @@ export class ExecReader {
   }
 }
 
-function tail(before: Buffer, more: Buffer): Buffer {
-  const whole = Buffer.concat([before, more]);
-  return whole.length <= MAX_OUTPUT_BYTES ? whole : whole.subarray(whole.length - MAX_OUTPUT_BYTES);
+function tail(before: Buffer, more: Buffer, limit: number): Buffer {
+  return Buffer.concat([before, more]).subarray(-limit);
 }
 
 /** Drops a truncated character at the start, and replaces control characters with spaces. */

@@ -25,7 +25,7 @@ export async function exec(
   request: ExecRequest,
   signal: AbortSignal,
 ): Promise<ExecResult> {
-  const reader = new ExecReader();
+  const reader = new ExecReader(request.maxOutputBytes);
   const { cluster } = deps.transport;
   const context = { cluster, verb: 'exec', kind: 'Pod', name: `${pod.namespace}/${pod.name}` };
   let isOpen = false;

@@ -8,7 +8,7 @@ import { errorFromResponse } from './status-error.ts';
 import type { Transport } from './transport.ts';
 import { parseFields } from './wire.ts';
 
-const MAX_RESPONSE_BYTES = 64 * 1024;
+export const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /** @throws KubeError */
 export async function proxyToService(

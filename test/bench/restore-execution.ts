@@ -20,7 +20,7 @@ import { authority } from '../../src/dns/authoritative.ts';
 import { externalDnsPublisher } from '../../src/dns/external-dns.ts';
 import { hostResolver } from '../../src/dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../../src/domain/access.ts';
-import { probeName } from '../../src/domain/dr-test/isolation-probe.ts';
+import { HELPER_NAME } from '../../src/domain/dr-test/isolation-helper.ts';
 import { seconds } from '../../src/domain/time.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
 import type { Engine, OpenPoint } from '../../src/replication/engine.ts';
@@ -37,7 +37,7 @@ export interface Measured {
   readonly total: number;
   /** From the creation to the last object written in the recovery cluster, in milliseconds. */
   readonly written: number;
-  /** From the creation of a DR test's first isolation probe to the last read of one, in milliseconds. */
+  /** From the creation of a DR test's helper until its isolation is verified, in milliseconds. */
   readonly probed: number;
 }
 
@@ -96,15 +96,13 @@ function watched(cluster: Cluster): {
   const noting: Cluster = {
     ...cluster,
     create: async (object, signal, options) => {
-      if (object.metadata.name === probeName('open')) timestamps.probeBegun = performance.now();
+      if (object.metadata.name === HELPER_NAME && object.kind === 'Service')
+        timestamps.probeBegun = performance.now();
+      if (object.metadata.name === HELPER_NAME && object.kind === 'ConfigMap')
+        timestamps.probeEnded = performance.now();
       const created = await cluster.create(object, signal, options);
       timestamps.written = performance.now();
       return created;
-    },
-    get: async (type, key, signal) => {
-      const found = await cluster.get(type, key, signal);
-      if (key.name === probeName('closed')) timestamps.probeEnded = performance.now();
-      return found;
     },
   };
   const begin = (now: number): Timestamps => {

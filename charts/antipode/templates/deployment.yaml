@@ -59,6 +59,9 @@ spec:
             - --allow-recovery-region
             {{- end }}
             - --probe-image={{ default (include "antipode.image" .) (.Values.tests).probeImage }}
+            {{- with (.Values.tests).probePullSecret }}
+            - --probe-pull-secret={{ . }}
+            {{- end }}
             {{- /* The parentheses tolerate a values group that is missing after `helm upgrade --reuse-values`. */}}
             {{- if (.Values.access).closed }}
             - --closed-regions

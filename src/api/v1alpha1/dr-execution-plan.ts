@@ -113,6 +113,17 @@ export const plan = z.object({
         .max(1024)
         .meta({ 'x-kubernetes-list-type': 'set' })
         .describe("The recovery point's namespaces, with their source names."),
+      guard: z
+        .object({
+          image: z.string().max(1024).describe('Its image.'),
+          pullSecret: z
+            .string()
+            .max(253)
+            .optional()
+            .describe("Its pull Secret, in the operator's namespace."),
+        })
+        .optional()
+        .describe('The init container that holds each Pod back until it is isolated.'),
       lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })
     .optional()

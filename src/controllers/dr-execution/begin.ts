@@ -190,7 +190,9 @@ async function readAndPlan(
     if (earlier.kind === 'reading') return waitingFor(earlier.problem, `reading ${what}`);
     if (earlier.value !== undefined) return earlier.value;
   }
-  return planExecution(world, admitted, reading.value, store);
+  const pullSecret = deps.probePullSecret?.name;
+  const guard = { image: deps.probeImage, ...(pullSecret !== undefined && { pullSecret }) };
+  return planExecution(world, admitted, reading.value, store, guard);
 }
 
 const waitForApproval = (

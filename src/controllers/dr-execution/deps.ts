@@ -62,6 +62,8 @@ export interface ExecutionDeps {
   readonly objectiveUid: string | undefined;
   /** The image for the isolation probe of a DR test. It must contain Node.js. */
   readonly probeImage: string;
+  /** The Secret in the objective cluster with which that image is pulled. */
+  readonly probePullSecret?: { readonly namespace: string; readonly name: string } | undefined;
   /** The queue for ended executions whose signed report has not been written yet. */
   readonly evidence: Pick<WorkQueue, 'add'>;
   readonly clock: Clock;

@@ -42,12 +42,17 @@ export interface Planned {
 
 export type Admitted = Extract<Admission, { kind: 'admitted' }>;
 
-/** @param store the store that the point was read from. @throws InvalidTransformsError */
+/**
+ * @param store the store that the point was read from
+ * @param guard the settings of the init container in a DR test's Pods
+ * @throws InvalidTransformsError
+ */
 export function planExecution(
   world: AdmissionWorld,
   admitted: Admitted,
   opened: OpenPoint,
   store: StoreSpec,
+  guard?: DrTest['guard'],
 ): Planned | Refusal {
   const { spec, point } = admitted;
   const { transforms } = spec.replication;
@@ -55,7 +60,7 @@ export function planExecution(
   const refusal = refusalOf(world, admitted, opened);
   if (refusal !== undefined) return refusal;
   const leavingOut = { ...spec.resources, leaveOut, objects };
-  const drTest = kind === 'Test' ? planDrTest(world, admitted, opened) : undefined;
+  const drTest = kind === 'Test' ? planDrTest(world, admitted, opened, guard) : undefined;
   const wanted = pointToRestore(opened, leavingOut, transforms, drTest);
   const { units, edges } = wanted.manifest;
   const needs = dnsDependenciesOf(spec.dns.records, wanted, spec.dns.moment);
@@ -121,6 +126,7 @@ function planDrTest(
   { executionUid, lastProven }: AdmissionWorld,
   { spec }: Admitted,
   { manifest }: OpenPoint,
+  guard: DrTest['guard'],
 ): DrTest {
   const { checks, customResources, copyFromNamespace, withoutIsolation } = spec.verification;
   const ofClones = replicatorsOf(spec).flatMap(({ cloudNativePG }) =>
@@ -135,6 +141,7 @@ function planDrTest(
     customResources,
     ...(copyFromNamespace && { copyFromNamespace }),
     withoutIsolation,
+    ...(guard && !withoutIsolation && { guard }),
   };
 }
 

@@ -2,6 +2,7 @@
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL, REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { addressPeer } from '../dr-test/network-policies.ts';
 import { operatorRules } from '../graph/infer/operators.ts';
 import { buildInventory } from '../graph/inventory.ts';
 import type { NamespacedName } from '../replicators/subjects.ts';
@@ -198,9 +199,7 @@ export function cloneOpening(
       ingress: [{ from: [operator], ports: [{ port: 8000 }] }],
       egress: [
         { to: [{ namespaceSelector, podSelector }], ports: [{ port: PORT }] },
-        ...apiServers.map((address) => ({
-          to: [{ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } }],
-        })),
+        ...apiServers.map((address) => ({ to: [addressPeer(address)] })),
       ],
     },
   };

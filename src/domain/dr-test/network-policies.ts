@@ -1,8 +1,10 @@
 /**
- * The NetworkPolicy that isolates the namespaces of a DR test. They can reach only each other and DNS. The only
+ * The NetworkPolicies that isolate the namespaces of a DR test. They can reach only each other and DNS. The only
  * outside ingress is from the API server, which proxies the checks. Pure.
  */
+import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { ALLOWED_PORT, helperNamespace } from './isolation-helper.ts';
 
 /** Labels the namespaces of a DR test with its ID. */
 export const DR_TEST_LABEL = 'antipode.dev/drill';
@@ -11,31 +13,52 @@ const POLICY_NAME = 'antipode-drill';
 /** The namespaces in which clusters commonly run DNS. */
 const DNS_NAMESPACES = ['kube-system', 'openshift-dns'];
 /** The address of NodeLocal DNSCache in the upstream Kubernetes manifest. */
-const NODE_LOCAL_DNS = '169.254.20.10/32';
-const DNS_PORTS = [53, 5353].flatMap((port) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port })));
+const NODE_LOCAL_DNS = '169.254.20.10';
+
+const bothProtocols = (port: number): readonly Fields[] =>
+  ['UDP', 'TCP'].map((protocol) => ({ protocol, port }));
+
+export const addressPeer = (address: string): Fields => ({
+  ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` },
+});
+
+const byName = (operator: 'In' | 'NotIn', values: readonly string[]): Fields => ({
+  matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator, values }],
+});
+
+const policy = (namespace: string, name: string, id: string, spec: Fields): KubeObject => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { namespace, name, labels: { [DR_TEST_LABEL]: id } },
+  spec: { podSelector: {}, ...spec },
+});
 
 /** @param apiServers the endpoint addresses of the `kubernetes` Service */
 export function isolationPolicy(namespace: string, id: string, apiServers: readonly string[]): KubeObject {
-  const sameTest = { namespaceSelector: { matchLabels: { [DR_TEST_LABEL]: id } } };
-  const dns = {
-    namespaceSelector: {
-      matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: DNS_NAMESPACES }],
-    },
-  };
+  const sameTest = { matchLabels: { [DR_TEST_LABEL]: id } };
+  const helper = [helperNamespace(id)];
   // Some API servers reach Pods through agents that run in kube-system.
-  const agents = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } } };
-  const callers = apiServers.map((address) => ({
-    ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` },
-  }));
-  return {
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { namespace, name: POLICY_NAME, labels: { [DR_TEST_LABEL]: id } },
-    spec: {
-      podSelector: {},
-      policyTypes: ['Ingress', 'Egress'],
-      ingress: [{ from: [sameTest, agents, ...callers] }],
-      egress: [{ to: [sameTest] }, { to: [dns, { ipBlock: { cidr: NODE_LOCAL_DNS } }], ports: DNS_PORTS }],
-    },
-  };
+  const agents = { namespaceSelector: byName('In', ['kube-system']) };
+  return policy(namespace, POLICY_NAME, id, {
+    policyTypes: ['Ingress', 'Egress'],
+    ingress: [{ from: [{ namespaceSelector: sameTest }, agents, ...apiServers.map(addressPeer)] }],
+    egress: [
+      { to: [{ namespaceSelector: { ...sameTest, ...byName('NotIn', helper) } }] },
+      { to: [{ namespaceSelector: byName('In', helper) }], ports: [{ protocol: 'TCP', port: ALLOWED_PORT }] },
+      {
+        to: [{ namespaceSelector: byName('In', DNS_NAMESPACES) }, addressPeer(NODE_LOCAL_DNS)],
+        ports: [53, 5353].flatMap(bothProtocols),
+      },
+    ],
+  });
 }
+
+/**
+ * Allows DNS servers that are not Pods, on port 53 only: Google's shares its address with the metadata server.
+ * @param servers must not be empty, which would allow every address
+ */
+export const dnsPolicy = (namespace: string, id: string, servers: readonly string[]): KubeObject =>
+  policy(namespace, `${POLICY_NAME}-dns`, id, {
+    policyTypes: ['Egress'],
+    egress: [{ to: servers.map(addressPeer), ports: bothProtocols(53) }],
+  });

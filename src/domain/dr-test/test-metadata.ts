@@ -13,7 +13,10 @@ export interface NamespaceMetadata {
 const only = (isKept: (key: string) => boolean, map: StringMap = {}): StringMap =>
   Object.fromEntries(Object.entries(map).filter(([key]) => isKept(key)));
 
-/** Labels can give a namespace access to production ones, so only Pod Security labels are copied unasked. */
+/**
+ * Labels can give a namespace access to production ones, so only Pod Security labels are copied unasked. OpenShift's
+ * ID ranges are copied as in a failover, because the files on the volumes belong to those IDs.
+ */
 export function testNamespaceMetadata(
   source: KubeObject | undefined,
   requested: readonly string[] = [],
@@ -21,7 +24,10 @@ export function testNamespaceMetadata(
   const { labels, annotations } = source?.metadata ?? {};
   return {
     labels: only((key) => requested.includes(key) || key.startsWith('pod-security.kubernetes.io/'), labels),
-    annotations: only((key) => requested.includes(key), annotations),
+    annotations: only(
+      (key) => requested.includes(key) || key.startsWith('openshift.io/sa.scc.'),
+      annotations,
+    ),
   };
 }
 

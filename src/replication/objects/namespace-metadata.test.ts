@@ -30,3 +30,11 @@ test('cluster-specific tracking keys are ignored', () => {
     differing: [],
   });
 });
+
+test('reports an OpenShift ID range that differs, and never changes it', () => {
+  const ranged = (range: string) => namespace({}, { 'openshift.io/sa.scc.uid-range': range });
+  expect(namespaceDifference(ranged('1000/10'), ranged('2000/10'))).toEqual({
+    lacking: { labels: {}, annotations: {} },
+    differing: ['openshift.io/sa.scc.uid-range'],
+  });
+});

@@ -40,13 +40,23 @@ const CLUSTER_SPECIFIC_KEYS: readonly string[] = [
   'pulumi.com/',
 ];
 
+/** OpenShift runs Pods with IDs from these ranges, so with another range they may be unable to read their files. */
+const ID_RANGES: readonly string[] = [
+  'openshift.io/sa.scc.uid-range',
+  'openshift.io/sa.scc.supplemental-groups',
+];
+
 export function namespaceDifference(captured: KubeObject, existing: KubeObject): NamespaceDifference {
   const { labels, annotations } = normalize(captured).metadata;
   const inLabels = compared(labels, existing.metadata.labels);
   const inAnnotations = compared(annotations, existing.metadata.annotations);
+  const ranges = ID_RANGES.filter((name) => {
+    const [wanted, actual] = [annotations?.[name], existing.metadata.annotations?.[name]];
+    return wanted !== undefined && actual !== undefined && wanted !== actual;
+  });
   return {
     lacking: { labels: inLabels.lacking, annotations: inAnnotations.lacking },
-    differing: [...inLabels.differing, ...inAnnotations.differing],
+    differing: [...inLabels.differing, ...inAnnotations.differing, ...ranges],
   };
 }
 

@@ -6,6 +6,7 @@
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts';
+import { guarded } from '../../domain/dr-test/isolation-guard.ts';
 import { namespacesOf } from '../../domain/dr-test/namespace-names.ts';
 import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
@@ -32,7 +33,10 @@ export interface DrTestPoint extends TransformedPoint {
 
 export const isDrTestPoint = (point: TransformedPoint): point is DrTestPoint => 'testNamespaces' in point;
 
-export type DrTestPointOptions = Pick<DrTest, 'id' | 'namespaces' | 'customResources' | 'copyFromNamespace'>;
+export type DrTestPointOptions = Pick<
+  DrTest,
+  'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard'
+>;
 
 /** Returns the source names of the namespaces that have objects in a point. */
 export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): readonly string[] =>
@@ -64,8 +68,12 @@ export function drTestPoint(
     const found = moved.object(key);
     const result = found && isolated(found, allowed);
     const readdressed = result?.kind === 'isolated' ? readdress(result.object) : undefined;
-    objects.set(key, readdressed);
-    return readdressed;
+    const serviceAccount = (name: string) =>
+      moved.object(`ServiceAccount/${found?.metadata.namespace}/${name}`);
+    const final =
+      readdressed && drTest.guard ? guarded(readdressed, drTest.guard, serviceAccount) : readdressed;
+    objects.set(key, final);
+    return final;
   };
   const digestOf = (key: string): string | undefined => {
     const found = object(key);

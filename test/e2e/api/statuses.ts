@@ -271,6 +271,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       id: '0a1b2c3d',
       namespaces: ['shop'],
       lastProven: point.name,
+      guard: { image: 'antipode', pullSecret: 'registry' },
       checks,
       customResources: ['Cluster.postgresql.cnpg.io'],
       copyFromNamespace: ['cost-centre'],

@@ -95,6 +95,9 @@ export async function setUp(namespace: string): Promise<void> {
   const annotations = { 'lab.antipode.dev/answered-by': String(port) };
   const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
   await lab.source.kubectl(['-n', namespace, 'patch', 'deployment', 'web', '-p', patch]);
+  // Most charts name their only port, and the API server's proxy then requires that name.
+  const named = JSON.stringify([{ op: 'add', path: '/spec/ports/0/name', value: 'http' }]);
+  await lab.source.kubectl(['-n', namespace, 'patch', 'service', 'web', '--type=json', '-p', named]);
   const container = { name: 'check', image: 'registry.example/price-check:1' };
   const template = { spec: { restartPolicy: 'Never', containers: [container] } };
   await apply(lab.source, [

@@ -1827,6 +1827,20 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           maxItems: 1024
                           x-kubernetes-list-type: set
+                        guard:
+                          description: The init container that holds each Pod back until it is isolated.
+                          type: object
+                          properties:
+                            image:
+                              description: Its image.
+                              type: string
+                              maxLength: 1024
+                            pullSecret:
+                              description: Its pull Secret, in the operator's namespace.
+                              type: string
+                              maxLength: 253
+                          required:
+                            - image
                         lastProven:
                           description: The recovery point of the last successful DR test.
                           type: string

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { HELPER_ADDRESS } from '../../../../src/domain/dr-test/isolation-helper.ts';
 import type { ApiClient } from '../api-client.ts';
 import { logFailure } from '../cloud.ts';
 import type { Component, Launcher } from '../component.ts';
@@ -11,6 +12,7 @@ import { type ContainerContext, mountVolumes, terminationMessage } from './mount
 import { type ContainerState, containersOf, type Pod, reportedStates } from './pod.ts';
 import { lost, podStatus, terminated, WAITING } from './pod-status.ts';
 import { isEgressForbidden } from './policies.ts';
+import { serviceNetwork } from './service-network.ts';
 
 export interface PodHost {
   readonly api: ApiClient;
@@ -68,7 +70,10 @@ async function runContainer(
   if (isolated === undefined) return NOT_STARTED;
   let component: Component;
   try {
-    const container = await withImage(place.container, place.pod.metadata.name);
+    const image = await withImage(place.container, place.pod.metadata.name);
+    const usesServices = image.env.some(({ name }) => name === HELPER_ADDRESS);
+    const network = usesServices ? await serviceNetwork(host.api, namespace, isolated) : [];
+    const container = { ...image, env: [...image.env, ...network] };
     const command = commandOf(container);
     component = launch(
       host,

@@ -1,6 +1,7 @@
 /** The check step of a DR test or a planned move. A check is retried until it passes or times out. */
 
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
+import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
@@ -30,7 +31,10 @@ async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promi
           namespaceOf: namespaceMapper(world.acceptedSpec),
           productionRun: world.execution.object.metadata.uid ?? '',
         }
-      : { namespaceOf: (namespace: string) => drTestNamespace(drill.id, namespace) }),
+      : {
+          namespaceOf: (namespace: string) => drTestNamespace(drill.id, namespace),
+          ...(drill.guard && { helperNamespace: helperNamespace(drill.id) }),
+        }),
     object: (key: string) => point.object(key),
   };
   const remaining = millis(checkTimeout(wanted) - age);

@@ -1,20 +1,32 @@
 /** The prepare step of a DR test. It creates the test's namespaces and verifies their network isolation. */
 
-import { parseRefKey } from '../../../api/object.ts';
+import { arrayAt } from '../../../api/fields.ts';
+import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
+import { canGuard } from '../../../domain/dr-test/isolation-guard.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { isCustom } from '../../../domain/graph/kinds.ts';
+import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import { type DrTestSandbox, isolate } from '../../../dr-test/isolate.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
-import { getOne } from '../../../replication/volumes/kinds.ts';
+import { getOne, SECRET } from '../../../replication/volumes/kinds.ts';
 import type { RestoreContext } from './in-region.ts';
 import { describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
 
 /** @throws KubeError */
 export async function prepareDrTest(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
-  const { engine, identity, target, point } = context;
-  const sandbox = sandboxOf(context);
+  const { engine, identity, target, point, deps, world } = context;
+  const secretKey = world.plan.drill?.guard?.pullSecret === undefined ? undefined : deps.probePullSecret;
+  const pullSecret = secretKey && (await getOne(deps.objective, SECRET, secretKey, signal));
+  if (secretKey !== undefined && pullSecret === undefined) {
+    const message = `Secret ${secretKey.namespace}/${secretKey.name} does not exist in the objective cluster: create it, or clear the chart's tests.probePullSecret`;
+    return { kind: 'failed', message };
+  }
+  const objects = point.manifest.objects.flatMap(({ key }) => (mayRunPods(key) && point.object(key)) || []);
+  const sandbox = sandboxOf(context, objects, pullSecret);
   if (sandbox === undefined) return { kind: 'failed', message: 'the plan has no DR test settings' };
   let isolation: Awaited<ReturnType<typeof isolate>>;
   try {
@@ -32,8 +44,9 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
       message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
     };
   const isolationNote =
-    sandbox.probeImage === undefined ? 'their isolation was not checked' : 'their isolation is verified';
+    sandbox.probe === undefined ? 'their isolation was not checked' : 'their isolation is verified';
   const notes = [
+    ...(sandbox.probe === undefined ? [] : describeUnguarded(objects)),
     ...(isDrTestPoint(point) ? await describeMissingClasses([...point.omitted.keys()], target, signal) : []),
     ...(await restoreFinishedJobs(
       { cluster: target, point, scenario: identity },
@@ -46,6 +59,26 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
     message: `${sandbox.namespaces.size} namespaces are ready, and ${isolationNote}`,
     notes,
   };
+}
+
+/** Avoids decoding the kinds that are numerous or large. */
+const mayRunPods = (key: string): boolean => !/^(ConfigMap|Secret)\//.test(key);
+
+/** Reports the objects whose Pods do not wait for their isolation. Any custom resource may create Pods. */
+function describeUnguarded(objects: readonly KubeObject[]): readonly string[] {
+  const keys = objects
+    .filter((object) => isCustom(groupOf(object.apiVersion)) || podTemplatesOf(object).length > 0)
+    .filter((object) => !canGuard(object))
+    .map(objectKey);
+  if (keys.length === 0) return [];
+  return [
+    `the Pods of ${firstFew(keys, 5)} do not wait for their NetworkPolicy, so some network plugins let them connect out as they start`,
+  ];
+}
+
+function tolerationsOf(objects: readonly KubeObject[]): readonly unknown[] {
+  const all = objects.flatMap(podTemplatesOf).flatMap(({ spec }) => arrayAt(spec, 'tolerations'));
+  return [...new Map(all.map((toleration) => [JSON.stringify(toleration), toleration])).values()];
 }
 
 /** The kinds that Pods or PVCs reference by name. */
@@ -76,7 +109,11 @@ async function describeMissingClasses(
 export const drTestRbacHint = (region: string): string =>
   `Set recovery.tests=true in the Helm release in ${region}`;
 
-function sandboxOf({ world, point, deps }: RestoreContext): DrTestSandbox | undefined {
+function sandboxOf(
+  { world, point, deps }: RestoreContext,
+  objects: readonly KubeObject[],
+  pullSecret: KubeObject | undefined,
+): DrTestSandbox | undefined {
   const { plan, execution } = world;
   if (plan.drill === undefined || !isDrTestPoint(point)) return undefined;
   const { id, withoutIsolation } = plan.drill;
@@ -85,6 +122,8 @@ function sandboxOf({ world, point, deps }: RestoreContext): DrTestSandbox | unde
     id,
     namespaces: point.testNamespaces,
     owner: { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid },
-    probeImage: withoutIsolation ? undefined : deps.probeImage,
+    probe: withoutIsolation
+      ? undefined
+      : { image: deps.probeImage, tolerations: tolerationsOf(objects), pullSecret },
   };
 }

@@ -1,0 +1,69 @@
+/**
+ * Adds a first init container to the Pods of a DR test, which waits until the Pod is isolated. Many network plugins
+ * enforce a policy only shortly after a Pod has started, and keep the connections made until then. Pure.
+ */
+import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { kindOf } from '../graph/kinds.ts';
+import { type PodTemplate, podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
+import { parseQuantity } from '../quantity.ts';
+import { withField } from '../standby/field.ts';
+import { HELPER_ADDRESS, HELPER_NAME, RESTRICTED_CONTAINER } from './isolation-helper.ts';
+import { isolationCommand } from './isolation-script.ts';
+import type { DrTest } from './source-namespace.ts';
+
+type Guard = NonNullable<DrTest['guard']>;
+
+/** Node.js does not start reliably with less. */
+const MIN_MEMORY_LIMIT = '64Mi';
+
+/** Only built-in workloads are guarded, because a custom resource's template may not allow init containers. */
+export const canGuard = (object: KubeObject): boolean =>
+  WORKLOAD_KINDS.includes(kindOf(object)) && !podTemplatesOf(object).some(isWindows);
+
+const isWindows = ({ spec }: PodTemplate): boolean =>
+  (textAt(spec, 'os', 'name') ?? textAt(spec, 'nodeSelector', 'kubernetes.io/os')) === 'windows';
+
+/** @param serviceAccount finds a ServiceAccount in the object's namespace */
+export function guarded(
+  object: KubeObject,
+  guard: Guard,
+  serviceAccount: (name: string) => KubeObject | undefined,
+): KubeObject {
+  const [template] = podTemplatesOf(object);
+  if (template === undefined || !canGuard(object)) return object;
+  const { spec } = template;
+  const path = template.path.split('.');
+  const initContainers = [guardContainer(guard, spec), ...arrayAt(spec, 'initContainers')];
+  const result = withField(object, [...path, 'initContainers'], initContainers);
+  if (guard.pullSecret === undefined) return result;
+  // Kubernetes adds the ServiceAccount's pull Secrets only to a Pod that lists none.
+  const own = arrayAt(spec, 'imagePullSecrets');
+  const secrets =
+    own.length > 0 ? own : arrayAt(serviceAccount(serviceAccountOf(template)), 'imagePullSecrets');
+  return withField(result, [...path, 'imagePullSecrets'], [...secrets, { name: HELPER_NAME }]);
+}
+
+/** It takes the user and resources of the first container, which the namespace's policies and quotas accept. */
+function guardContainer({ image }: Guard, spec: Fields): Fields {
+  const [first] = arrayAt(spec, 'containers');
+  const identity = ['runAsUser', 'runAsGroup', 'runAsNonRoot', 'seccompProfile'];
+  const [requests, limits] = ['requests', 'limits'].map((field) =>
+    picked(fieldsAt(first, 'resources', field), ['cpu', 'memory', 'ephemeral-storage']),
+  );
+  const isTooSmall = (parseQuantity(limits?.['memory']) ?? Infinity) < (parseQuantity(MIN_MEMORY_LIMIT) ?? 0);
+  return {
+    name: HELPER_NAME,
+    image,
+    command: isolationCommand({ leakSeconds: 120, cutOffSeconds: 120 }),
+    env: [
+      { name: HELPER_ADDRESS, valueFrom: { configMapKeyRef: { name: HELPER_NAME, key: HELPER_ADDRESS } } },
+    ],
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    resources: { requests, limits: { ...limits, ...(isTooSmall && { memory: MIN_MEMORY_LIMIT }) } },
+    securityContext: { ...picked(fieldsAt(first, 'securityContext'), identity), ...RESTRICTED_CONTAINER },
+  };
+}
+
+const picked = (fields: Fields | undefined, names: readonly string[]): Fields =>
+  Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));

@@ -1,0 +1,107 @@
+/**
+ * Builds the helper of a DR test: a server in a namespace of its own, which listens on one port that the test's
+ * NetworkPolicy allows and one that it forbids. A Pod that reaches only the first is isolated, and not merely cut
+ * off or calling a server that is down. Pure.
+ */
+import type { Fields } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+
+/** The name of the helper's Deployment and Service, and of its ConfigMap and pull Secret in each test namespace. */
+export const HELPER_NAME = 'antipode-isolation';
+export const HELPER_LABELS = { 'app.kubernetes.io/name': HELPER_NAME } as const;
+export const ALLOWED_PORT = 8080;
+export const FORBIDDEN_PORT = 8081;
+/** The ConfigMap key and the environment variable that hold the helper's ClusterIP. */
+export const HELPER_ADDRESS = 'ANTIPODE_HELPER_ADDRESS';
+
+/** It cannot collide with the application's test namespaces, whose names have a further suffix. */
+export const helperNamespace = (id: string): string => `drill-${id}`;
+
+/** How Antipode's own Pods run in a DR test. */
+export interface ToolSettings {
+  /** Must contain Node.js, as the operator's image does. */
+  readonly image: string;
+  readonly hasPullSecret: boolean;
+  /** Those of the application, because all nodes may be tainted. */
+  readonly tolerations: readonly unknown[];
+  /** Whether the platform assigns user IDs and refuses others, as OpenShift does. */
+  readonly assignsUsers: boolean;
+}
+
+export const RESTRICTED_CONTAINER = {
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+} as const;
+
+/** Returns the spec of a Pod that runs one container of the image. */
+export function toolPodSpec(settings: ToolSettings, container: Fields): Fields {
+  const { image, hasPullSecret, tolerations, assignsUsers } = settings;
+  return {
+    automountServiceAccountToken: false,
+    terminationGracePeriodSeconds: 1,
+    nodeSelector: { 'kubernetes.io/os': 'linux' },
+    tolerations,
+    ...(hasPullSecret && { imagePullSecrets: [{ name: HELPER_NAME }] }),
+    securityContext: {
+      runAsNonRoot: true,
+      ...(!assignsUsers && { runAsUser: 65_532 }),
+      seccompProfile: { type: 'RuntimeDefault' },
+    },
+    containers: [
+      {
+        image,
+        terminationMessagePolicy: 'FallbackToLogsOnError',
+        resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { memory: '128Mi' } },
+        securityContext: RESTRICTED_CONTAINER,
+        ...container,
+      },
+    ],
+  };
+}
+
+const SERVER = `
+const { createServer } = require('node:net');
+const listen = (port, then) => createServer((socket) => socket.destroy()).listen(port, then);
+listen(${FORBIDDEN_PORT}, () => listen(${ALLOWED_PORT}));
+process.on('SIGTERM', () => process.exit(0));
+`;
+
+export function helperDeployment(namespace: string, settings: ToolSettings): KubeObject {
+  const container = {
+    name: HELPER_NAME,
+    command: ['node', '-e', SERVER],
+    readinessProbe: { tcpSocket: { port: ALLOWED_PORT }, periodSeconds: 1 },
+  };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace, name: HELPER_NAME },
+    spec: {
+      selector: { matchLabels: HELPER_LABELS },
+      template: { metadata: { labels: HELPER_LABELS }, spec: toolPodSpec(settings, container) },
+    },
+  };
+}
+
+/** Its ports equal the container's, which the Amazon VPC CNI requires to enforce a policy. */
+export const helperService = (namespace: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { namespace, name: HELPER_NAME },
+  spec: {
+    selector: HELPER_LABELS,
+    ports: [
+      { name: 'allowed', port: ALLOWED_PORT },
+      { name: 'forbidden', port: FORBIDDEN_PORT },
+    ],
+  },
+});
+
+/** Publishes the address for Pods that cannot resolve cluster names. */
+export const helperConfigMap = (namespace: string, address: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { namespace, name: HELPER_NAME },
+  data: { [HELPER_ADDRESS]: address },
+});

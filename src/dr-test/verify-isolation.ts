@@ -1,0 +1,158 @@
+/** Starts a DR test's helper and probes, and reads from them whether the test is isolated and can resolve names. */
+import { arrayAt, numberAt, textAt } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+import {
+  HELPER_LABELS,
+  HELPER_NAME,
+  helperConfigMap,
+  helperDeployment,
+  helperNamespace,
+  helperService,
+  type ToolSettings,
+} from '../domain/dr-test/isolation-helper.ts';
+import { PROBE_LABEL, type Probe, probeJob, probeName } from '../domain/dr-test/isolation-probe.ts';
+import { dnsServersIn, EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
+import { dnsPolicy } from '../domain/dr-test/network-policies.ts';
+import { conditionOf } from '../domain/graph/readiness/verdict.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { createIfAbsent } from '../kube/create-if-absent.ts';
+import { getOne, listOf, POD, typeOf } from '../replication/volumes/kinds.ts';
+
+export interface ProbeSettings extends Pick<ToolSettings, 'image' | 'tolerations'> {
+  /** The Secret with which the image is pulled. It is copied to each test namespace. */
+  readonly pullSecret: KubeObject | undefined;
+}
+
+export type Isolation =
+  | { readonly kind: 'closed' }
+  /** The message describes what is pending. */
+  | { readonly kind: 'waiting'; readonly message: string }
+  /** The message explains why the DR test must not start. */
+  | { readonly kind: 'open'; readonly message: string };
+
+interface Verification {
+  readonly id: string;
+  /** They exist, have their NetworkPolicy, and include the helper's. */
+  readonly namespaces: readonly string[];
+  readonly probe: ProbeSettings;
+}
+
+const OPENSHIFT_CONSTRAINTS = { group: 'security.openshift.io', kind: 'SecurityContextConstraints' };
+const OVERRIDE_HINT = "set the DRScenario's spec.verification.withoutIsolation to run the DR test anyway";
+
+/** @throws KubeError */
+export async function verifyIsolation(
+  { id, namespaces, probe: { pullSecret, ...probe } }: Verification,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<Isolation> {
+  const createInEach = async (build: (namespace: string) => KubeObject) => {
+    for (const namespace of namespaces) await createIfAbsent(build(namespace), target, signal);
+  };
+  if (pullSecret !== undefined)
+    await createInEach((namespace) => ({ ...pullSecret, metadata: { namespace, name: HELPER_NAME } }));
+  const namespace = helperNamespace(id);
+  const assignsUsers = (await typeOf(target, OPENSHIFT_CONSTRAINTS, signal)) !== undefined;
+  const settings = { ...probe, assignsUsers, hasPullSecret: pullSecret !== undefined };
+  const helper = await startHelper(namespace, settings, target, signal);
+  if (typeof helper !== 'string') return helper;
+  const run = (name: Probe) => runProbe(probeJob(namespace, name, helper, settings), name, target, signal);
+  let result = await run('isolation');
+  const servers = result.exitCode === EXIT_CODES.noDns ? dnsServersIn(result.output) : [];
+  if (servers.length > 0) {
+    await createInEach((name) => dnsPolicy(name, id, servers));
+    result = await run('dns');
+  }
+  if (result.exitCode === undefined)
+    return pending(`Job ${namespace}/${probeName(result.probe)}`, result.output);
+  if (result.exitCode !== 0) return { kind: 'open', message: describeFailure(result, target) };
+  await createInEach((name) => helperConfigMap(name, helper));
+  return { kind: 'closed' };
+}
+
+const pending = (what: string, output: string): Isolation => ({
+  kind: 'waiting',
+  message: `verifying isolation with ${what}${output === '' ? '' : `: ${output}`}`,
+});
+
+/** @returns the helper's address once it is ready. @throws KubeError */
+async function startHelper(
+  namespace: string,
+  settings: ToolSettings,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<string | Isolation> {
+  const key = { namespace, name: HELPER_NAME };
+  const service = await getOne(target, { group: '', kind: 'Service' }, key, signal);
+  const deployment = await getOne(target, { group: 'apps', kind: 'Deployment' }, key, signal);
+  if (service === undefined) await createIfAbsent(helperService(namespace), target, signal);
+  if (deployment === undefined) await createIfAbsent(helperDeployment(namespace, settings), target, signal);
+  const address = textAt(service, 'spec', 'clusterIP');
+  if (address !== undefined && (numberAt(deployment, 'status', 'readyReplicas') ?? 0) > 0) return address;
+  const [pod] = await listHelperPods(namespace, target, signal);
+  const rejection = deployment && conditionOf(deployment, 'ReplicaFailure')?.message;
+  return pending(`Deployment ${namespace}/${HELPER_NAME}`, rejection ?? podOutput(pod));
+}
+
+/** @throws KubeError */
+export function listHelperPods(
+  namespace: string,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const labelSelector = Object.entries(HELPER_LABELS).flat().join('=');
+  return listOf(target, POD, { namespace, labelSelector }, signal);
+}
+
+interface ProbeResult {
+  readonly probe: Probe;
+  /** Undefined until the probe has ended. */
+  readonly exitCode: number | undefined;
+  readonly output: string;
+}
+
+/** Creates the probe's Job if it has no Pod yet. @throws KubeError */
+async function runProbe(
+  job: KubeObject,
+  probe: Probe,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<ProbeResult> {
+  const { namespace = '' } = job.metadata;
+  const [pod] = await listOf(target, POD, { namespace, labelSelector: `${PROBE_LABEL}=${probe}` }, signal);
+  if (pod === undefined) await createIfAbsent(job, target, signal);
+  const [container] = arrayAt(pod, 'status', 'containerStatuses');
+  // An evicted Pod fails without an exit code.
+  const evicted = textAt(pod, 'status', 'phase') === 'Failed' ? 1 : undefined;
+  return {
+    probe,
+    exitCode: numberAt(container, 'state', 'terminated', 'exitCode') ?? evicted,
+    output: podOutput(pod),
+  };
+}
+
+function describeFailure({ exitCode, output }: ProbeResult, { name }: Cluster): string {
+  switch (exitCode) {
+    case EXIT_CODES.leak:
+      return `the DR test is not isolated: ${output}, so the restored application could reach production. ${name} needs a network plugin that enforces NetworkPolicies. Alternatively, ${OVERRIDE_HINT}`;
+    case EXIT_CODES.cutOff:
+      return `cannot verify the DR test's isolation: ${output}. Check whether a cluster-wide policy in ${name} blocks traffic between the Pods of new namespaces, or ${OVERRIDE_HINT}`;
+    case EXIT_CODES.noDns:
+      return `the DR test's Pods cannot resolve names: ${output}. Check the cluster DNS in ${name}, and whether a cluster-wide policy blocks it`;
+    default:
+      return `cannot verify the DR test's isolation: the probe failed in ${name} (${output}). Run the test again, or ${OVERRIDE_HINT}`;
+  }
+}
+
+/** Returns the Pod's termination message, or the reason why it has not started. */
+function podOutput(pod: KubeObject | undefined): string {
+  const [container] = arrayAt(pod, 'status', 'containerStatuses');
+  const scheduled = pod && conditionOf(pod, 'PodScheduled');
+  const waiting = [
+    scheduled?.status === 'False' ? scheduled.message : undefined,
+    textAt(container, 'state', 'waiting', 'reason'),
+    textAt(container, 'state', 'waiting', 'message'),
+  ];
+  const ended = textAt(container, 'state', 'terminated', 'message') ?? textAt(pod, 'status', 'message');
+  return (ended ?? waiting.filter((text) => text !== undefined).join(': ')).trim();
+}
