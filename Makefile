@@ -83,5 +83,5 @@ release: node_modules/.installed ## Build the chart, install.yaml, CLI, krew man
 	@npx tsx hack/release/release.ts
 
 image: ## Build the operator's image, tagged with the version (IMAGE=repository ARGS="--push")
-	docker build $(ARGS) --build-arg REVISION="$$(git rev-parse HEAD)" \
+	docker build $(ARGS) --build-arg REVISION="$$(git rev-parse HEAD 2>/dev/null || echo unknown)" \
 	  --tag "$(or $(IMAGE),antipode):$$(sed -n 's/^  "version": "\(.*\)",$$/\1/p' package.json)" .

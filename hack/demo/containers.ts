@@ -80,8 +80,7 @@ async function automate({ source, recovery, objective, dns }: Clusters, show: St
   };
   const answers = { service: 'shop/web', expect: { bodyMatches: '[1-9]' } };
   const spec = {
-    // The API server is on the only node, and NetworkPolicies do not apply to traffic from a Pod to its own node.
-    verification: { withoutIsolation: true, checks: [{ name: 'the shop answers', http: answers }] },
+    verification: { checks: [{ name: 'the shop answers', http: answers }] },
     failover: { mode: 'Automatic' },
     dns: { records: [record], authoritativeServers: [dns.server] },
   };

@@ -18,18 +18,20 @@ export interface BashOptions {
 /** @returns the command's standard output. @throws Error with the tail of its output if it fails */
 export async function bash(command: string, { cwd, say }: BashOptions = {}): Promise<string> {
   const home = kindDirectory(process.env);
+  const checkout = cwd ?? join(HERE, '..', '..');
   const environment = {
     ...process.env,
-    PATH: [join(HERE, 'bin'), join(home, 'bin'), process.env['PATH']].join(':'),
+    // The quick start adds dist/bin, but each command here runs in a new shell.
+    PATH: [join(checkout, 'dist', 'bin'), join(HERE, 'bin'), join(home, 'bin'), process.env['PATH']].join(
+      ':',
+    ),
     KUBECONFIG: join(home, 'kubeconfig', 'all'),
-    // The quick start installs the CLI globally.
-    npm_config_prefix: home,
     // Use the credentials from s3.yaml, never the user's.
     AWS_ACCESS_KEY_ID: 'points',
     AWS_SECRET_ACCESS_KEY: 'correct-horse',
   };
   const child = spawn('bash', ['-euo', 'pipefail', '-c', command], {
-    cwd: cwd ?? join(HERE, '..', '..'),
+    cwd: checkout,
     env: environment,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

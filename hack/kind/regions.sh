@@ -41,3 +41,4 @@ timed 'load images: shop' load localhost/antipode-kind/shop:1 eu-west eu-north
 timed 'storage' storage
 timed 'shop' shop
 contexts >/dev/null
+if has_image "$MADE_NODE"; then "$HERE/without-registry/network-policies.sh"; fi

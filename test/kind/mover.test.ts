@@ -73,9 +73,7 @@ beforeAll(async () => {
   await site.follow('getting-started/quick-start', '2', (text) =>
     text.replaceAll('--set mover.enabled', values),
   );
-  // The API server is on the only node, so no NetworkPolicy can isolate a DR test from it.
-  const more =
-    '    volumes: { mover: { allowLiveCopy: [shop/files] } }\n  verification: { withoutIsolation: true }\n';
+  const more = '    volumes: { mover: { allowLiveCopy: [shop/files] } }\n';
   await site.follow('getting-started/quick-start', '3', (text) =>
     text.startsWith('# shop.yaml') ? text + more : text,
   );

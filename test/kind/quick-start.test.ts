@@ -1,25 +1,86 @@
-/** Runs docs/getting-started/quick-start.md verbatim, kills the source region, and counts the recovered orders. */
+/** Runs docs/getting-started/quick-start.md verbatim, kills the source region on the way, and counts the orders. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { addressOf, startNode } from '../../hack/kind/clusters.ts';
+import { sql } from '../../hack/kind/orders.ts';
 import { loseRegion, makeSite, type Site } from './site.ts';
 
 const RPO_MILLIS = 60_000;
+const TIMEOUT = 1_800_000;
 let site: Site;
+let sourceAddress: string;
+
+const follow = (section: string) => site.follow('getting-started/quick-start', section);
+const inDr = (...args: string[]) => site.clusters.objective.kubectl(['-n', 'dr', ...args]);
 
 beforeAll(async () => {
   site = await makeSite('apart');
+  const { source, recovery } = site.clusters;
+  sourceAddress = await addressOf(source.name);
+  await recovery.kubectl(['apply', '-f', join(import.meta.dirname, 'mail-server.yaml')]);
+  const mailer = await readFile(join(import.meta.dirname, 'mailer.yaml'), 'utf8');
+  await source.kubectl(['apply', '-f', '-'], {
+    input: mailer.replace('MAIL_SERVER', await addressOf(recovery.name)),
+  });
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
-test('the quick start recovers all orders after a region outage, except for the reported data loss', async () => {
-  const began = performance.now();
-  for (const section of ['1', '2', '3']) await site.follow('getting-started/quick-start', section);
-  console.log(`protected after ${Math.round((performance.now() - began) / 1000)} s`);
+test(
+  'the shop is protected with the mover',
+  async () => {
+    for (const section of ['1', '2', '3']) await follow(section);
+    expect(await inDr('get', 'drs/shop', '-o', 'jsonpath={.status.volumes[*].strategy}')).toBe('Mover');
+  },
+  TIMEOUT,
+);
 
-  const methods = ['-n', 'dr', 'get', 'drs', 'shop', '-o', 'jsonpath={.status.volumes[*].strategy}'];
-  expect(await site.clusters.objective.kubectl(methods)).toBe('Mover');
-  const { first, missing, reported } = await loseRegion(site);
+test(
+  'in a DR test, not even the first packet of a Pod reaches production',
+  async () => {
+    const checks = [{ name: 'the shop answers', http: { service: 'shop/web' } }];
+    await inDr(
+      'patch',
+      'drs/shop',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: { verification: { checks } } }),
+    );
+    await inDr('wait', '--for=jsonpath={.status.acceptedGeneration}=2', 'drs/shop');
 
-  expect(first).toBe(10_000);
-  expect(reported).toBeGreaterThanOrEqual(missing);
-  expect(reported).toBeLessThan(missing + RPO_MILLIS);
-}, 1_800_000);
+    await follow('4');
+
+    expect(await inDr('get', 'drx/can-we-come-back', '-o', 'jsonpath={.status.phase}')).toBe('Succeeded');
+    const senders = (await site.clusters.recovery.kubectl(['logs', 'mail'])).trim().split('\n');
+    expect(new Set(senders)).toEqual(new Set(['shop']));
+  },
+  TIMEOUT,
+);
+
+test(
+  'a failover recovers all orders, except for the reported data loss',
+  async () => {
+    const { first, missing, reported } = await loseRegion(site);
+
+    expect(first).toBe(10_000);
+    expect(reported).toBeGreaterThanOrEqual(missing);
+    expect(reported).toBeLessThan(missing + RPO_MILLIS);
+  },
+  TIMEOUT,
+);
+
+test(
+  'a failback keeps the orders that the recovery region took',
+  async () => {
+    const { source, recovery } = site.clusters;
+    await startNode(source.name, sourceAddress);
+    const orders = await sql(recovery, 'SELECT id, at FROM orders ORDER BY id');
+
+    await follow('6');
+
+    expect(await inDr('get', 'drs/shop', '-o', 'jsonpath={.status.activeRegion}')).toBe(source.name);
+    expect(orders.length).toBeGreaterThan(10_000);
+    expect(await sql(source, `SELECT id, at FROM orders ORDER BY id LIMIT ${orders.length}`)).toEqual(orders);
+  },
+  TIMEOUT,
+);

@@ -17,7 +17,12 @@ export const apply = (cluster: Cluster, object: object) =>
   cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(object) });
 
 /** @returns its rows, with `|` between columns */
-export async function query(region: Cluster, text: string, cluster = 'orders'): Promise<readonly string[]> {
+export async function query(
+  region: Cluster,
+  text: string,
+  cluster = 'orders',
+  namespace = 'shop-data',
+): Promise<readonly string[]> {
   const psql = [
     'exec',
     `service/${cluster}-rw`,
@@ -30,7 +35,7 @@ export async function query(region: Cluster, text: string, cluster = 'orders'): 
     '-Atc',
     text,
   ];
-  return (await region.kubectl(['-n', 'shop-data', ...psql])).split('\n').filter((row) => row !== '');
+  return (await region.kubectl(['-n', namespace, ...psql])).split('\n').filter((row) => row !== '');
 }
 
 export const redis = async (region: Cluster, ...words: string[]) =>
@@ -139,8 +144,6 @@ const REPLICATORS = `        prefix: dr
       - name: invoices
         clients: [Deployment/shop/orders]
         bucket: { source: ${folder('west')}, recovery: ${folder('north')} }
-  # The nodes have no network plugin that enforces NetworkPolicies.
-  verification: { withoutIsolation: true }
 `;
 
 export async function protectReplicatedShop(site: Site): Promise<void> {
@@ -164,7 +167,7 @@ export async function protectReplicatedShop(site: Site): Promise<void> {
   );
 }
 
-export function scenarioIn({ objective }: Clusters) {
+export function scenarioIn({ objective }: Clusters, scenario = 'shop') {
   const read = async <Status>(resource: string): Promise<Status> =>
     JSON.parse(await objective.kubectl(['-n', 'dr', 'get', resource, '-o', 'json'])).status ?? {};
   const start = (name: string, kind: string) =>
@@ -172,12 +175,12 @@ export function scenarioIn({ objective }: Clusters) {
       apiVersion: 'antipode.dev/v1alpha1',
       kind: 'DRExecution',
       metadata: { namespace: 'dr', name },
-      spec: { scenario: 'shop', kind },
+      spec: { scenario, kind },
     });
   return {
     untilReplicatingFrom: ({ name }: Cluster) =>
       waitFor({ what: `replication from ${name}`, seconds: 600, every: 2000 }, async () => {
-        const status = await read<DRScenarioStatus>('drs/shop');
+        const status = await read<DRScenarioStatus>(`drs/${scenario}`);
         const unmet = (status.conditions ?? []).filter(
           ({ type, status: value }) =>
             ['ReplicatorsReady', 'Fenced', 'Closable'].includes(type) && value !== 'True',
