@@ -15,6 +15,13 @@ describe('antipode', () => {
     expect(stderr).toMatch(/^error: /);
   });
 
+  it('prints its version', async () => {
+    expect(await run(['--version'])).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^\d+\.\d+\.\d+\n$/),
+    });
+  });
+
   it('prints its help and exits with 0', async () => {
     const { code, stdout } = await run(['--help']);
 

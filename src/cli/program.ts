@@ -7,6 +7,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { KubeError } from '../kube/errors.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import { visible } from '../report/text.ts';
+import { ANTIPODE_VERSION } from '../version.ts';
 import { COMPLETE, complete } from './completion.ts';
 import { addCompletionCommand } from './completion-command.ts';
 import { addConsoleCommand } from './console-command.ts';
@@ -87,6 +88,7 @@ export async function runProgram(args: readonly string[], cli: CliContext): Prom
   let outcome: Outcome | undefined;
   const program = new Command(cli.name)
     .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back.')
+    .version(ANTIPODE_VERSION, '--version', 'Print the version')
     .exitOverride()
     .configureOutput({ writeOut: cli.stdout, writeErr: cli.stderr });
   for (const add of COMMANDS)

@@ -5,6 +5,7 @@ import { nextReplicatorStatus } from '../../../domain/replicators/status.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import { between, type Millis, millis, seconds, type Tick, toRfc3339 } from '../../../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { describeError, type Log } from '../../../kube/log.ts';
 import { after, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
 import {
   type Observed,
@@ -37,7 +38,9 @@ const CALL_DEADLINE = seconds(30);
 /** No name contains it. */
 const SEPARATOR = ':';
 
-export function createReplicatorJobs(deps: ReplicatorDeps & JobQueues): ReplicatorJobs {
+type JobDeps = ReplicatorDeps & { readonly log: Log };
+
+export function createReplicatorJobs(deps: JobDeps & JobQueues): ReplicatorJobs {
   const { clock } = deps;
   const remaining = ({ endedAt, again }: Run): Millis => millis(again - between(endedAt, clock.tick()));
   const jobs = createBackgroundJobs<ReplicatorRequest, Run>({
@@ -73,7 +76,7 @@ const summaryOf = (result: Run | undefined): string =>
 async function run(
   request: ReplicatorRequest,
   before: Run | undefined,
-  deps: ReplicatorDeps,
+  deps: JobDeps,
   signal: AbortSignal,
 ): Promise<Run | undefined> {
   const { clock } = deps;
@@ -89,7 +92,11 @@ async function run(
     replicator.replicate(standby, bounded),
   ).catch((error: unknown): Observed => {
     signal.throwIfAborted();
-    return stalled(error instanceof DeadlineExceededError ? error.message : explainFailure(error));
+    const message = error instanceof DeadlineExceededError ? error.message : explainFailure(error);
+    // It runs every few seconds, so a lasting failure is logged once.
+    if (message !== before?.status.message)
+      deps.log.warn({ replicator: name, error: describeError(error) }, 'a replicator failed');
+    return stalled(message);
   });
   const status = nextReplicatorStatus(before?.status, {
     name,
