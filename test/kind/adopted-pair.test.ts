@@ -138,6 +138,20 @@ beforeAll(async () => {
 afterAll(() => site?.remove(), 300_000);
 
 test(
+  'an isolated DR test clones the adopted replica',
+  async () => {
+    await protect([]);
+
+    const { phase, steps = [] } = await scenario.execute('cloned', 'Test');
+
+    expect(steps.filter((step) => step.phase !== 'Succeeded')).toEqual([]);
+    expect(phase).toBe('Succeeded');
+    expect(await roles()).toEqual(['f', 't']);
+  },
+  TIMEOUT,
+);
+
+test(
   'a switchover that fails after the promotion is rolled back without loss',
   async () => {
     const { source, recovery } = site.clusters;
