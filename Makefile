@@ -2,6 +2,15 @@
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds release image
 
+# Some versions of make ignore a changed PATH unless SHELL is set.
+SHELL := /bin/bash
+ifneq ($(filter-out help image,$(MAKECMDGOALS)),)
+export PATH := $(or $(shell hack/node-path.sh),$(error no supported Node.js))
+endif
+
+# The tests compile the exact versions that docs/reference/compatibility.md lists.
+demo lab: export ANTIPODE_LAB_PREBUILT ?= 1
+
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 

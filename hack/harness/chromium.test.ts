@@ -18,5 +18,9 @@ it.each<[string, NodeJS.ProcessEnv, string | undefined]>([
   ['not found when CHROMIUM is not executable', { PATH, CHROMIUM: join(PATH, 'notes') }, undefined],
   ['not found when PATH has no browser', { PATH: '/nowhere' }, undefined],
 ])('the browser is %s', (_, environment, name) => {
-  expect(findChromium(environment)).toBe(name === undefined ? undefined : join(PATH, name));
+  expect(findChromium(environment, '/nowhere')).toBe(name === undefined ? undefined : join(PATH, name));
+});
+
+it("the browser is Playwright's if none is installed", () => {
+  expect(findChromium({ PATH: '/nowhere' }, join(PATH, 'mine'))).toBe(join(PATH, 'mine'));
 });

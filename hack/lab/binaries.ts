@@ -72,6 +72,8 @@ export interface BinaryModule {
   readonly tags?: readonly string[];
   /** The Go module whose packages are replaced by those in the folder `instead`. See `build/partial-module.ts`. */
   readonly replaces?: string;
+  /** Whether `prebuilt/EXECUTABLE.sha256` lists packages to download instead, with ANTIPODE_LAB_PREBUILT=1. */
+  readonly hasPrebuilt?: true;
   /** Version checks for installed programs. All of `names` must pass. If absent, the module is always built. */
   readonly installed?: { readonly [name in BinaryName]?: InstalledCheck };
 }
@@ -100,6 +102,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'etcd and the Kubernetes control plane',
     package: '.',
     executable: 'kubernetes',
+    hasPrebuilt: true,
     names: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'],
     linkerFlags: [`-X k8s.io/component-base/version.gitVersion=v${KUBERNETES}`],
     installed: {
@@ -115,6 +118,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'the Kubernetes client',
     package: './kubectl',
     executable: 'kubectl',
+    hasPrebuilt: true,
     names: ['kubectl'],
     linkerFlags: [`-X k8s.io/component-base/version.gitVersion=v${KUBERNETES}`],
     installed: { kubectl: { arguments: ['version', '--client'], rule: sameKubernetesMinor } },
@@ -167,6 +171,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'installs the chart',
     package: 'helm.sh/helm/v4/cmd/helm',
     executable: 'helm',
+    hasPrebuilt: true,
     names: ['helm'],
     linkerFlags: ['-X helm.sh/helm/v4/internal/version.version=v4.2.4'],
     installed: {

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { findChromium, NO_CHROMIUM } from '../harness/chromium.ts';
+import { NO_CHROMIUM, provideChromium } from '../harness/chromium.ts';
 import { BINARY_NAMES, type BinaryName } from '../lab/binaries.ts';
 import { type Outcome, runTool, runVitest } from './commands.ts';
 import { type FileResult, summarize } from './report.ts';
@@ -109,7 +109,7 @@ function changedSince(base: string): readonly string[] {
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(0)} s`;
 
 async function execute({ stages, areas }: Plan): Promise<boolean> {
-  if ((stages.includes(CORE_CONSOLE) || areas.includes('console')) && findChromium(process.env) === undefined)
+  if ((stages.includes(CORE_CONSOLE) || areas.includes('console')) && !provideChromium(process.env))
     throw new UsageError(NO_CHROMIUM);
   const failed: string[] = [];
   const files: FileResult[] = [];

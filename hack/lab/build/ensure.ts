@@ -6,6 +6,7 @@ import { BINARY_MODULES, type BinaryModule, type BinaryName, CORE_NAMES } from '
 import { LabError } from '../errors.ts';
 import { buildModule } from './build-module.ts';
 import { findInstalled } from './find-installed.ts';
+import { fetchPrebuilt } from './prebuilt.ts';
 
 export interface Binaries {
   /**
@@ -63,6 +64,11 @@ async function provide(module: BinaryModule, position: string, options: Binaries
   if (installed !== undefined) {
     if (options.verbose === true) options.progress(`${title}: using ${[...installed.values()].join(', ')}`);
     return installed;
+  }
+  if (module.hasPrebuilt === true && options.environment['ANTIPODE_LAB_PREBUILT'] === '1') {
+    const fetched = await fetchPrebuilt(module, options.environment);
+    if (typeof fetched !== 'string') return fetched;
+    options.progress(`${title}: ${fetched} Compiling it instead.`);
   }
   const started = options.monotonic();
   let built = false;

@@ -1,0 +1,13 @@
+#!/bin/bash
+# Prints a PATH with a supported Node.js, which it downloads if the installed one is missing or too old.
+set -euo pipefail
+version=$(node --version 2>/dev/null || echo v0)
+major=${version%%.*}
+if [ "${major#v}" -ge 22 ]; then
+  echo "$PATH"
+elif folder=$("$(dirname "$0")/lab/prebuilt/fetch.sh" node); then
+  echo "$folder/bin:$PATH"
+else
+  echo 'Antipode needs Node.js 22 or later, and could not download it. Install it, or fix the problem above.' >&2
+  exit 1
+fi
