@@ -110,9 +110,9 @@ async function installPart(
   return kubeconfigOf(cluster, OPERATOR_NAMESPACE, ACCOUNTS[part]);
 }
 
-/** Returns a kubeconfig that uses a ServiceAccount's token and connects through the cluster's link. */
+/** Returns a kubeconfig that uses a ServiceAccount's token, valid for a day, and connects through the cluster's link. */
 export async function kubeconfigOf(cluster: LabCluster, namespace: string, account: string): Promise<string> {
-  const create = ['-n', namespace, 'create', 'token', account, '--duration=8760h'];
+  const create = ['-n', namespace, 'create', 'token', account, '--duration=24h'];
   const token = await cluster.kubectl(create);
   return cluster.linkedKubeconfig({ token: token.trim() });
 }

@@ -65,7 +65,8 @@ export async function verifyIsolation(
   }
   if (result.exitCode === undefined)
     return pending(`Job ${namespace}/${probeName(result.probe)}`, result.output);
-  if (result.exitCode !== 0) return { kind: 'open', message: describeFailure(result, target) };
+  if (result.exitCode !== 0)
+    return { kind: 'open', message: describeFailure(result.exitCode, result.output, target) };
   await createInEach((name) => helperConfigMap(name, helper));
   return { kind: 'closed' };
 }
@@ -131,7 +132,7 @@ async function runProbe(
   };
 }
 
-function describeFailure({ exitCode, output }: ProbeResult, { name }: Cluster): string {
+function describeFailure(exitCode: number, output: string, { name }: Cluster): string {
   switch (exitCode) {
     case EXIT_CODES.leak:
       return `the DR test is not isolated: ${output}, so the restored application could reach production. ${name} needs a network plugin that enforces NetworkPolicies. Alternatively, ${OVERRIDE_HINT}`;

@@ -24,7 +24,7 @@ data:
   {{ $key }}: {{ get $.Values.mover $key | quote }}
   {{- end }}
 ---
-# It has no RBAC permissions.
+# It has no access to the Kubernetes API.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -79,4 +79,37 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
+{{- if not (include "antipode.hasFixedIDs" .) }}
+---
+# The mover runs as root to preserve file ownership. OpenShift has no narrower built-in constraint that also allows
+# its capabilities. Pod Security and mover-policies.yaml still limit its Pods.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-scc
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [security.openshift.io]
+    resources: [securitycontextconstraints]
+    resourceNames: [privileged]
+    verbs: [use]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-scc
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-scc
+subjects:
+  - kind: ServiceAccount
+    name: antipode-mover
+    namespace: antipode-data
+{{- end }}
 {{- end }}

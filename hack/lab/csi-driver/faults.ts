@@ -27,6 +27,8 @@ const faultsSchema = z.object({
     .optional(),
   /** Snapshots become `ready_to_use` this many milliseconds after they are taken. */
   readyAfter: z.union([z.number().nonnegative(), z.literal('never')]).optional(),
+  /** How many single snapshots of one volume may be taken within the window. */
+  snapshotLimit: z.object({ count: z.number().positive(), windowMillis: z.number().positive() }).optional(),
   /** Deletes a snapshot while a volume is being restored from it. */
   deleteWhileRestoring: z.boolean().optional(),
 });

@@ -143,3 +143,14 @@ it('the snapshots of a group that was not completed are not mixed with later one
   await call('CreateVolumeGroupSnapshot', { name: 'g', source_volume_ids: volumes });
   expect(deps.backend.snapshots.list().map(({ cutAt }) => cutAt)).toEqual(Array(2).fill(time));
 });
+
+it('limits the snapshots of a volume within a window, and counts deleted ones', async () => {
+  faults = { snapshotLimit: { count: 1, windowMillis: 1000 } };
+  const { id } = await createVolume('limited');
+  const take = (name: string) => createSnapshot(name, id);
+  await call('DeleteSnapshot', await take('first'));
+
+  await expect(take('second')).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' });
+  time += 1000;
+  await expect(take('second')).resolves.toHaveProperty('snapshot_id');
+});

@@ -13,12 +13,22 @@ const listSchema = z.object({ snapshot_id: z.string(), source_volume_id: z.strin
 
 export function snapshotHandlers(deps: Deps): Handlers {
   const { snapshots } = deps.backend;
+  /** When each volume's snapshots were taken. Deleted ones count too. */
+  const history = new Map<string, readonly number[]>();
+  const takeWithinLimit = (id: string, volumeId: string): Promise<Snapshot> => {
+    const { count = Infinity, windowMillis = 0 } = deps.faults().snapshotLimit ?? {};
+    const recent = (history.get(volumeId) ?? []).filter((at) => at > deps.now() - windowMillis);
+    if (recent.length >= count)
+      throw new CsiError('RESOURCE_EXHAUSTED', `operation rate exceeded for volume ${volumeId}`);
+    history.set(volumeId, [...recent, deps.now()]);
+    return takeSnapshot(deps, id, volumeId);
+  };
   return {
     CreateSnapshot: async (request) => {
       const { name, source_volume_id: volumeId } = createSchema.parse(request);
       const id = idOf('snap', name);
       return deps.withLock(id, async () => {
-        const snapshot = snapshots.get(id) ?? (await takeSnapshot(deps, id, volumeId));
+        const snapshot = snapshots.get(id) ?? (await takeWithinLimit(id, volumeId));
         if (snapshot.volumeId !== volumeId) {
           throw new CsiError(
             'ALREADY_EXISTS',

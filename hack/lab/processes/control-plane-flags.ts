@@ -73,6 +73,8 @@ export function apiServerFlags(plan: ControlPlanePlan): string[] {
     '--service-account-issuer=https://kubernetes.default.svc',
     `--service-account-key-file=${pki(plan, 'sa.pub')}`,
     `--service-account-signing-key-file=${pki(plan, 'sa.key')}`,
+    // As on EKS and AKS, which shorten longer tokens with only a warning.
+    '--service-account-max-token-expiration=24h',
     `--egress-selector-config-file=${egressSelector(plan)}`,
     `--service-cluster-ip-range=${plan.serviceRange}`,
     '--authorization-mode=RBAC',

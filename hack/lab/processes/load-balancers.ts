@@ -2,7 +2,9 @@
  * Assigns each LoadBalancer Service an address from its region's loopback range. Addresses are unique
  * across regions, so a test can identify the region from the address.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import { z } from 'zod';
+import { textAt } from '../../../src/api/fields.ts';
 import type { ApiClient } from './api-client.ts';
 import type { CloudLoop } from './cloud.ts';
 
@@ -18,6 +20,8 @@ const serviceSchema = z.object({
 });
 
 const HOSTS_PER_RANGE = 65_000;
+/** This annotation on `kube-system` delays new addresses by that many seconds. */
+const DELAY = 'lab.antipode.dev/load-balancer-delay';
 
 /** @param range the first two bytes of the region's addresses, e.g. `127.1` */
 export function loadBalancers(api: ApiClient, range: string): CloudLoop {
@@ -26,7 +30,11 @@ export function loadBalancers(api: ApiClient, range: string): CloudLoop {
     settle: async (items) => {
       const services = items.map((item) => serviceSchema.parse(item));
       const taken = new Set(services.flatMap(addresses));
-      for (const service of services.filter((candidate) => addresses(candidate).length === 0)) {
+      const waiting = services.filter((candidate) => addresses(candidate).length === 0);
+      if (waiting.length === 0) return;
+      const system: unknown = JSON.parse(await api.ok('GET', '/api/v1/namespaces/kube-system'));
+      await pause(Number(textAt(system, 'metadata', 'annotations', DELAY) ?? 0) * 1000);
+      for (const service of waiting) {
         const ip = firstFree(range, taken);
         taken.add(ip);
         const { namespace, name } = service.metadata;

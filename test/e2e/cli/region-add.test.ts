@@ -1,25 +1,21 @@
 /** Tests `region add` with real API servers and a running operator, from a KUBECONFIG with one file per cluster. */
 
-import { execFile } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
-import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { startProxy } from '../../support/kube/proxy.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, conditionIn, installOn } from '../support/antipode.ts';
+import { addRegion, deleteRegionTokens } from '../support/region-add.ts';
 
-const CLI = join(import.meta.dirname, '..', '..', '..', 'dist', 'cli', 'main.js');
 const IN_NAMESPACE = ['-n', OPERATOR_NAMESPACE];
 let lab: Lab;
 let antipode: Antipode;
-let KUBECONFIG: string;
 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab);
-  KUBECONFIG = (await Promise.all([lab.objective, lab.source, lab.recovery].map(ownFile))).join(delimiter);
+
   await lab.objective.kubectl(['delete', 'rh', '--all']);
   const secrets = [lab.source, lab.recovery].map(({ name }) => `${name}-kubeconfig`);
   await lab.objective.kubectl([...IN_NAMESPACE, 'delete', 'secret', ...secrets]);
@@ -27,32 +23,10 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await antipode?.remove();
-  for (const region of [lab.source, lab.recovery])
-    await region.kubectl([
-      ...IN_NAMESPACE,
-      'delete',
-      'secret',
-      'antipode-region-token',
-      '--ignore-not-found',
-    ]);
+  await deleteRegionTokens(lab);
 });
 
-/** The lab's kubeconfigs all have the same user name, which would collide when they are merged. */
-async function ownFile({ name, kubeconfig, directory }: LabCluster): Promise<string> {
-  const path = join(directory, 'region-add.kubeconfig');
-  const text = await readFile(kubeconfig, 'utf8');
-  await writeFile(path, text.replaceAll(/: user$/gm, `: ${name}`), { mode: 0o600 });
-  return path;
-}
-
-function add(region: LabCluster, ...options: readonly string[]) {
-  const args = [CLI, 'region', 'add', region.name, '--context', region.name, ...options];
-  return new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
-    execFile(process.execPath, args, { env: { KUBECONFIG } }, (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, stdout, stderr }),
-    );
-  });
-}
+const add = (region: LabCluster, ...options: readonly string[]) => addRegion(lab, region, ...options);
 
 const regionHealth = async ({ name }: LabCluster) =>
   JSON.parse(await lab.objective.kubectl(['get', 'rh', name, '-o', 'json']));

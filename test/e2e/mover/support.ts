@@ -84,13 +84,18 @@ export const stagingIn = async (region: LabCluster) =>
 export const volumeIn = ({ volumes = [] }: DRScenarioStatus, name: string) =>
   volumes.find(({ claim }) => claim.endsWith(`/${name}`));
 
-export function anApp(namespace: string, name: string, claims: readonly string[]): Fields {
+export function anApp(
+  namespace: string,
+  name: string,
+  claims: readonly string[],
+  securityContext: Fields = {},
+): Fields {
   const labels = { app: name };
   const volumeMounts = claims.map((claim) => ({ name: claim, mountPath: `/${claim}` }));
   const volumes = claims.map((claim) => ({ name: claim, persistentVolumeClaim: { claimName: claim } }));
   const template = {
     metadata: { labels },
-    spec: { containers: [{ name, image: name, volumeMounts }], volumes },
+    spec: { containers: [{ name, image: name, volumeMounts }], volumes, securityContext },
   };
   return {
     apiVersion: 'apps/v1',

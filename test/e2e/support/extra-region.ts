@@ -10,14 +10,16 @@ export type StartedCluster = Awaited<ReturnType<typeof startCluster>>;
 /**
  * @param values of the chart in that region
  * @param spec overrides fields of the RegionHealth
+ * @param environment decides which programs the cluster runs
  */
 export async function startRegion(
   lab: Lab,
   region: string,
   values: readonly string[],
   spec: Fields = {},
+  environment = process.env,
 ): Promise<StartedCluster> {
-  const cluster = await startCluster({ region, nodesPerZone: 1 });
+  const cluster = await startCluster({ region, nodesPerZone: 1, environment });
   await putKubeconfig(lab, cluster.name, await installRegion(cluster, 'recovery', values));
   const health = aRegionHealth(cluster);
   await apply(lab.objective, [

@@ -40,10 +40,12 @@ import {
   STORAGE_CLASS,
   typeOf,
 } from '../kinds.ts';
+import { requestNode } from './request-node.ts';
 import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const POLL_INTERVAL = millis(250);
+const NODE_POLL_INTERVAL = millis(2000);
 
 export type SampleResult =
   | { readonly kind: 'filled' }
@@ -97,7 +99,7 @@ export async function runSampleRestore(sample: Sample, signal: AbortSignal): Pro
   const snapshotImport = importFor(sample, name);
   if (snapshotImport === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
   const transformed = pvcInRecovery(sample.claim, sample.transforms);
-  const target = await sampleTargetFor(transformed, recovery, signal);
+  const target = await sampleTargetFor(transformed, sample, signal);
   if (target.kind === 'missing') return { kind: 'unknown', message: `${volume.claim}: ${target.message}` };
   await removeSample(name, snapshotImport, recovery, signal);
   if (!(await waitUntilDeleted(name, snapshotImport, sample, signal)))
@@ -253,17 +255,34 @@ type SampleTarget = { readonly kind: 'placed'; readonly node: string | undefined
 /** @param pvc the PVC after the transforms for the recovery region. @throws KubeError */
 async function sampleTargetFor(
   pvc: KubeObject,
-  recovery: Cluster,
+  { recovery, clock, timeout }: Sample,
   signal: AbortSignal,
 ): Promise<SampleTarget> {
   const classes = await listOf(recovery, STORAGE_CLASS, {}, signal);
   const storageClass = storageClassFor(pvc, classes, recovery.name);
   if (storageClass.kind === 'missing') return storageClass;
   if (!waitsForConsumer(storageClass.object)) return { kind: 'placed', node: undefined };
-  const [nodes, csiNodes] = await Promise.all([
-    listOf(recovery, NODE, {}, signal),
-    listOf(recovery, CSI_NODE, {}, signal),
-  ]);
-  const node = provisioningNodeFor(storageClass.object, nodes, csiNodes, recovery.name);
-  return node.kind === 'missing' ? node : { kind: 'placed', node: node.name };
+  const isScaledToZero = (await listOf(recovery, NODE, {}, signal)).length === 0;
+  if (isScaledToZero) {
+    try {
+      // Long enough for the node to start and the volume to be provisioned.
+      await requestNode(millis(2 * timeout), recovery, signal);
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
+      return {
+        kind: 'missing',
+        message: `${recovery.name} has no nodes, and none could be requested: ${error.message}`,
+      };
+    }
+  }
+  const since = clock.tick();
+  return pollUntil<SampleTarget>({ clock, interval: NODE_POLL_INTERVAL }, signal, async () => {
+    const [nodes, csiNodes] = await Promise.all([
+      listOf(recovery, NODE, {}, signal),
+      listOf(recovery, CSI_NODE, {}, signal),
+    ]);
+    const node = provisioningNodeFor(storageClass.object, nodes, csiNodes, recovery.name);
+    if (node.kind === 'node') return { kind: 'placed', node: node.name };
+    return isScaledToZero && between(since, clock.tick()) < timeout ? undefined : node;
+  });
 }
