@@ -52,7 +52,8 @@ export function etcdFlags(member: string, data: string, ports: { client: number;
     `--initial-cluster-token=${member}`,
     '--log-level=warn',
     // The same value as kubeadm. It lets API servers send bookmarks for idle kinds too.
-    '--watch-progress-notify-interval=5s',
+    // The prebuilt etcd knows only this older name of the flag.
+    '--experimental-watch-progress-notify-interval=5s',
     // Unsynced data is lost only if the machine crashes, not if the process is killed.
     '--unsafe-no-fsync',
   ];
