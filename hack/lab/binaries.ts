@@ -72,8 +72,13 @@ export interface BinaryModule {
   readonly tags?: readonly string[];
   /** The Go module whose packages are replaced by those in the folder `instead`. See `build/partial-module.ts`. */
   readonly replaces?: string;
-  /** Whether `prebuilt/EXECUTABLE.sha256` lists packages to download instead, with ANTIPODE_LAB_PREBUILT=1. */
-  readonly hasPrebuilt?: true;
+  /**
+   * Set if `prebuilt/EXECUTABLE.sha256` lists packages to download instead, with ANTIPODE_LAB_PREBUILT=1. `except`
+   * describes a program that they lack, which is then built alone.
+   */
+  readonly prebuilt?: {
+    readonly except?: Pick<BinaryModule, 'package' | 'executable' | 'names' | 'purpose' | 'version'>;
+  };
   /** Version checks for installed programs. All of `names` must pass. If absent, the module is always built. */
   readonly installed?: { readonly [name in BinaryName]?: InstalledCheck };
 }
@@ -84,6 +89,7 @@ export interface InstalledCheck {
 }
 
 const KUBERNETES = '1.35.4';
+const ETCD = '3.6.5';
 const VELERO = '1.18.3';
 const sameKubernetesMinor: VersionRule = { version: KUBERNETES, precision: 'minor' };
 
@@ -102,11 +108,20 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'etcd and the Kubernetes control plane',
     package: '.',
     executable: 'kubernetes',
-    hasPrebuilt: true,
+    prebuilt: {
+      // conda-forge's etcd 3.4.16 is too old: the API server's reads from its cache time out.
+      except: {
+        package: 'go.etcd.io/etcd/server/v3',
+        executable: 'etcd',
+        names: ['etcd'],
+        version: ETCD,
+        purpose: "the API servers' database",
+      },
+    },
     names: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'],
     linkerFlags: [`-X k8s.io/component-base/version.gitVersion=v${KUBERNETES}`],
     installed: {
-      etcd: { arguments: ['--version'], rule: { version: '3.6.5', precision: 'minor' } },
+      etcd: { arguments: ['--version'], rule: { version: ETCD, precision: 'minor' } },
       'kube-apiserver': { arguments: ['--version'], rule: sameKubernetesMinor },
       'kube-controller-manager': { arguments: ['--version'], rule: sameKubernetesMinor },
       'kube-scheduler': { arguments: ['--version'], rule: sameKubernetesMinor },
@@ -118,7 +133,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'the Kubernetes client',
     package: './kubectl',
     executable: 'kubectl',
-    hasPrebuilt: true,
+    prebuilt: {},
     names: ['kubectl'],
     linkerFlags: [`-X k8s.io/component-base/version.gitVersion=v${KUBERNETES}`],
     installed: { kubectl: { arguments: ['version', '--client'], rule: sameKubernetesMinor } },
@@ -171,7 +186,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'installs the chart',
     package: 'helm.sh/helm/v4/cmd/helm',
     executable: 'helm',
-    hasPrebuilt: true,
+    prebuilt: {},
     names: ['helm'],
     linkerFlags: ['-X helm.sh/helm/v4/internal/version.version=v4.2.4'],
     installed: {

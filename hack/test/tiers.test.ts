@@ -32,7 +32,7 @@ describe('test files', () => {
 it.each([
   [
     ['src/fencing/fence.ts', 'src/dr-test/checks.ts'],
-    ['dr-test', 'gitops', 'moves'],
+    ['dr-test', 'gitops', 'moves', 'platforms'],
   ],
   [['test/e2e/dns/switching.test.ts'], ['dns']],
   [['src/kube/informer.test.ts', 'README.md'], []],

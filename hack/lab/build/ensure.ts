@@ -65,9 +65,13 @@ async function provide(module: BinaryModule, position: string, options: Binaries
     if (options.verbose === true) options.progress(`${title}: using ${[...installed.values()].join(', ')}`);
     return installed;
   }
-  if (module.hasPrebuilt === true && options.environment['ANTIPODE_LAB_PREBUILT'] === '1') {
+  const { prebuilt, ...compiled } = module;
+  if (prebuilt !== undefined && options.environment['ANTIPODE_LAB_PREBUILT'] === '1') {
     const fetched = await fetchPrebuilt(module, options.environment);
-    if (typeof fetched !== 'string') return fetched;
+    if (typeof fetched !== 'string') {
+      const rest = prebuilt.except && (await provide({ ...compiled, ...prebuilt.except }, position, options));
+      return new Map([...fetched, ...(rest ?? [])]);
+    }
     options.progress(`${title}: ${fetched} Compiling it instead.`);
   }
   const started = options.monotonic();

@@ -11,7 +11,7 @@ unavailable() { echo "$1" >&2; exit 3; }
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/antipode/prebuilt
 folder=$cache/$1-$(sha256sum <"$list" | cut -c1-12)
 if [ ! -d "$folder" ]; then
-  for tool in curl unzip zstd bzip2; do command -v $tool >/dev/null || unavailable "Unpacking prebuilt programs needs $tool."; done
+  for tool in curl unzip zstd; do command -v $tool >/dev/null || unavailable "Unpacking prebuilt programs needs $tool."; done
   mkdir -p "$cache"
   draft=$(mktemp -d "$cache/draft.XXXXXX")
   trap 'rm -rf "$draft"' EXIT
@@ -21,10 +21,7 @@ if [ ! -d "$folder" ]; then
     curl --fail --silent --show-error --location --connect-timeout 20 --speed-time 60 --output "$archive" "$channel/linux-64/$file" ||
       unavailable "Cannot download $file from $channel."
     sha256sum --check --status <<<"$digest  $archive" || { echo "$file from $channel does not have the checksum in $list." >&2; exit 1; }
-    case $file in
-      *.conda) unzip -p "$archive" 'pkg-*.tar.zst' | zstd -dc | tar -xC "$draft/root" ;;
-      *) tar -xjf "$archive" -C "$draft/root" ;;
-    esac
+    unzip -p "$archive" 'pkg-*.tar.zst' | zstd -dc | tar -xC "$draft/root"
   done <"$list"
   # Another process may have finished first.
   mv -T "$draft/root" "$folder" 2>/dev/null || [ -d "$folder" ]

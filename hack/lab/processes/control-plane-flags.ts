@@ -52,8 +52,7 @@ export function etcdFlags(member: string, data: string, ports: { client: number;
     `--initial-cluster-token=${member}`,
     '--log-level=warn',
     // The same value as kubeadm. It lets API servers send bookmarks for idle kinds too.
-    // The prebuilt etcd knows only this older name of the flag.
-    '--experimental-watch-progress-notify-interval=5s',
+    '--watch-progress-notify-interval=5s',
     // Unsynced data is lost only if the machine crashes, not if the process is killed.
     '--unsafe-no-fsync',
   ];
