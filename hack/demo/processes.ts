@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { dump } from 'js-yaml';
 import { bundle } from '../bundle.ts';
+import { addOnPrograms } from '../harness/add-on.ts';
 import type { LabCsi } from '../harness/csi.ts';
 import { installAntipode, OPERATOR_NAMESPACE } from '../harness/install.ts';
 import { ensureBucket } from '../harness/mover.ts';
@@ -93,10 +94,12 @@ async function prepare(engine: EngineName, { stage, say, show }: Stages): Promis
   return { lab, csi };
 }
 
-const prepareBucket = (lab: Lab, { stage }: Stages): Promise<object> =>
-  stage('Starting an S3 server and creating the recovery key', async () => ({
-    replication: { store: (await ensureBucket(lab, 'recovery-points')).store },
-  }));
+const prepareBucket = (lab: Lab, { stage, say }: Stages): Promise<object> =>
+  stage('Starting an S3 server and creating the recovery key', async () => {
+    // Otherwise they would be built silently, and restic within the first capture's timeout.
+    await addOnPrograms(['versitygw', 'restic'], say);
+    return { replication: { store: (await ensureBucket(lab, 'recovery-points')).store } };
+  });
 
 /** Must run after the shop is deployed (velero.ts), and before the chart grants permissions in Velero's namespace. */
 const prepareVelero = (lab: Lab, { stage, say }: Stages): Promise<VeleroPlan> =>

@@ -225,6 +225,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     purpose: 'copies volume data for the mover',
     package: 'github.com/restic/restic/cmd/restic',
     executable: 'restic',
+    prebuilt: {},
     names: ['restic'],
     installed: { restic: { arguments: ['version'], rule: { version: '0.19.1', precision: 'exact' } } },
   },
