@@ -50,3 +50,8 @@ export function arrayAt(value: unknown, ...path: readonly string[]): readonly un
   const found = at(value, ...path);
   return Array.isArray(found) ? found : [];
 }
+
+/** Returns the named fields that are present. */
+export function pick(fields: Fields | undefined, names: readonly string[]): Fields {
+  return Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));
+}

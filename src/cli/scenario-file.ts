@@ -4,7 +4,7 @@
  */
 
 import { loadAll, YAMLException } from 'js-yaml';
-import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import {
@@ -82,10 +82,6 @@ export async function loadScenarioFile(
   return file.kind === 'scenario' && file.object.metadata.name !== name
     ? invalid(`${filename} has the DRScenario ${file.object.metadata.name}, not ${name}`)
     : file;
-}
-
-function pick(fields: Fields | undefined, names: readonly string[]): Fields {
-  return Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));
 }
 
 /** All documents of the text, those of a List included. */

@@ -10,7 +10,8 @@ import type { NamespaceMetadata } from '../domain/dr-test/test-metadata.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { KubeError } from '../kube/errors.ts';
-import { listOf, NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';
+import { NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';
+import { listEndpointSlices } from './endpoint-slices.ts';
 import { type DrTestOwner, drTestMetadata } from './ownership.ts';
 import { type Isolation, type ProbeSettings, verifyIsolation } from './verify-isolation.ts';
 
@@ -74,9 +75,7 @@ async function createNamespaces(
 
 /** Returns the endpoint addresses of the `kubernetes` Service. @throws KubeError */
 export async function apiServers(target: Cluster, signal: AbortSignal): Promise<readonly string[]> {
-  const labelSelector = 'kubernetes.io/service-name=kubernetes';
-  const kind = { group: 'discovery.k8s.io', kind: 'EndpointSlice' };
-  const slices = await listOf(target, kind, { namespace: 'default', labelSelector }, signal);
+  const slices = await listEndpointSlices(target, 'default', 'kubernetes', signal);
   const endpoints = slices.flatMap((slice) => arrayAt(slice, 'endpoints'));
   const addresses = endpoints.flatMap((endpoint) => arrayAt(endpoint, 'addresses'));
   return addresses.filter((address) => typeof address === 'string');

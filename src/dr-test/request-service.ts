@@ -9,7 +9,8 @@ import { millis, seconds } from '../domain/time.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { MAX_RESPONSE_BYTES } from '../kube/service-proxy.ts';
-import { getOne, listOf } from '../replication/volumes/kinds.ts';
+import { getOne } from '../replication/volumes/kinds.ts';
+import { listEndpointSlices } from './endpoint-slices.ts';
 import { listHelperPods } from './verify-isolation.ts';
 
 /** How long the API server is given if the helper can take over. A blocked request is dropped, not refused. */
@@ -76,9 +77,7 @@ async function readyEndpoint(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Endpoint | undefined> {
-  const kind = { group: 'discovery.k8s.io', kind: 'EndpointSlice' };
-  const labelSelector = `kubernetes.io/service-name=${service}`;
-  for (const slice of await listOf(target, kind, { namespace, labelSelector }, signal)) {
+  for (const slice of await listEndpointSlices(target, namespace, service, signal)) {
     const named = arrayAt(slice, 'ports').find((one) => (textAt(one, 'name') ?? '') === portName);
     const ready = arrayAt(slice, 'endpoints').find((one) => fieldsAt(one, 'conditions')?.['ready'] !== false);
     const [[host], port] = [arrayAt(ready, 'addresses'), numberAt(named, 'port')];

@@ -13,6 +13,7 @@ import {
 import { PROBE_LABEL, type Probe, probeJob, probeName } from '../domain/dr-test/isolation-probe.ts';
 import { dnsServersIn, EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
 import { dnsPolicy } from '../domain/dr-test/network-policies.ts';
+import { selectorText } from '../domain/graph/labels.ts';
 import { conditionOf } from '../domain/graph/readiness/verdict.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
@@ -101,8 +102,7 @@ export function listHelperPods(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const labelSelector = Object.entries(HELPER_LABELS).flat().join('=');
-  return listOf(target, POD, { namespace, labelSelector }, signal);
+  return listOf(target, POD, { namespace, labelSelector: selectorText(HELPER_LABELS) }, signal);
 }
 
 interface ProbeResult {

@@ -2,7 +2,7 @@
  * Adds a first init container to the Pods of a DR test, which waits until the Pod is isolated. Many network plugins
  * enforce a policy only shortly after a Pod has started, and keep the connections made until then. Pure.
  */
-import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { type PodTemplate, podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
@@ -49,7 +49,7 @@ function guardContainer({ image }: Guard, spec: Fields): Fields {
   const [first] = arrayAt(spec, 'containers');
   const identity = ['runAsUser', 'runAsGroup', 'runAsNonRoot', 'seccompProfile'];
   const [requests, limits] = ['requests', 'limits'].map((field) =>
-    picked(fieldsAt(first, 'resources', field), ['cpu', 'memory', 'ephemeral-storage']),
+    pick(fieldsAt(first, 'resources', field), ['cpu', 'memory', 'ephemeral-storage']),
   );
   const isTooSmall = (parseQuantity(limits?.['memory']) ?? Infinity) < (parseQuantity(MIN_MEMORY_LIMIT) ?? 0);
   return {
@@ -61,9 +61,6 @@ function guardContainer({ image }: Guard, spec: Fields): Fields {
     ],
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: { requests, limits: { ...limits, ...(isTooSmall && { memory: MIN_MEMORY_LIMIT }) } },
-    securityContext: { ...picked(fieldsAt(first, 'securityContext'), identity), ...RESTRICTED_CONTAINER },
+    securityContext: { ...pick(fieldsAt(first, 'securityContext'), identity), ...RESTRICTED_CONTAINER },
   };
 }
-
-const picked = (fields: Fields | undefined, names: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));

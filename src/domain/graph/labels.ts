@@ -32,6 +32,12 @@ export function matches(selector: LabelSelector, labels: Labels): boolean {
   });
 }
 
+/** Formats labels as the `labelSelector` of a list request. */
+export const selectorText = (labels: Labels): string =>
+  Object.entries(labels)
+    .map(([label, value]) => `${label}=${value}`)
+    .join(',');
+
 /** Returns the labels at a path, ignoring entries that are not strings. */
 export function labelsAt(value: unknown, ...path: readonly string[]): Labels {
   const entries = Object.entries(fieldsAt(value, ...path) ?? {});

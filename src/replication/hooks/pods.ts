@@ -3,6 +3,7 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { selectorText } from '../../domain/graph/labels.ts';
 import { controllerNamed, VMI } from '../../domain/kubevirt/kinds.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { PODS } from '../../kube/resource-types.ts';
@@ -45,9 +46,7 @@ export async function podsFor(
   signal: AbortSignal,
 ): Promise<{ readonly pods: readonly HookExecTarget[] } | NoPods> {
   const { namespace, podSelector, when } = hook;
-  const labelSelector = Object.entries(podSelector)
-    .map(([label, value]) => `${label}=${value}`)
-    .join(',');
+  const labelSelector = selectorText(podSelector);
   const { items } = await cluster.list(PODS, { namespace, labelSelector }, signal);
   const where = `namespace ${namespace} of ${cluster.name}`;
   // Without a Pod, an AfterCapture hook has nothing to undo.

@@ -3,39 +3,27 @@
  * the namespace selectors, addresses and ports of egress rules. A peer with a Pod selector allows nothing.
  */
 import { join } from 'node:path';
-import { z } from 'zod';
 import { arrayAt, fieldsAt, numberAt, textAt } from '../../../../src/api/fields.ts';
+import { labelsAt, matches, selectorAt } from '../../../../src/domain/graph/labels.ts';
 import { type ApiClient, listSchema } from '../api-client.ts';
 
 /** Setting this annotation on `kube-system` moves the cluster's DNS from Pods to that address. */
 const CLUSTER_DNS = 'lab.antipode.dev/cluster-dns';
 
-const selectorSchema = z.object({
-  matchLabels: z.record(z.string(), z.string()).default({}),
-  matchExpressions: z
-    .array(z.object({ key: z.string(), operator: z.enum(['In', 'NotIn']), values: z.array(z.string()) }))
-    .default([]),
-});
-
 /** A namespace, or an address outside the Pod network. */
 type Destination = { readonly namespace: unknown } | { readonly address: string };
 
-function matches(peer: unknown, destination: Destination): boolean {
+function selects(peer: unknown, destination: Destination): boolean {
   if ('address' in destination) return textAt(peer, 'ipBlock', 'cidr') === `${destination.address}/32`;
-  const selector = fieldsAt(peer, 'namespaceSelector');
+  const selector = selectorAt(peer, 'namespaceSelector');
   if (selector === undefined || fieldsAt(peer, 'podSelector') !== undefined) return false;
-  const { matchLabels, matchExpressions } = selectorSchema.parse(selector);
-  const label = (key: string) => textAt(destination.namespace, 'metadata', 'labels', key) ?? '';
-  return (
-    Object.entries(matchLabels).every(([key, value]) => label(key) === value) &&
-    matchExpressions.every(({ key, operator, values }) => values.includes(label(key)) === (operator === 'In'))
-  );
+  return matches(selector, labelsAt(destination.namespace, 'metadata', 'labels'));
 }
 
 function allows(rule: unknown, destination: Destination, port: number): boolean {
   const [peers, ports] = [arrayAt(rule, 'to'), arrayAt(rule, 'ports')];
   return (
-    (peers.length === 0 || peers.some((peer) => matches(peer, destination))) &&
+    (peers.length === 0 || peers.some((peer) => selects(peer, destination))) &&
     (ports.length === 0 || ports.some((one) => numberAt(one, 'port') === port))
   );
 }

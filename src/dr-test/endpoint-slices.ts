@@ -1,0 +1,15 @@
+/** Lists the EndpointSlices of a Service. */
+import type { KubeObject } from '../api/object.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { listOf } from '../replication/volumes/kinds.ts';
+
+/** @throws KubeError */
+export function listEndpointSlices(
+  target: Cluster,
+  namespace: string,
+  service: string,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const kind = { group: 'discovery.k8s.io', kind: 'EndpointSlice' };
+  return listOf(target, kind, { namespace, labelSelector: `kubernetes.io/service-name=${service}` }, signal);
+}
