@@ -184,7 +184,7 @@ async function publishedOf(
  */
 const isFinished = (backup: KubeObject): boolean => isEnd(stageOf(backup));
 
-/** The delay before a failed deletion is requested again. */
+/** The delay before a failed or interrupted deletion is requested again. */
 const DELETION_RETRY_DELAY = minutes(10);
 
 /** @returns false if the source has no such backup with our labels. @throws KubeError, VeleroProblem */
@@ -203,8 +203,9 @@ async function requestDeletion(
   if (before !== undefined) {
     const requestedAt = fromRfc3339(before.metadata.creationTimestamp ?? '');
     const isRecent = requestedAt !== undefined && elapsed(requestedAt, clock.now()) < DELETION_RETRY_DELAY;
-    if (isRecent || textAt(before, 'status', 'phase') !== 'Processed') return true;
-    // The request was processed, but the backup still exists.
+    const phase = textAt(before, 'status', 'phase');
+    if (isRecent || (phase !== 'Processed' && phase !== 'InProgress')) return true;
+    // The backup still exists. Velero never resumes a request that was in progress when its server stopped.
     const errors = arrayAt(before, 'status', 'errors');
     log.warn({ backup: name, cluster: source.name, errors }, 'Velero could not delete a backup; retrying');
     await source.remove(requests, { namespace, name }, signal);

@@ -89,27 +89,32 @@ test('a listed point whose backup was deleted through Velero is removed and not 
   expect(await has(manifestKey(old))).toBe(false);
 });
 
-test('a failed deletion is requested again after ten minutes, although the backup is still in phase Deleting', async () => {
-  const old = await captured();
-  await captured();
-  await world.engine().prune(shop, keepOne, signal);
-  const creationTimestamp = new Date(world.clock.now()).toISOString();
-  const errors = ['the bucket is read-only'];
-  const oldObjects = world.source.objects.filter(({ metadata }) => metadata.name === old);
-  for (const { kind } of oldObjects)
-    setStatus(kind, old, kind === 'Backup' ? { phase: 'Deleting' } : { phase: 'Processed', errors }, {
-      creationTimestamp,
-    });
+test.each([
+  ['a failed', { phase: 'Processed', errors: ['the bucket is read-only'] }],
+  ['an interrupted', { phase: 'InProgress' }],
+])(
+  '%s deletion is requested again after ten minutes, although the backup is still in phase Deleting',
+  async (_what, status) => {
+    const old = await captured();
+    await captured();
+    await world.engine().prune(shop, keepOne, signal);
+    const creationTimestamp = new Date(world.clock.now()).toISOString();
+    const oldObjects = world.source.objects.filter(({ metadata }) => metadata.name === old);
+    for (const { kind } of oldObjects)
+      setStatus(kind, old, kind === 'Backup' ? { phase: 'Deleting' } : status, {
+        creationTimestamp,
+      });
 
-  await world.engine().prune(shop, keepOne, signal);
-  expect(deletionRequests()).toEqual([old]);
-  expect(requestOf(old)?.['status']).toMatchObject({ errors });
-  await world.clock.advance(minutes(11));
-  await world.engine().prune(shop, keepOne, signal);
+    await world.engine().prune(shop, keepOne, signal);
+    expect(deletionRequests()).toEqual([old]);
+    expect(requestOf(old)?.['status']).toEqual(status);
+    await world.clock.advance(minutes(11));
+    await world.engine().prune(shop, keepOne, signal);
 
-  expect(deletionRequests()).toEqual([old]);
-  expect(requestOf(old)?.['status']).toBeUndefined();
-});
+    expect(deletionRequests()).toEqual([old]);
+    expect(requestOf(old)?.['status']).toBeUndefined();
+  },
+);
 
 const requestOf = (name: string) =>
   world.source.objects.find(({ kind, metadata }) => kind === 'DeleteBackupRequest' && metadata.name === name);

@@ -1,5 +1,5 @@
 /** Tests the Velero engine with two real Velero servers: creating, verifying, restoring and pruning recovery points. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -193,6 +193,17 @@ describe('a storage location that is ReadOnly in the recovery region', () => {
 });
 
 describe('capture failures', () => {
+  // These tests stop Velero or its bucket. A deletion that this interrupts is retried only after ten minutes.
+  beforeEach(async () => {
+    await waitFor({ what: 'the requested deletions to end', seconds: 120 }, async () =>
+      (await veleroNames(lab.source, 'deletebackuprequests')).some((name) =>
+        name.startsWith(`dr-${NAMESPACE}`),
+      )
+        ? undefined
+        : true,
+    );
+  });
+
   test('an object that is labelled for exclusion from Velero backups is reported as missing', async () => {
     const { engine, regions, velero } = world;
     const label = 'velero.io/exclude-from-backup';
