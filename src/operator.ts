@@ -15,6 +15,7 @@ import type { Connection } from './kube/kubeconfig.ts';
 import { type Leadership, runAsLeader } from './kube/leader-election.ts';
 import { LEASE_NAME, leaseLock } from './kube/lease-lock.ts';
 import type { Log } from './kube/log.ts';
+import { createReadCache } from './kube/read-cache.ts';
 import type { Reconcile } from './kube/reconciler.ts';
 import { startRegionClusters } from './kube/region-clusters.ts';
 import type { RenewableCluster } from './kube/renewable-cluster-types.ts';
@@ -101,7 +102,9 @@ interface Loop extends WorkerPool {
   readonly reconcile: Reconcile;
 }
 
-async function runControllers(options: Options, running: Running, onSynced: () => void): Promise<void> {
+async function runControllers(options: Options, uncached: Running, onSynced: () => void): Promise<void> {
+  const { live, cached } = createReadCache(uncached.objective, uncached.clock);
+  const running = { ...uncached, objective: live, cachedObjective: cached };
   const { clock, random, log, metrics, leadership } = running;
   const { signal } = leadership;
   // Every informer and reconcile listens to this signal, so a large number of listeners is not a leak.

@@ -4,6 +4,8 @@ import type { DRScenarioSpec } from './api/v1alpha1/dr-scenario.ts';
 import type { DeclareJob } from './controllers/background-jobs.ts';
 import { drExecutionReconciler } from './controllers/dr-execution/controller.ts';
 import { createHookRuns } from './controllers/dr-execution/hook-runs.ts';
+import { createReadinessWatches } from './controllers/dr-execution/readiness-watches.ts';
+import { createWorkloadThrottle } from './controllers/dr-execution/workload-throttle.ts';
 import { evidenceReconciler } from './controllers/dr-execution/write-signed-report.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
@@ -57,6 +59,8 @@ export interface ReconcilerDeps {
   readonly proxyFor?: ProxyFor | undefined;
   readonly metrics: Metrics;
   readonly objective: Cluster;
+  /** The same cluster, read through the watches. */
+  readonly cachedObjective: Cluster;
   /** Undefined when it could not be read. */
   readonly objectiveUid: string | undefined;
   readonly leadership: Leadership;
@@ -94,6 +98,7 @@ export function createReconcilers(
   );
   const common = {
     objective,
+    cachedObjective: deps.cachedObjective,
     accessPolicy: options.access,
     objectiveRegion: objectiveRegionReader(objective, clock),
     clusters,
@@ -122,7 +127,14 @@ export function createReconcilers(
   const store = (spec: DRScenarioSpec) => stores.at(stores.place(spec));
   const jobs = createScenarioJobs({ ...common, ...dns, store, scenarios: queues.scenarios }, deps.declareJob);
   const hooks = createHookRuns({ ...queues, clock });
-  const turns = createFailoverQueue({ ...queues, clock, watched, limits: options.failovers });
+  const workloadThrottle = createWorkloadThrottle(clock);
+  const turns = createFailoverQueue({
+    ...queues,
+    clock,
+    watched,
+    workloadThrottle,
+    limits: options.failovers,
+  });
   const { notify, namespace } = options;
   return {
     ...notificationReconcilers({ ...common, ...queues, watched, notify, namespace, proxyFor: deps.proxyFor }),
@@ -155,7 +167,9 @@ export function createReconcilers(
       hooks,
       store,
       turns,
-      watched,
+      readinessWatches: createReadinessWatches(clock, leadership.signal),
+      executions: queues.executions,
+      workloadThrottle,
       objectiveUid,
       probeImage: options.probeImage,
       probePullSecret:

@@ -19,6 +19,7 @@ function watching() {
       staleness: () => undefined,
       position: () => undefined,
       lastError: () => undefined,
+      isWatching: () => true,
     };
   };
   const woken = new Set<string>();

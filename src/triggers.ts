@@ -14,12 +14,14 @@ import { regionHealthKind } from './api/v1alpha1/region-health.ts';
 import { storedExecution, storedPoint, storedRegion } from './api/v1alpha1/stored.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
 import { resourceOf } from './controllers/resources.ts';
-import { AUTOMATIC_LABEL } from './domain/execution/admit.ts';
+import { RECORD_LABEL } from './dns/external-dns.ts';
+import { isAutomatic } from './domain/execution/admit.ts';
 import { isEndPhase } from './domain/execution/ended.ts';
 import { priorityOf } from './domain/failover-queue/snapshot.ts';
 import { notificationsOf } from './domain/notify/from-status.ts';
 import type { Cluster, Informer } from './kube/cluster.ts';
 import { type Key, keyText } from './kube/reconciler.ts';
+import { SERVICES } from './kube/resource-types.ts';
 import type { WorkQueue } from './kube/work-queue.ts';
 
 export interface Queues {
@@ -94,6 +96,8 @@ export function startTriggers(
     if (scenario !== undefined) scenarios.add(keyText({ ...key, name: scenario }));
   };
   watch(objective, recoveryPointKind, signal, [{ of: userChanges, act: pointChanged }]);
+  // Triggers nothing. It lets scenarios read their DNS records from the cache.
+  objective.informer(SERVICES, { labelSelector: RECORD_LABEL }, signal);
   const regionInformer = watch(objective, regionHealthKind, signal, [
     { of: generation, act: regionChanged },
     { of: verdict, act: everyScenario },
@@ -146,7 +150,7 @@ const phase = (object: KubeObject): string => storedExecution(object).status?.ph
 const generationAndEnd = (execution: KubeObject): string =>
   `${generation(execution)} ${isEndPhase(phase(execution))}`;
 const isJustCreatedByScenario = (execution: KubeObject | undefined): boolean =>
-  execution?.metadata.labels?.[AUTOMATIC_LABEL] === 'true' && phase(execution) === '';
+  execution !== undefined && isAutomatic(execution) && phase(execution) === '';
 
 /** Calls `act` when the object is created or deleted, or when the value of `of` changes. */
 interface Reaction {

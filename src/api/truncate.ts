@@ -23,7 +23,10 @@ export function truncateToSchema(schema: z.ZodType, status: object): unknown {
 }
 
 function fit(schema: unknown, value: unknown): unknown {
-  if (typeof value === 'string') return truncate(value, limitOf(schema));
+  if (typeof value === 'string')
+    return value.length <= (numberAt(schema, 'maxLength') ?? Infinity)
+      ? value
+      : truncate(value, limitOf(schema));
   if (Array.isArray(value)) {
     const items = fieldsAt(schema, 'items');
     return value.map((item: unknown) => fit(items, item));
@@ -31,9 +34,10 @@ function fit(schema: unknown, value: unknown): unknown {
   if (!isFields(value)) return value;
   const properties = fieldsAt(schema, 'properties');
   const others = fieldsAt(schema, 'additionalProperties');
-  return Object.fromEntries(
-    Object.entries(value).map(([key, field]) => [key, fit(properties?.[key] ?? others, field)]),
-  );
+  // Every status passes through here, and Object.fromEntries is several times slower.
+  const fitted = { ...value };
+  for (const key of Object.keys(value)) fitted[key] = fit(properties?.[key] ?? others, value[key]);
+  return fitted;
 }
 
 function limitOf(schema: unknown): number | undefined {

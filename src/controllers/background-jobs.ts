@@ -67,8 +67,8 @@ interface Job<Request, Result> {
   result: Result | undefined;
   /** The last completed run. Only recorded for jobs with a `cache`. */
   lastRun?: { readonly inputKey: string; readonly endedAt: Tick };
-  /** Aborts the current run. */
-  stop: AbortController;
+  /** Aborts the current run, if there is one. */
+  stop?: AbortController | undefined;
 }
 
 export function createBackgroundJobs<Request, Result>(
@@ -79,7 +79,7 @@ export function createBackgroundJobs<Request, Result>(
   return {
     start(key, request) {
       const name = keyText(key);
-      const job = jobs.get(name) ?? { request: undefined, result: undefined, stop: new AbortController() };
+      const job = jobs.get(name) ?? { request: undefined, result: undefined };
       jobs.set(name, job);
       job.request = request === undefined ? undefined : merged(request, job.request);
       if (request === undefined) abortRun(job);
@@ -105,7 +105,7 @@ async function runJob<Request, Result>(
   { work, cache, callers, isNews = () => true, next = () => done }: BackgroundJobsDeps<Request, Result>,
   signal: AbortSignal,
 ): Promise<Next> {
-  const { result, lastRun, stop: cancellation } = job;
+  const { result, lastRun } = job;
   const isFresh =
     cache !== undefined &&
     result !== undefined &&
@@ -113,15 +113,17 @@ async function runJob<Request, Result>(
     between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result);
   if (isFresh) return next(result);
   const stop = new AbortController();
-  const subscriptions = [linkAbort(signal, stop), linkAbort(cancellation.signal, stop)];
+  const unfollow = linkAbort(signal, stop);
+  job.stop = stop;
   try {
     job.result = await work(request, result, stop.signal);
   } catch (error) {
     signal.throwIfAborted();
-    if (!cancellation.signal.aborted) throw error;
+    if (!stop.signal.aborted) throw error;
     return done;
   } finally {
-    for (const unsubscribe of subscriptions) unsubscribe();
+    unfollow();
+    job.stop = undefined;
   }
   if (cache !== undefined) job.lastRun = { inputKey: cache.inputKey(request), endedAt: cache.clock.tick() };
   if (job.result !== result && isNews(result, job.result)) callers.add(keyText(key));
@@ -129,6 +131,5 @@ async function runJob<Request, Result>(
 }
 
 function abortRun(job: Job<unknown, unknown>): void {
-  job.stop.abort(new Error('the job was cancelled'));
-  job.stop = new AbortController();
+  job.stop?.abort(new Error('the job was cancelled'));
 }

@@ -4,7 +4,7 @@
  * restart it.
  */
 import { between, type Clock, formatDuration, millis, minutes, seconds, type Tick } from '../domain/time.ts';
-import { DeadlineExceededError, linkAbort, withDeadline } from '../kube/deadline.ts';
+import { DeadlineExceededError, linkAbort, waitAtMost, withDeadline } from '../kube/deadline.ts';
 
 /** Enough for a 200 MB archive at 1 Mbit/s. A read that takes longer is considered stuck. */
 export const MAX_READ_DURATION = minutes(30);
@@ -85,7 +85,8 @@ export async function readInBackground<T>(
   if (read.underWay?.id !== request.id) cancelRead(read);
   if (isErrorReported(read.underWay, deps.clock.tick())) read.underWay = undefined;
   const underWay = (read.underWay ??= startRead(request, deps));
-  if (underWay.outcome === undefined) await waitBriefly(underWay.ended, deps.clock, signal);
+  if (underWay.outcome === undefined)
+    await waitAtMost(deps.clock, WAIT_PER_RECONCILE, underWay.ended, signal);
   const { outcome, startedAt } = underWay;
   if (outcome?.kind === 'read') return outcome;
   if (outcome !== undefined) {
@@ -148,15 +149,4 @@ function startRead<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: R
       settle({ kind: 'failed', error: error instanceof Error ? error : new Error(String(error)) }),
   );
   return underWay;
-}
-
-async function waitBriefly(ended: Promise<void>, clock: Clock, signal: AbortSignal): Promise<void> {
-  const timer = new AbortController();
-  const unfollow = linkAbort(signal, timer);
-  try {
-    await Promise.race([ended, clock.sleep(WAIT_PER_RECONCILE, timer.signal)]);
-  } finally {
-    unfollow();
-    timer.abort(new Error('the wait has ended'));
-  }
 }

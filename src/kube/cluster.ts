@@ -212,6 +212,8 @@ export interface Informer {
   position(): string | undefined;
   /** The server's error for the last list or watch; undefined if it succeeded or the server is unreachable. */
   lastError(): KubeError | undefined;
+  /** Whether a watch is open now. Otherwise the cache misses changes until it reconnects. */
+  isWatching(): boolean;
 }
 
 /**

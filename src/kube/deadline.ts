@@ -112,3 +112,20 @@ export function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<
     promise.then(resolve, reject).finally(undo);
   });
 }
+
+/** Waits until `work` resolves or `limit` has passed. The work is not aborted. @throws its error, or the signal's reason */
+export async function waitAtMost(
+  clock: Clock,
+  limit: Millis,
+  work: Promise<unknown>,
+  signal: AbortSignal,
+): Promise<void> {
+  const timer = new AbortController();
+  const unfollow = linkAbort(signal, timer);
+  try {
+    await Promise.race([work, clock.sleep(limit, timer.signal)]);
+  } finally {
+    unfollow();
+    timer.abort(FINISHED);
+  }
+}

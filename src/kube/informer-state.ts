@@ -49,7 +49,7 @@ export interface InformerState {
   /** Where the next watch begins; undefined: list first. */
   resourceVersion: string | undefined;
   lastActivity: Tick | undefined;
-  /** When the watch of this round was opened. */
+  /** When the current watch was opened; undefined between watches. */
   openedAt: Tick | undefined;
   /** Why the last list or watch was refused. */
   lastError: KubeError | undefined;

@@ -63,6 +63,7 @@ export function startInformer(
         : elapsedBetween(running.lastActivity, deps.clock.tick()),
     position: () => running.resourceVersion,
     lastError: () => running.lastError,
+    isWatching: () => running.openedAt !== undefined && !stop.signal.aborted,
   };
 }
 
@@ -71,12 +72,12 @@ async function run(running: InformerState, synced: () => void): Promise<never> {
   const { clock, random, observer, log, timing, transport } = running.deps;
   const { kind } = running.type;
   for (let failures = 0; ; ) {
-    running.openedAt = undefined;
     const end = await listAndWatch(running, synced);
     if (end.relist) running.resourceVersion = undefined;
     observer.watchRestart({ cluster: transport.cluster, kind, reason: end.reason });
     // Time spent in a list or watch request that eventually fails does not count as healthy.
     const { openedAt } = running;
+    running.openedAt = undefined;
     const healthy = openedAt !== undefined && elapsedBetween(openedAt, clock.tick()) >= timing.healthyAfter;
     if (healthy) failures = 0;
     // A planned end needs no pause; a server that ends every watch at once does.

@@ -52,6 +52,7 @@ async function world(first: string | undefined) {
       staleness: () => millis(0),
       position: () => '1',
       lastError: () => undefined,
+      isWatching: () => true,
     };
   };
   const clients: Client[] = [];

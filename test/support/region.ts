@@ -79,6 +79,7 @@ export function testRegion(name: string, region: string, zones: readonly string[
     staleness: () => millis(0),
     position: () => '1',
     lastError: () => undefined,
+    isWatching: () => true,
   };
   const state: TestRegion = {
     controlPlane: 'up',

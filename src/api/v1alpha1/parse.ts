@@ -19,11 +19,35 @@ export type Parsed<Spec, Status> =
       readonly message: string;
     };
 
+interface Schemas<Spec, Status> {
+  readonly spec: z.ZodType<Spec>;
+  readonly status: z.ZodType<Status>;
+}
+
+/** Informers return the same object until it changes, and every reconcile reads many of them. */
+const results = new WeakMap<
+  KubeObject,
+  Schemas<unknown, unknown> & { readonly parsed: Parsed<unknown, unknown> }
+>();
+
 /** Reads spec and status of a custom resource through their schemas; defaults are filled in. */
 export function parseResource<Spec, Status>(
   object: KubeObject,
-  schemas: { readonly spec: z.ZodType<Spec>; readonly status: z.ZodType<Status> },
-): Parsed<Spec, Status> {
+  schemas: Schemas<Spec, Status>,
+): Parsed<Spec, Status>;
+// A result is reused only for the same schemas, so it has their types.
+export function parseResource(
+  object: KubeObject,
+  schemas: Schemas<unknown, unknown>,
+): Parsed<unknown, unknown> {
+  const known = results.get(object);
+  if (known?.spec === schemas.spec && known.status === schemas.status) return known.parsed;
+  const parsed = parse(object, schemas);
+  results.set(object, { ...schemas, parsed });
+  return parsed;
+}
+
+function parse<Spec, Status>(object: KubeObject, schemas: Schemas<Spec, Status>): Parsed<Spec, Status> {
   const generation = object.metadata.generation ?? 0;
   const written = schemas.status.safeParse(object['status'] ?? {});
   const status = written.success ? written.data : schemas.status.parse({});

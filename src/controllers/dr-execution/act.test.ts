@@ -1,12 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { clockOf, depsOf, engineOf, openPoint, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { transforms as transformsSchema } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { hooks as hooksSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
 import { type Observation, runningSteps } from '../../domain/execution/reducer.ts';
-import { tick } from '../../domain/time.ts';
+import { seconds, tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../../replication/apply-outcome.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
@@ -300,18 +302,25 @@ describe('restoring a unit', () => {
     expect(touched).toEqual([]);
   });
 
-  test('defers the remaining steps when the pass has used its time budget', async () => {
-    const units = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l'];
-    const slow = engineOf({
-      point: openPoint(units),
-      restore: () => [{ kind: 'applied', object: configMap }],
-    });
-    const result = await actOn(
-      units.map((unit) => restore(unit)),
-      { engine: () => slow, clock: clockOf(500) },
-    );
-    expect(Object.keys(result).length).toBeGreaterThan(0);
-    expect(Object.keys(result).length).toBeLessThan(units.length);
+  test('limits the concurrent steps across passes, and leaves the others due', async () => {
+    const units = Array.from({ length: MAX_CONCURRENT_UNITS + 2 }, (_, index) => `unit-${index}`);
+    const [clock, cache, steps] = [manualClock(), emptyCache(), units.map((unit) => restore(unit))];
+    const slow: Engine = {
+      ...engineOf({ point: openPoint(units) }),
+      restore: () => clock.sleep(seconds(10), never).then(() => [{ kind: 'applied', object: configMap }]),
+    };
+    const pass = async () => {
+      const due = dueSteps(steps, cache, clock.tick());
+      const result = act(due, worldOf(steps), cache, depsOf({ engine: () => slow, clock }), never);
+      await clock.advance(seconds(4));
+      return (await result).size;
+    };
+
+    expect([await pass(), await pass(), cache.runs.active()]).toEqual([0, 0, MAX_CONCURRENT_UNITS]);
+    expect(dueSteps(steps, cache, clock.tick())).toEqual(steps.slice(-2));
+    await clock.advance(seconds(4));
+    expect(await pass()).toBe(MAX_CONCURRENT_UNITS);
+    expect(cache.runs.active()).toBe(2);
   });
 });
 

@@ -1,46 +1,56 @@
 /**
- * Runs the steps of one reconcile pass concurrently and collects their observations. An error or timeout becomes
- * the observation of that step and never hides the results of the others. No further step is started once the
- * pass has used its time budget. The remaining steps run first in the next pass.
+ * Runs the due steps of one reconcile pass concurrently and collects their observations. An error or timeout becomes
+ * the observation of that step. The pass waits only briefly: a step that takes longer keeps running, and triggers the
+ * pass that collects its observation.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
-import { backoffBefore, type Observation } from '../../domain/execution/reducer.ts';
+import { batchTime, SINGLE_STEP_WAIT, WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
+import { backoffBefore, type Observation, runningSteps } from '../../domain/execution/reducer.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
-import { between, formatDuration, seconds, type Tick } from '../../domain/time.ts';
+import { formatDuration, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
+import { DeadlineExceededError, waitAtMost, withinDeadline } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { describeError } from '../../kube/log.ts';
+import { keyText } from '../../kube/reconciler.ts';
 import { ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { StoreError } from '../../store/store.ts';
 import { ReadTimeoutError } from '../background-read.ts';
-import { ageOf, type Cache, type ExecutionDeps, recordAttempt } from './deps.ts';
+import { ageOf, type Cache, type ExecutionDeps, endWatches, recordAttempt } from './deps.ts';
 import type { ActWorld } from './gather.ts';
 import { createPassReader, type PassReader } from './pass-reader.ts';
 import type { StepContext } from './steps/step.ts';
 import { STEPS } from './steps/steps.ts';
 
-/** No further step is started after this much of the pass has elapsed. */
-const PASS_BUDGET = seconds(3);
-/**
- * The deadline for one step in one pass. Together with PASS_BUDGET and the reads and writes of the pass, it must
- * stay below RUN_DEADLINE, because an aborted pass loses all of its observations.
- */
+/** The deadline for one run of a step. It must stay below RUN_DEADLINE, because some passes wait for a run to end. */
 const EFFECT_DEADLINE = seconds(75);
 
 /** Returns the steps whose backoff has elapsed, least recently tried first. Ties keep the order of `status.steps`. */
 export function dueSteps(steps: readonly StepStatus[], cache: Cache, tick: Tick): readonly StepStatus[] {
   const triedAt = ({ id }: StepStatus): number => cache.lastTried.get(id) ?? Number.NEGATIVE_INFINITY;
   return steps
-    .filter((step) => tick - triedAt(step) >= backoffBefore(step))
+    .filter((step) => !cache.runs.has(step.id) && tick - triedAt(step) >= pauseBefore(step, cache))
     .toSorted((a, b) => (triedAt(a) === triedAt(b) ? 0 : triedAt(a) - triedAt(b)));
 }
 
-/** @throws only what `assertLeading` throws, or the signal's reason when it is aborted */
+function pauseBefore(step: StepStatus, cache: Cache): Millis {
+  if (cache.watches.get(step.id)?.some(({ hasSettled }) => hasSettled()) === true) return millis(0);
+  return isWatched(step, cache) ? WATCHED_POLL_INTERVAL : backoffBefore(step);
+}
+
+/** Whether watches will report when the objects of the step are ready. */
+export const isWatched = ({ id }: StepStatus, { watches }: Cache): boolean =>
+  watches.get(id)?.every(({ isLive }) => isLive()) === true;
+
+/**
+ * Starts as many of `steps` as time and the concurrency limit allow. The others run first in the next pass.
+ * @returns the observations of all runs that have ended, including those that earlier passes started
+ * @throws only what `assertLeading` throws, or the signal's reason when it is aborted
+ */
 export async function act(
   steps: readonly StepStatus[],
   world: ActWorld,
@@ -48,32 +58,59 @@ export async function act(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Observation>> {
-  const observations = new Map<string, Observation>();
-  const startedAt = deps.clock.tick();
+  const { runs } = cache;
   const queue = [...steps];
+  const readerFor = passReaders(pendingObjectKeys(steps, cache));
+  const batch = batchTime(world.steps.length);
+  let isPassOver = false;
+  const work = async (): Promise<void> => {
+    for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
+      signal.throwIfAborted();
+      deps.assertLeading();
+      const context = { step, world, readerFor, cache, deps };
+      await runs.start(step.id, (runSignal) => run(context, runSignal), deps.lifetime);
+      if (!isPassOver) continue;
+      deps.executions?.addAfter(keyText(world.execution), runs.active() === 0 ? millis(0) : batch);
+      return;
+    }
+  };
+  try {
+    const workers = Array.from(
+      { length: Math.min(steps.length, MAX_CONCURRENT_UNITS - runs.active()) },
+      work,
+    );
+    const isAlone = runningSteps(world.steps).length === 1;
+    await waitAtMost(deps.clock, isAlone ? SINGLE_STEP_WAIT : batch, Promise.all(workers), signal);
+  } finally {
+    isPassOver = true;
+  }
+  const replanning = world.steps.filter(({ kind }) => STEPS[kind].replacesJournal === true);
+  await runs.settle(
+    replanning.map(({ id }) => id),
+    signal,
+  );
+  return runs.collect();
+}
+
+function passReaders(wanted: readonly string[]): StepContext['readerFor'] {
   const readers = new Map<Cluster, PassReader>();
-  const readerFor = (target: Cluster): PassReader => {
-    const reader = readers.get(target) ?? createPassReader(target, pendingObjectKeys(steps, cache));
+  return (target) => {
+    const reader = readers.get(target) ?? createPassReader(target, wanted);
     readers.set(target, reader);
     return reader;
   };
-  const work = async (): Promise<void> => {
-    for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
-      if (between(startedAt, deps.clock.tick()) > PASS_BUDGET) return;
-      signal.throwIfAborted();
-      deps.assertLeading();
-      recordAttempt(cache, step.id, deps.clock.tick());
-      const age = ageOf(cache, step.id, deps.clock.tick());
-      const observation = await observe({ step, world, readerFor, cache, deps, age }, signal);
-      cache.lastTried.set(step.id, deps.clock.tick());
-      if (extendsTimeout(step, observation)) cache.triedSince.set(step.id, deps.clock.tick());
-      observations.set(step.id, observation);
-    }
-  };
-  // Wait for every worker even if one throws, so that no step outlives the pass that started it.
-  const ended = await Promise.allSettled(Array.from({ length: MAX_CONCURRENT_UNITS }, work));
-  for (const end of ended) if (end.status === 'rejected') throw end.reason;
-  return observations;
+}
+
+/** @throws only the signal's reason */
+async function run(context: Omit<StepContext, 'age'>, signal: AbortSignal): Promise<Observation> {
+  const { step, cache, deps } = context;
+  recordAttempt(cache, step.id, deps.clock.tick());
+  // A run that fails must not leave the step due at once.
+  endWatches(cache, step.id);
+  const observation = await observe({ ...context, age: ageOf(cache, step.id, deps.clock.tick()) }, signal);
+  cache.lastTried.set(step.id, deps.clock.tick());
+  if (extendsTimeout(step, observation)) cache.triedSince.set(step.id, deps.clock.tick());
+  return observation;
 }
 
 /** A restore that fails again and again also makes progress each time, and must still time out. */

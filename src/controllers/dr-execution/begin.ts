@@ -7,7 +7,7 @@
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
 
-import { isTransientRefusal, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import { isAutomatic, isTransientRefusal, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
 import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { reduce } from '../../domain/execution/reducer.ts';
@@ -15,7 +15,7 @@ import { firstFew } from '../../domain/first-few.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import type { Millis } from '../../domain/time.ts';
 import { elapsed, fromRfc3339, millis, parseDuration, seconds } from '../../domain/time.ts';
-import { after, done, type Key, type Next } from '../../kube/reconciler.ts';
+import { after, done, type Next } from '../../kube/reconciler.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { storeSpecKey } from '../../store/stores.ts';
 import { readInBackground } from '../background-read.ts';
@@ -40,16 +40,21 @@ const DAMAGED_RETRY_INTERVAL = seconds(30);
 
 type Decision = Planned | Waiting | Refusal;
 
+/** @param known the execution as it was before the admission lock was acquired */
 export async function beginExecution(
-  key: Key,
+  known: Execution,
   cache: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Next> {
-  const found = await gather(key, deps.objective, signal);
+  // An automatic failover is admitted on facts that this process has written. A user, in contrast, may have changed
+  // the scenario a moment before creating the execution.
+  const objective = isAutomatic(known.object) ? (deps.cachedObjective ?? deps.objective) : deps.objective;
+  const key = { namespace: known.namespace, name: known.name };
+  const found = await gather(key, objective, signal);
   if (found.kind !== 'new') return REQUEUE_NOW;
   const { execution } = found;
-  const world = await gatherAdmission(execution, deps, signal);
+  const world = await gatherAdmission(execution, { ...deps, objective }, signal);
   const decision = waitIfTransient(
     world,
     elapsed(

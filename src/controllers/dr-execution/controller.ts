@@ -7,30 +7,33 @@
  *        ▲                                                                  │
  *        └──────────── at once when steps start, else after a moment ◄──────┘
  *
+ * A slow step keeps running across passes, and is marked Running until its run has ended.
  * If the process is killed at any point, its successor finds every step that may have had an effect marked
  * Running, and runs it again.
  */
 
-import { drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { refuse } from '../../domain/execution/admit.ts';
-import { reduce, runningSteps } from '../../domain/execution/reducer.ts';
-import { STEP_KINDS } from '../../domain/execution/step-kinds.ts';
-import { millis, seconds } from '../../domain/time.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { drExecutionStatus, type StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { isAutomatic, refuse } from '../../domain/execution/admit.ts';
+import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-progress.ts';
+import { WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
+import { runningSteps } from '../../domain/execution/reducer.ts';
+import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { cancelRead } from '../background-read.ts';
-import { act, dueSteps } from './act.ts';
+import { isWatched } from './act.ts';
 import { beginExecution, refuseExecution } from './begin.ts';
-import { abandonedStatus, isOver, limitsOf, nextStatus, waitingStatus } from './decide.ts';
-import { ageOf, type Cache, type ExecutionDeps, emptyCache, resetAttempts } from './deps.ts';
+import { abandonedStatus, isOver, nextStatus, waitingStatus } from './decide.ts';
+import { type Cache, type ExecutionDeps, emptyCache, endWatches, resetAttempts } from './deps.ts';
 import { createDrTestSlots } from './dr-test-slots.ts';
 import { drTestWarnings } from './dr-test-warnings.ts';
 import { exclusively } from './exclusively.ts';
 import { handOverFields } from './field-ownership.ts';
 import { type Execution, gather, type RunningWorld, regionFacts, type World } from './gather.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
-import { failIfTargetLost } from './move/target-lost.ts';
-import { isPaused, requestOf } from './running-status.ts';
-import { readOnChange } from './scenario-of.ts';
+import { runSteps } from './run-steps.ts';
+import { isPaused } from './running-status.ts';
+import { type ScenarioReader, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
 
 const REQUEUE_NOW = after(millis(0));
@@ -44,33 +47,27 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
     caches.set(keyText(key), cache);
     return cache;
   };
-  const forget = (key: Key): void => {
+  const forget = async (key: Key): Promise<void> => {
     const cache = caches.get(keyText(key));
-    if (cache !== undefined)
-      for (const read of [
-        cache.read,
-        cache.storedPoints,
-        cache.earlierRun,
-        cache.backup,
-        cache.finalCapture,
-        cache.departure,
-      ])
-        cancelRead(read);
+    if (cache !== undefined) await stopBackgroundWork(cache);
     caches.delete(keyText(key));
     deps.hooks.forget(key);
+    deps.workloadThrottle?.leave(keyText(key));
     testSlots.end(keyText(key));
   };
   const withAdmissionLock = exclusively();
   const testSlots = createDrTestSlots();
   return async (key, signal) => {
-    const readScenario = readOnChange(cacheOf(key), deps.watched?.scenarios() ?? []);
-    const world = await gather(key, deps.objective, signal, readScenario);
+    const readScenario: ScenarioReader = async (...request) =>
+      (cacheOf(key).scenario = await scenarioOf(...request));
+    // A journal that is stale because a user has just changed the spec cannot be published, so no step starts from it.
+    const world = await gather(key, deps.cachedObjective ?? deps.objective, signal, readScenario);
     switch (world.kind) {
       case 'gone':
-        forget(key);
+        await forget(key);
         return done;
       case 'ended':
-        forget(key);
+        await forget(key);
         if (world.owesEvidence) deps.evidence.add(keyText(key));
         return world.held === undefined || (await removeMoveFinalizer(world.held, deps.objective, signal))
           ? done
@@ -78,6 +75,9 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
       case 'invalid':
         return refuseInvalid(world, deps, signal);
       case 'new': {
+        // An execution with the same name may have been deleted since the last pass.
+        await cacheOf(key).runs.abort();
+        cacheOf(key).deferred = undefined;
         const { namespace, spec } = world.execution;
         const waiting = testSlots.take(world.execution);
         if (waiting !== undefined) {
@@ -91,15 +91,24 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
         }
         // Serialise admission per scenario, or two new executions would each see that no other is running.
         return withAdmissionLock(`${namespace}/${spec.scenario}`, () =>
-          beginExecution(key, cacheOf(key), deps, signal),
+          beginExecution(world.execution, cacheOf(key), deps, signal),
         );
       }
       case 'running':
         testSlots.take(world.execution);
         break;
     }
-    return advance(world, cacheOf(key), deps, signal);
+    const cache = cacheOf(key);
+    return advance({ ...world, steps: cache.deferred?.steps ?? world.steps }, cache, deps, signal);
   };
+}
+
+async function stopBackgroundWork(cache: Cache): Promise<void> {
+  await cache.runs.abort();
+  const { read, storedPoints, earlierRun, backup, finalCapture, departure } = cache;
+  for (const reading of [read, storedPoints, earlierRun, backup, finalCapture, departure])
+    cancelRead(reading);
+  for (const id of cache.watches.keys()) endWatches(cache, id);
 }
 
 /** Refuses an invalid object. The API server rejects new ones, so it was stored under an older schema. */
@@ -124,6 +133,7 @@ async function advance(
 ): Promise<Next> {
   const { execution, plan, scenario } = world;
   if (scenario.kind === 'abandoned') {
+    await cache.runs.abort();
     await publish(execution, abandonedStatus(world, scenario, deps.clock.now()), deps, signal);
     return done;
   }
@@ -135,25 +145,19 @@ async function advance(
     deps.log.warn(fields, 'waiting for the scenario to report status.acceptedSpec');
     return REQUEUE_LATER;
   }
-  const due = dueSteps(runningSteps(world.steps), cache, deps.clock.tick());
+  if (isAutomatic(execution.object))
+    deps.workloadThrottle?.join(keyText(execution), {
+      region: plan.recoveryRegion,
+      priority: scenario.spec.priority ?? 0,
+    });
   const acting = { ...world, acceptedSpec: scenario.spec };
-  const observations =
-    (await failIfTargetLost(due, world, deps, signal)) ?? (await act(due, acting, cache, deps, signal));
-  const now = deps.clock.now();
-  const ages = new Map(world.steps.map(({ id }) => [id, ageOf(cache, id, deps.clock.tick())]));
   const { control = {} } = execution.spec;
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);
-  const request = { ...requestOf(plan, control), isRetry };
-  const copied = observations.get(STEP_KINDS.Capture.id);
-  const replanned = copied?.kind === 'done' ? copied.replanned : undefined;
-  const steps = reduce(replanned?.steps ?? world.steps, {
-    observations,
-    ages,
-    limits: limitsOf(plan),
-    request,
-    now,
-  });
+  const { steps, replanned } = await runSteps(acting, isRetry, cache, deps, signal);
+  const now = deps.clock.now();
+  if (defer(acting, steps, cache, deps.clock.tick()))
+    return nextPass(world.steps, steps, cache, deps.clock.tick());
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
   const isAtEnd = isOver(steps) && !isPaused(control);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
@@ -176,7 +180,42 @@ async function advance(
   };
   await publish(execution, status, deps, signal);
   if (isAtEnd) return done;
-  const running = new Set(world.steps.filter(({ phase }) => phase === 'Running').map(({ id }) => id));
-  const started = steps.some(({ id, phase }) => phase === 'Running' && !running.has(id));
-  return started ? REQUEUE_NOW : REQUEUE_SOON;
+  return nextPass(world.steps, steps, cache, deps.clock.tick());
+}
+
+/** Keeps the journal in memory if its changes can wait for a later write. @returns false if it must be published */
+function defer(
+  { execution, plan, steps: before }: RunningWorld,
+  steps: readonly StepStatus[],
+  cache: Cache,
+  now: Tick,
+): boolean {
+  const since = cache.deferred?.since ?? now;
+  const objectsOf = (unit: string) => cache.point?.manifest.units.find(({ id }) => id === unit)?.objects;
+  const canWait =
+    between(since, now) < MAX_DEFERRAL &&
+    execution.status.observedGeneration === execution.generation &&
+    // Hooks would run again.
+    plan.hooks === undefined &&
+    !isDeepStrictEqual(steps, execution.status.steps) &&
+    isDeferrable(before, steps, objectsOf);
+  cache.deferred = canWait ? { steps, since } : undefined;
+  return canWait;
+}
+
+function nextPass(
+  before: readonly StepStatus[],
+  steps: readonly StepStatus[],
+  cache: Cache,
+  now: Tick,
+): Next {
+  const wasRunning = new Set(runningSteps(before).map(({ id }) => id));
+  const running = runningSteps(steps);
+  if (running.some(({ id }) => !wasRunning.has(id))) return REQUEUE_NOW;
+  const isAllWatched = running.length > 0 && running.every((step) => isWatched(step, cache));
+  const untilPublished =
+    cache.deferred === undefined ? Infinity : MAX_DEFERRAL - between(cache.deferred.since, now);
+  return isAllWatched
+    ? after(millis(Math.min(WATCHED_POLL_INTERVAL, Math.ceil(untilPublished))))
+    : REQUEUE_SOON;
 }

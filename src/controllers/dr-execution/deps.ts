@@ -26,9 +26,11 @@ import type { ReplicatorServices } from '../../replicators/replicator.ts';
 import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
-import { type Watched } from '../notifications/audience.ts';
 import type { HookRuns } from './hook-runs.ts';
+import type { ReadinessWatches, Subscription } from './readiness-watches.ts';
 import { type FoundScenario } from './scenario-of.ts';
+import { createStepRuns, type StepRuns } from './step-runs.ts';
+import type { WorkloadThrottle } from './workload-throttle.ts';
 
 export interface ExecutionObserver {
   /** `scenario` is `namespace/name`. */
@@ -56,8 +58,14 @@ export interface ExecutionDeps {
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
   /** Limits concurrent automatic failovers. Default: no limit. */
   readonly turns?: Omit<FailoverQueue, 'reconcile'>;
-  /** Default: the scenario is read in every pass. */
-  readonly watched?: Pick<Watched, 'scenarios'>;
+  /** The objective cluster, read through its watches. It always shows this process's writes. Default: `objective`. */
+  readonly cachedObjective?: Cluster;
+  /** Default: restored objects are polled. */
+  readonly readinessWatches?: ReadinessWatches;
+  /** Default: workloads are applied regardless of priority. */
+  readonly workloadThrottle?: WorkloadThrottle;
+  /** This controller's queue, for steps that end or can continue between two passes. Default: the next poll finds them. */
+  readonly executions?: Pick<WorkQueue, 'addAfter'>;
   /** The UID of the objective cluster, or undefined if it could not be read. */
   readonly objectiveUid: string | undefined;
   /** The image for the isolation probe of a DR test. It must contain Node.js. */
@@ -120,6 +128,11 @@ export interface Cache {
   readonly servedBefore: Map<string, readonly string[]>;
   /** By unit: the keys of the objects that were not ready, or had a remark, at the last check. Absent until then. */
   readonly unready: Map<string, readonly string[]>;
+  /** By step ID: the subscriptions to the objects that the step waits for. Absent if the step is polled. */
+  readonly watches: Map<string, readonly Subscription[]>;
+  readonly runs: StepRuns;
+  /** The journal with the progress that has not been published yet, and since when it differs. */
+  deferred: { readonly steps: readonly StepStatus[]; readonly since: Tick } | undefined;
 }
 
 export type FinalCapture =
@@ -148,7 +161,15 @@ export const emptyCache = (): Cache => ({
   lastTried: new Map(),
   servedBefore: new Map(),
   unready: new Map(),
+  watches: new Map(),
+  runs: createStepRuns(),
+  deferred: undefined,
 });
+
+export function endWatches({ watches }: Cache, stepId: string): void {
+  for (const { end } of watches.get(stepId) ?? []) end();
+  watches.delete(stepId);
+}
 
 export function recordAttempt({ triedSince }: Cache, stepId: string, tick: Tick): void {
   if (!triedSince.has(stepId)) triedSince.set(stepId, tick);

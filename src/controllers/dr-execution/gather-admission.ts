@@ -5,7 +5,7 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
 import type { PublishedTargets } from '../../domain/dns/desired.ts';
-import { type AdmissionFacts, AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../domain/execution/admit.ts';
+import { type AdmissionFacts, isAutomatic, RESUMES_ANNOTATION } from '../../domain/execution/admit.ts';
 import { lastEndedMove } from '../../domain/execution/failover-cooldown.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
 import { MOVES } from '../../domain/execution/move-kinds.ts';
@@ -100,7 +100,7 @@ export async function gatherAdmission(
     whereabouts,
     facts: {
       spec: execution.spec,
-      automatic: execution.object.metadata.labels?.[AUTOMATIC_LABEL] === 'true',
+      automatic: isAutomatic(execution.object),
       resumes: execution.object.metadata.annotations?.[RESUMES_ANNOTATION],
       scenario:
         scenario === undefined

@@ -40,21 +40,3 @@ export const scenarioOf: ScenarioReader = async ({ namespace, spec }, objective,
     status: parsed.status,
   };
 };
-
-/**
- * Returns a reader for one execution that fetches the scenario again only when the watch shows a different version.
- * The watched object itself is never returned, because it may be older than the one the execution was planned with.
- */
-export function readOnChange(
-  memory: { scenario: FoundScenario | undefined },
-  watched: readonly KubeObject[],
-): ScenarioReader {
-  return async (execution, objective, signal) => {
-    const { uid, resourceVersion } = memory.scenario?.object.metadata ?? {};
-    const isCurrent = watched.some(
-      ({ metadata }) => metadata.uid === uid && metadata.resourceVersion === resourceVersion,
-    );
-    if (!isCurrent) memory.scenario = await scenarioOf(execution, objective, signal);
-    return memory.scenario;
-  };
-}

@@ -25,6 +25,8 @@ import type { RegionView, ScenarioInputs } from './inputs.ts';
 
 export interface GatherDeps {
   readonly objective: Cluster;
+  /** The same cluster, read through its watches. It always shows this process's writes. Default: `objective`. */
+  readonly cachedObjective?: Cluster;
   /** The region that the operator runs in, from its node labels. Undefined if the nodes have none. */
   readonly objectiveRegion: (signal: AbortSignal) => Promise<string | undefined>;
   readonly accessPolicy: AccessPolicy;
@@ -35,9 +37,11 @@ export interface GatherDeps {
 /** @throws KubeError when the objective cluster cannot be read */
 export async function gather(
   key: Key,
-  { objective, objectiveRegion, accessPolicy, storePlace }: GatherDeps,
+  deps: GatherDeps,
   signal: AbortSignal,
 ): Promise<ScenarioInputs | { readonly kind: 'gone' }> {
+  const { objectiveRegion, accessPolicy, storePlace } = deps;
+  const objective = deps.cachedObjective ?? deps.objective;
   const object = await objective.get(resourceOf(drScenarioKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };

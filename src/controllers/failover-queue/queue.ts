@@ -15,6 +15,7 @@ import { type Clock, type Millis, millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
 import type { Waiting } from '../dr-execution/decide.ts';
+import type { WorkloadThrottle } from '../dr-execution/workload-throttle.ts';
 import type { Watched } from '../notifications/audience.ts';
 import { emptyQueueState, type FailoverQueueState, queueFactsOf, updateQueueState } from './state.ts';
 
@@ -22,6 +23,8 @@ export interface FailoverQueueDeps {
   readonly limits: FailoverLimits;
   readonly watched: Watched;
   readonly clock: Pick<Clock, 'now' | 'tick'>;
+  /** Default: no failover is held back. */
+  readonly workloadThrottle?: Pick<WorkloadThrottle, 'heldBack'>;
   /** Receives each execution that is offered a slot. */
   readonly executions: Pick<WorkQueue, 'add'>;
   /** The queue of `reconcile`. */
@@ -118,15 +121,22 @@ interface Requester extends Candidate {
 
 function evaluateQueue(
   state: FailoverQueueState,
-  { watched, limits, clock }: FailoverQueueDeps,
+  { watched, limits, clock, workloadThrottle }: FailoverQueueDeps,
   requester?: Requester,
 ): QueueOrder {
   const verdicts = new Map([...verdictsOf(watched.regions()), ...(requester?.verdicts ?? [])]);
   const snapshot = queueSnapshotOf(watched.scenarios(), watched.executions(), verdicts);
   const [now, tick] = [clock.now(), clock.tick()];
-  updateQueueState(state, snapshot, now, tick);
+  const heldBack = workloadThrottle?.heldBack() ?? new Map<string, number>();
+  updateQueueState(state, snapshot, now, tick, heldBack);
   const { begun, candidates } = queueFactsOf(state, snapshot, tick);
   const others = candidates.filter(({ key }) => key !== requester?.key);
   const own = requester === undefined ? [] : [{ ...requester, calledFor: millis(0) }];
-  return orderQueue({ limits, begun, candidates: [...others, ...own], now });
+  return orderQueue({
+    limits,
+    begun,
+    candidates: [...others, ...own],
+    heldBackPriority: Math.max(...heldBack.values()),
+    now,
+  });
 }

@@ -22,16 +22,20 @@ export const emptyQueueState = (): FailoverQueueState => ({
   preparing: new Set(),
 });
 
-/** Records changes from the snapshot and drops entries that no longer matter. */
+/**
+ * Records changes from the snapshot and drops entries that no longer matter.
+ * @param heldBack the failovers that wait for their turn, and are therefore not stalled
+ */
 export function updateQueueState(
   { started, called, preparing }: FailoverQueueState,
   snapshot: QueueSnapshot,
   now: Instant,
   tick: Tick,
+  heldBack: Pick<ReadonlySet<string>, 'has'>,
 ): void {
   for (const [key, start] of snapshot.started) {
     const known = started.get(key);
-    const isUnchanged = known !== undefined && known.progress === start.progress;
+    const isUnchanged = known !== undefined && known.progress === start.progress && !heldBack.has(key);
     started.set(key, { ...start, changed: isUnchanged ? known.changed : tick });
   }
   for (const [key, { startedAt }] of started) {

@@ -4,6 +4,7 @@
  * reads the refusal. An automatic execution waits for as long as the failure that triggered it lasts.
  */
 
+import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
@@ -30,6 +31,8 @@ import { pointToResumeWith, type Unfinished } from './resume.ts';
 
 /** Marks executions that Antipode started automatically. Stricter rules apply to them. */
 export const AUTOMATIC_LABEL = 'antipode.dev/automatic';
+export const isAutomatic = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
+  metadata.labels?.[AUTOMATIC_LABEL] === 'true';
 
 /** On an automatic failover: the name of the failed one that it continues. */
 export const RESUMES_ANNOTATION = 'antipode.dev/resumes';

@@ -35,8 +35,11 @@ export function withinSize(status: DRExecutionStatus): DRExecutionStatus {
   return shorter.find(isWritable) ?? shorter.at(-1) ?? status;
 }
 
-const isWritable = (status: DRExecutionStatus): boolean =>
-  bytesOf(status) + managedFieldsBytes(status.steps ?? []) <= MAX_STATUS_BYTES;
+function isWritable(status: DRExecutionStatus): boolean {
+  const bytes = bytesOf(status);
+  // The managed fields are never three times as large as the steps, so most journals need no estimate.
+  return bytes < MAX_STATUS_BYTES / 4 || bytes + managedFieldsBytes(status.steps ?? []) <= MAX_STATUS_BYTES;
+}
 
 function truncateStep({ notes, ...step }: StepStatus, limit: number): StepStatus {
   const withMessage = step.message === undefined ? {} : { message: truncate(step.message, limit) };

@@ -38,6 +38,11 @@ export interface QueueFacts {
   readonly begun: readonly StartedFailover[];
   /** Each has the time since it was offered a slot, or 0 if it has not been. */
   readonly candidates: readonly (Candidate & { readonly calledFor: Millis })[];
+  /**
+   * The highest priority of a running failover that waits for the region's controllers. Starting more failovers with
+   * this or a lower priority would only slow it down. Default: none is waiting.
+   */
+  readonly heldBackPriority?: number;
   readonly now: Instant;
 }
 
@@ -46,33 +51,41 @@ export interface QueueOrder {
   readonly offered: readonly string[];
   /** The keys of the others, in queue order. */
   readonly waiting: readonly string[];
+  /** Whether a slot stays empty because running failovers wait for the region's controllers. */
+  readonly isCongested: boolean;
   /** How many waiting failovers fit within the hourly limit. */
   readonly withinHour: number;
   /** When the hourly limit allows one more. Undefined if none has started in the last hour. */
   readonly nextHourlySlotAt: Instant | undefined;
 }
 
-export function orderQueue({ limits, begun, candidates, now }: QueueFacts): QueueOrder {
+export function orderQueue({
+  limits,
+  begun,
+  candidates,
+  heldBackPriority = -Infinity,
+  now,
+}: QueueFacts): QueueOrder {
   const running = begun.filter(({ stillFor }) => stillFor !== undefined && stillFor < STALL_TIMEOUT);
   const starts = begun
     .map(({ startedAt }) => startedAt)
     .filter((startedAt) => elapsed(startedAt, now) < HOUR)
     .toSorted((a, b) => a - b);
   const hourlyRemaining = remainingUnder(limits.perHour, starts.length);
-  const freeSlots = Math.min(
-    remainingUnder(limits.atOnce, running.length),
-    hourlyRemaining,
-    candidates.length,
-  );
-  const keys = candidates
+  const allowed = Math.min(remainingUnder(limits.atOnce, running.length), hourlyRemaining, candidates.length);
+  const queued = candidates
     .filter(({ calledFor }) => calledFor < SLOT_RESERVATION)
-    .toSorted((a, b) => b.priority - a.priority || (a.key < b.key ? -1 : 1))
-    .map(({ key }) => key);
+    .toSorted((a, b) => b.priority - a.priority || (a.key < b.key ? -1 : 1));
+  const firstHeld =
+    limits.atOnce === 0 ? -1 : queued.findIndex(({ priority }) => priority <= heldBackPriority);
+  const freeSlots = firstHeld < 0 ? allowed : Math.min(allowed, firstHeld);
+  const keys = queued.map(({ key }) => key);
   // There may be more starts than the limit if it was lowered recently.
   const [oldest] = starts.slice(-limits.perHour);
   return {
     offered: keys.slice(0, freeSlots),
     waiting: keys.slice(freeSlots),
+    isCongested: freeSlots < allowed,
     withinHour: hourlyRemaining - freeSlots,
     nextHourlySlotAt: oldest === undefined ? undefined : instant(oldest + HOUR),
   };
@@ -96,9 +109,12 @@ export function queueWaitOf(
 ): QueueWait | undefined {
   const position = order.waiting.indexOf(key) + 1;
   if (position === 0) return undefined;
-  const waits = `queued at position ${position} with priority ${priority}: the installation allows`;
+  const queued = `queued at position ${position} with priority ${priority}`;
+  const waits = `${queued}: the installation allows`;
   if (position <= order.withinHour) {
-    const message = `${waits} ${counted(limits.atOnce, 'automatic failover')} at once (failovers.atOnce)`;
+    const message = order.isCongested
+      ? `${queued}: the running failovers are waiting for the controllers of the recovery region`
+      : `${waits} ${counted(limits.atOnce, 'automatic failover')} at once (failovers.atOnce)`;
     return { rule: 'FailoversAtOnce', position, message };
   }
   const next =

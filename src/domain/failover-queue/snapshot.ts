@@ -7,7 +7,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
-import { AUTOMATIC_LABEL } from '../execution/admit.ts';
+import { isAutomatic } from '../execution/admit.ts';
 import { isEndPhase } from '../execution/ended.ts';
 import { executionName } from '../protection/automatic-failover.ts';
 import { denyingRule } from '../stored-text.ts';
@@ -46,7 +46,7 @@ export function queueSnapshotOf(
   executions: readonly KubeObject[],
   verdicts: Verdicts,
 ): QueueSnapshot {
-  const automatic = executions.filter(({ metadata }) => metadata.labels?.[AUTOMATIC_LABEL] === 'true');
+  const automatic = executions.filter(isAutomatic);
   const created = new Set(automatic.map((object) => keyOf(object)));
   const byKey = new Map(scenarios.map((object) => [keyOf(object), object]));
   const pending = automatic.flatMap((object) => {

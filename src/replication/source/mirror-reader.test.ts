@@ -46,6 +46,7 @@ function source() {
     get: ({ name }) => state.heard.secrets.find(({ metadata }) => metadata.name === name),
     position: () => state.heard.position,
     lastError: () => state.refusal,
+    isWatching: () => true,
     synced: async () => undefined,
     staleness: () => millis(0),
   };

@@ -114,7 +114,7 @@ function startController(deps: ExecutionDeps, clock: ManualClock) {
   const observer = unobservedReconciles;
   const queue = createWorkQueue({ name: 'executions', clock, random: () => 0.5, observer });
   queue.add(`${EXECUTION.namespace}/${EXECUTION.name}`);
-  const reconcile = drExecutionReconciler(deps);
+  const reconcile = drExecutionReconciler({ ...deps, executions: queue, lifetime: stop.signal });
   const controller = { name: 'executions', queue, workers: 8, reconcile, log: silent, clock, observer };
   const ended = runController(controller, stop.signal);
   return {

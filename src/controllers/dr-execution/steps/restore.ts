@@ -14,14 +14,15 @@ import { isParked, unpark } from '../../../fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
-import type { Cache } from '../deps.ts';
 import { afterRestore } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { manifestEntry, readinessContext } from './readiness-context.ts';
 import { restoredPvcs } from './restored-pvcs.ts';
 import type { StepActions } from './step.ts';
+import { applyInTurn } from './throttle-workloads.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
+import { type Awaited, watchUnready } from './watch-unready.ts';
 
 export const restore: StepActions = {
   act: (context, signal) => inRegion(context, signal, (restoring) => apply(restoring, signal)),
@@ -51,10 +52,16 @@ async function applyUnit(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { engine, identity, target, cache } = context;
+  const { engine, identity, target } = context;
   const keys = keysOf(unit, point);
   if (keys === undefined) return { kind: 'failed', message: 'the recovery point does not contain this unit' };
-  const outcomes = await engine.restore(point, keys, identity, target, context.options, signal);
+  const write = () => engine.restore(point, keys, identity, target, context.options, signal);
+  const outcomes = await applyInTurn(keys, write, context, signal);
+  if (outcomes === undefined)
+    return {
+      kind: 'waiting',
+      message: `the controllers in ${target.name} are busy with failovers of a higher priority`,
+    };
   const unapplied = outcomes.filter(isUnapplied);
   if (unapplied.length > 0) return observeUnapplied(unapplied);
   const applied = outcomes.flatMap((outcome) => (outcome.kind === 'applied' ? [outcome] : []));
@@ -86,7 +93,7 @@ async function applyUnit(
     context,
     signal,
   );
-  const observation = conclude(unit, states, cache);
+  const observation = await conclude(unit, states, context, signal);
   if (observation.kind === 'failed') return observation;
   if (observation.kind === 'done') notes.push(...(observation.notes ?? []));
   const withNotes = notes.length === 0 ? {} : { notes };
@@ -116,7 +123,7 @@ async function awaitReady(unit: string, context: RestoreContext, signal: AbortSi
     context,
     signal,
   );
-  return conclude(unit, states, cache);
+  return conclude(unit, states, context, signal);
 }
 
 /** A PVC with replicated data is ready once the data is verified, or when it is only waiting for a Pod. */
@@ -182,9 +189,22 @@ interface ObjectState {
   readonly remark?: string;
   /** Whether the remark also belongs in the report. */
   readonly needsAttention?: true;
+  /** Set if the state depends only on the object itself. */
+  readonly awaited?: Awaited;
 }
 
 function evaluateObject(
+  key: string,
+  seen: KubeObject,
+  readiness: ReadinessContext,
+  context: RestoreContext,
+): ObjectState {
+  const stateOf = (object: KubeObject) => objectState(key, object, readiness, context);
+  const isSettled = (object: KubeObject) => stateOf(object).state.kind !== 'progressing';
+  return { ...stateOf(seen), awaited: { seen, isSettled } };
+}
+
+function objectState(
   key: string,
   object: KubeObject,
   readiness: ReadinessContext,
@@ -208,13 +228,15 @@ function evaluateObject(
 const NO_OPERATOR_REMARK =
   'has no running operator, so the objects it created in the source were restored: install the operator to manage it';
 
-function conclude(
+/** Records which objects the step still waits for. @throws KubeError */
+async function conclude(
   unit: string,
   states: readonly ObjectState[],
-  cache: Cache,
-): Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }> {
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }>> {
   const unready = states.filter(({ state }) => state.kind !== 'ready');
-  cache.unready.set(
+  context.cache.unready.set(
     unit,
     states
       .filter(({ state, remark }) => state.kind !== 'ready' || remark !== undefined)
@@ -232,6 +254,12 @@ function conclude(
     };
   }
   const permanent = unready.filter(({ state }) => state.kind === 'failed');
+  if (permanent.length === 0)
+    await watchUnready(
+      unready.map(({ awaited }) => awaited),
+      context,
+      signal,
+    );
   const shown = (permanent.length > 0 ? permanent : unready).map(
     ({ key, state }) => `${key}: ${state.kind === 'ready' ? '' : state.message}`,
   );

@@ -24,6 +24,8 @@ export interface StepActions {
   readonly act: (context: StepContext, signal: AbortSignal) => Promise<Observation>;
   /** Checks whether an applied step has taken effect. Default: `act`. */
   readonly observe?: (context: StepContext, signal: AbortSignal) => Promise<Observation>;
+  /** The observation is computed from the journal, so the journal must not be written while the step runs. */
+  readonly replacesJournal?: true;
   /** Names the system that the step waits for, for messages. */
   readonly where: (plan: ExecutionPlan) => string;
 }

@@ -18,7 +18,7 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Suspend: suspend,
   Resume: resume,
   Close: close,
-  Capture: capture,
+  Capture: { ...capture, replacesJournal: true },
   Clear: clear,
   Open: open,
   Withdraw: withdraw,

@@ -99,7 +99,7 @@ it('starts the earliest deadlines of a region first, and the others when a slot 
   queued.length = 0;
   end('f');
   await runs[5];
-  expect(queued).toEqual(['dr/a', 'dr/b']);
+  expect(queued).toEqual(['dr/b']);
   const more = [begin('a'), begin('b')];
   expect(started).toEqual(['c', 'd', 'e', 'f', 'b']);
 

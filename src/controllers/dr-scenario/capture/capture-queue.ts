@@ -78,9 +78,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
     );
     return chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION);
   };
-  const requeueWaiting = (region: string): void => {
-    for (const [key, { desired, running }] of slots)
-      if (running === undefined && regionOf(desired) === region) deps.queue.add(key);
+  const offerFreeSlots = (): void => {
+    for (const key of schedule().start) deps.queue.add(key);
   };
   return {
     request(key, desired) {
@@ -94,8 +93,9 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const name = keyText(key);
       const slot = slots.get(name);
       outcomes.delete(name);
-      if (slot?.running === undefined) slots.delete(name);
-      else slot.running.stop.abort(new Error('the capture was withdrawn'));
+      if (slot?.running !== undefined) slot.running.stop.abort(new Error('the capture was withdrawn'));
+      // It may have been offered a slot that it has not taken yet.
+      else if (slots.delete(name)) offerFreeSlots();
     },
     state(key) {
       const slot = slots.get(keyText(key));
@@ -110,7 +110,12 @@ export function createCaptures(deps: CapturesDeps): Captures {
     async reconcile(key, signal) {
       const name = keyText(key);
       const slot = slots.get(name);
-      if (slot === undefined || slot.running !== undefined || !schedule().start.includes(name)) return done;
+      if (slot === undefined || slot.running !== undefined) return done;
+      if (!schedule().start.includes(name)) {
+        // Its request may have changed since it was offered a slot.
+        offerFreeSlots();
+        return done;
+      }
       const stop = new AbortController();
       const unfollow = linkAbort(signal, stop);
       slot.running = { stop, since: deps.clock.now(), startedAt: deps.clock.tick() };
@@ -124,7 +129,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
         unfollow();
         slots.delete(name);
         deps.callers.add(name);
-        requeueWaiting(regionOf(slot.desired));
+        offerFreeSlots();
       }
       return done;
     },

@@ -23,6 +23,8 @@ export function replicationStatus(
     case 'running':
       return { ...known, lastStartedAt: toRfc3339(state.since) };
     case 'waiting':
+      // It starts within milliseconds, which is not worth a write.
+      if (state.ahead === 0 && ended === undefined && before?.nextAt !== undefined) return before;
       return { ...known, nextAt: toRfc3339(now), nextReason: waitingReason(state.ahead) };
     case 'idle':
       break;

@@ -1,0 +1,49 @@
+/** Applies a unit in its turn, if it has a workload. See workload-throttle.ts. */
+import { numberAt } from '../../../api/fields.ts';
+import { groupOf, type KubeObject } from '../../../api/object.ts';
+import { between, tick } from '../../../domain/time.ts';
+import { onAbort } from '../../../kube/deadline.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
+import type { RestoreContext } from './in-region.ts';
+
+/** These kinds report when their controller has observed them. */
+const isWorkload = (object: KubeObject | undefined): boolean =>
+  object !== undefined && groupOf(object.apiVersion) === 'apps' && object.kind !== 'ControllerRevision';
+
+const isObserved = (workload: KubeObject): boolean =>
+  (numberAt(workload, 'status', 'observedGeneration') ?? 0) >= (workload.metadata.generation ?? 0);
+
+/** @returns undefined if the unit has to wait for failovers with a higher priority. @throws the errors of `apply` */
+export async function applyInTurn(
+  keys: readonly string[],
+  apply: () => Promise<readonly ApplyOutcome[]>,
+  { step, world, point, target, cache, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly ApplyOutcome[] | undefined> {
+  const { workloadThrottle, readinessWatches } = deps;
+  const isFirstAttempt = step.attempts === undefined;
+  if (workloadThrottle === undefined || !isFirstAttempt || !keys.some((key) => isWorkload(point.object(key))))
+    return apply();
+  const since = deps.clock.tick();
+  const entry = await workloadThrottle.admit(keyText(world.execution), signal);
+  // Waiting for a turn does not count against the step's timeout.
+  cache.triedSince.set(
+    step.id,
+    tick((cache.triedSince.get(step.id) ?? since) + between(since, deps.clock.tick())),
+  );
+  if (entry === undefined) return undefined;
+  deps.assertLeading();
+  const outcomes = await apply();
+  const seen = outcomes
+    .flatMap((outcome) => (outcome.kind === 'applied' ? [outcome.object] : []))
+    .findLast((object) => isWorkload(object) && !isObserved(object));
+  const type = seen && (await target.typeFor(seen, signal));
+  if (seen === undefined || type === undefined) entry.remove();
+  else if (!entry.removed.aborted) {
+    const request = { cluster: target, type, seen, isSettled: isObserved, onSettled: entry.remove };
+    const subscription = readinessWatches?.watch(request);
+    onAbort(entry.removed, () => subscription?.end());
+  }
+  return outcomes;
+}

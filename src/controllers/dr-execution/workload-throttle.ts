@@ -1,0 +1,98 @@
+/**
+ * Keeps low-priority failovers from filling a region's controller queues. Kubernetes controllers work first come, first
+ * served, at a limited rate, so a workload waits for all that were applied before it. While a failover with a higher
+ * priority is running, a workload is therefore applied only if few others are waiting for their controller. Failovers
+ * with the highest priority never wait, and the others use whatever capacity is left.
+ */
+import { type Clock, seconds } from '../../domain/time.ts';
+import { FINISHED, waitAtMost } from '../../kube/deadline.ts';
+
+/** Enough to keep a controller busy. With its default rate limit, it needs about a second for them. */
+export const MAX_BACKLOG = 4;
+/** A workload leaves the backlog after this time, in case its controller or the watch is not working. */
+export const BACKLOG_TIMEOUT = seconds(2);
+/** After this time, the step reports that it is waiting and tries again. */
+export const MAX_WAIT = seconds(5);
+
+export interface WorkloadThrottle {
+  /** Registers a running failover. Idempotent. */
+  join(execution: string, member: Member): void;
+  leave(execution: string): void;
+  /** The priorities of the failovers that have a workload waiting for its turn, by execution. */
+  heldBack(): ReadonlyMap<string, number>;
+  /**
+   * Waits until the execution may apply a workload, and adds that to the backlog.
+   * @returns undefined if it is not the execution's turn yet. @throws the signal's reason
+   */
+  admit(execution: string, signal: AbortSignal): Promise<BacklogEntry | undefined>;
+}
+
+export interface BacklogEntry {
+  /** Call when the controller has observed the workload. */
+  readonly remove: () => void;
+  /** Aborted when the entry is removed or times out. */
+  readonly removed: AbortSignal;
+}
+
+interface Member {
+  readonly region: string;
+  readonly priority: number;
+}
+
+interface Waiter extends Member {
+  readonly execution: string;
+  readonly grant: (entry: BacklogEntry) => void;
+}
+
+export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
+  const members = new Map<string, Member>();
+  const backlogs = new Map<string, number>();
+  const waiters = new Set<Waiter>();
+
+  const mayApply = ({ region, priority }: Member): boolean =>
+    (backlogs.get(region) ?? 0) < MAX_BACKLOG ||
+    ![...members.values()].some((other) => other.region === region && other.priority > priority);
+  const count = (region: string, change: number): void => {
+    backlogs.set(region, (backlogs.get(region) ?? 0) + change);
+  };
+  const addEntry = (region: string): BacklogEntry => {
+    const removed = new AbortController();
+    const release = (): void => {
+      removed.abort(FINISHED);
+      count(region, -1);
+      dispatch();
+    };
+    count(region, 1);
+    clock.sleep(BACKLOG_TIMEOUT, removed.signal).then(release, release);
+    return { remove: () => removed.abort(FINISHED), removed: removed.signal };
+  };
+  const dispatch = (): void => {
+    for (const waiter of [...waiters].toSorted((a, b) => b.priority - a.priority))
+      if (mayApply(waiter) && waiters.delete(waiter)) waiter.grant(addEntry(waiter.region));
+  };
+
+  return {
+    join: (execution, member) => void members.set(execution, member),
+    leave(execution) {
+      if (members.delete(execution)) dispatch();
+    },
+    heldBack: () => new Map([...waiters].map(({ execution, priority }) => [execution, priority])),
+    async admit(execution, signal) {
+      const member = members.get(execution);
+      if (member === undefined) return { remove: () => undefined, removed: AbortSignal.abort(FINISHED) };
+      let grant: Waiter['grant'] = () => undefined;
+      const granted = new Promise<BacklogEntry>((resolve) => {
+        grant = resolve;
+      });
+      const waiter = { ...member, execution, grant };
+      waiters.add(waiter);
+      dispatch();
+      try {
+        await waitAtMost(clock, MAX_WAIT, granted, signal);
+        return waiters.has(waiter) ? undefined : await granted;
+      } finally {
+        waiters.delete(waiter);
+      }
+    },
+  };
+}

@@ -1,0 +1,21 @@
+/** How often the steps of an execution are checked, and how their results are batched into journal writes. Pure. */
+import { type Millis, millis, seconds } from '../time.ts';
+
+/** How often a step is checked while watches report when its objects are ready. */
+export const WATCHED_POLL_INTERVAL = seconds(2);
+
+/** How long a pass waits for the only running step, which delays no other. */
+export const SINGLE_STEP_WAIT = seconds(2);
+
+const BATCH_TIME = { least: millis(200), perStep: millis(4), most: seconds(3) };
+
+/**
+ * How long the result of a step waits for those of slower steps, so that one write records them all. Every write
+ * contains the whole journal, so a long journal is written less often.
+ * @param steps the length of the journal
+ */
+export const batchTime = (steps: number): Millis =>
+  millis(Math.min(Math.max(BATCH_TIME.least, steps * BATCH_TIME.perStep), BATCH_TIME.most));
+
+/** How long an object that has become ready waits for others. It is shorter, because they may take minutes. */
+export const readinessBatchTime = (steps: number): Millis => millis(batchTime(steps) / 4);
