@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-large-objects bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -72,14 +72,17 @@ bench-drill: bench-dr-test
 bench-large-objects: node_modules/.installed ## Measure peak memory with 300 Secrets of 700 kB (ARGS="--s3 --count 1000")
 	@node --import tsx test/bench/large-objects.ts $(ARGS)
 
-bench-region: node_modules/.installed ## Compare a regional failover of 100 shops with kubectl apply (ARGS="20" for 20)
+bench-region: node_modules/.installed ## Compare a regional failover of 100 shops with kubectl apply (ARGS="--complete 20" for 20 with fencing, DNS and volumes)
 	@node --import tsx test/bench/region.ts $(ARGS)
 
 bench-replication: node_modules/.installed ## Compare captures and restores with Velero (ARGS="--large" for 10,000 objects)
 	@node --import tsx test/bench/replication.ts $(ARGS)
 
-bench-scenarios: node_modules/.installed ## Measure one operator with 50 scenarios that keep changing (ARGS="--minutes 10")
+bench-scenarios: node_modules/.installed ## Measure one operator with 50 scenarios that keep changing (ARGS="--scenarios 500 --memory 1024")
 	@node --import tsx test/bench/scenarios.ts $(ARGS)
+
+bench-slow-step: node_modules/.installed ## Measure how much one stalled write delays the rest of a failover
+	@node --import tsx test/bench/slow-step.ts
 
 lab-binaries: node_modules/.installed ## Build all lab programs, including Velero, S3 and CSI (first time: about 30 minutes)
 	@npx tsx hack/lab/build-binaries.ts

@@ -19,6 +19,8 @@ export interface OperatorOptions {
   readonly isObserver?: boolean;
   /** Skews the operator's wall clock by this amount. */
   readonly clockAheadMillis?: number;
+  /** The container's memory limit that the heap is sized for. Default: the chart's. */
+  readonly memoryMiB?: number | undefined;
 }
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -33,7 +35,7 @@ export const PATIENT_LEASE = ['--lease-duration=90s', '--lease-renew-deadline=60
  * The heap limit in the chart's container, where V8 uses half of the 512 MiB memory limit
  * (`Heap::OldGenerationSizeFromPhysicalMemory`). Without a limit, V8 rarely collects garbage on a large machine.
  */
-export const HEAP = '--max-old-space-size=256';
+export const heapFlag = (memoryMiB = 512): string => `--max-old-space-size=${Math.floor(memoryMiB / 2)}`;
 
 /** Returns the command line that starts the built operator. */
 export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): readonly string[] {
@@ -46,7 +48,12 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
   };
   const { isObserver = false, clockAheadMillis = 0 } = options;
   const wrongClock = `--import=data:text/javascript,const { now } = Date; Date.now = () => now() + ${clockAheadMillis}`;
-  const node = [process.execPath, HEAP, '--trace-warnings', ...(clockAheadMillis === 0 ? [] : [wrongClock])];
+  const node = [
+    process.execPath,
+    heapFlag(options.memoryMiB),
+    '--trace-warnings',
+    ...(clockAheadMillis === 0 ? [] : [wrongClock]),
+  ];
   return [
     ...node,
     PROGRAM,

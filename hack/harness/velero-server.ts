@@ -43,6 +43,8 @@ const DISABLED_CONTROLLERS: Readonly<Record<VeleroRole, readonly string[]>> = {
   ],
 };
 
+const TUNING = ['--client-qps=5000', '--client-burst=5000', '--item-block-worker-count=8'];
+
 export interface VeleroPrograms {
   readonly velero: string;
   readonly awsPlugin: string;
@@ -53,6 +55,8 @@ export interface VeleroServerOptions extends VeleroStorage {
   readonly features?: readonly string[] | undefined;
   /** Enables both backups and restores on each server. By default each has only its role's controllers. */
   readonly bothWays?: boolean | undefined;
+  /** Lifts the client's rate limit and backs up items in parallel, for benchmarks. Default: Velero's settings. */
+  readonly tuned?: boolean | undefined;
 }
 
 export interface LabVeleroServer {
@@ -100,8 +104,8 @@ export async function ensureVeleroServer(
   const name = `velero-${role}`;
   const home = join(lab.directory, name);
   const factsFile = join(home, 'facts.json');
-  const { bucket, prefix = '', features = [], bothWays } = plan.options;
-  const wish = JSON.stringify({ endpoint: plan.s3.endpoint, bucket, prefix, features, bothWays });
+  const { bucket, prefix = '', features = [], bothWays, tuned } = plan.options;
+  const wish = JSON.stringify({ endpoint: plan.s3.endpoint, bucket, prefix, features, bothWays, tuned });
   const known = recall(factsFile, factsSchema);
   const metricsPort = known?.metricsPort ?? (await freePort());
   if (known?.wish !== wish) {
@@ -165,7 +169,7 @@ function serverCommand(
   cluster: LabCluster,
   place: { readonly role: VeleroRole; readonly home: string; readonly metricsPort: number },
 ): readonly string[] {
-  const { features = [], bothWays = false } = options;
+  const { features = [], bothWays = false, tuned = false } = options;
   const disabled = bothWays ? ['gc'] : DISABLED_CONTROLLERS[place.role];
   return [
     programs.velero,
@@ -181,6 +185,7 @@ function serverCommand(
     '--resource-timeout=30s',
     '--item-operation-sync-frequency=1s',
     '--store-validation-frequency=10s',
+    ...(tuned ? TUNING : []),
     ...(features.length === 0 ? [] : [`--features=${features.join(',')}`]),
   ];
 }

@@ -3,7 +3,7 @@
 export interface Figure {
   readonly what: string;
   readonly value: number;
-  readonly unit: 's' | 'ms' | 'MiB' | 'cores' | '/s' | 'x';
+  readonly unit: 's' | 'ms' | 'MiB' | 'cores' | '/s' | 'x' | '';
   /** Undefined if the figure has no target. */
   readonly limit?: number;
 }

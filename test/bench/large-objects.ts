@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
-import { HEAP } from '../../hack/harness/operator.ts';
+import { heapFlag } from '../../hack/harness/operator.ts';
 import { startS3Server } from '../support/store/s3-server.ts';
 import type { EngineTask } from './large-objects-engine.ts';
 import { startApiServer } from './large-objects-server.ts';
@@ -54,7 +54,10 @@ try {
     namespaces,
   };
   const env = { ...process.env, UV_THREADPOOL_SIZE: '32' };
-  const engine = spawn(process.execPath, [HEAP, outfile, JSON.stringify(task)], { stdio: 'inherit', env });
+  const engine = spawn(process.execPath, [heapFlag(), outfile, JSON.stringify(task)], {
+    stdio: 'inherit',
+    env,
+  });
   await once(engine, 'exit');
   process.exitCode = engine.exitCode ?? 1;
 } finally {

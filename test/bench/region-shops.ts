@@ -21,9 +21,8 @@ const isUp = (workload: KubeObject): boolean =>
 export interface Applied {
   /** Until kubectl exits. The remaining time is spent in the cluster's controllers. */
   readonly sent: number;
-  /** Until every workload of the leading shops is ready or complete. */
-  readonly first: number;
-  readonly all: number;
+  /** Until every workload is ready or complete. */
+  readonly ready: number;
 }
 
 /** Returns a shop's objects without the cluster-scoped ones that all shops share. */
@@ -35,16 +34,16 @@ const ownObjects = ({ objects, namespaces }: Shop) =>
 /**
  * Applies the shops and waits for their workloads. It uses watches, because listing so many would skew the result.
  * @param cluster must already have a shop, so that the shared objects exist
- * @param leading the shops at the start of `shops`, which are also timed separately
  * @throws DeadlineError after `seconds`
  */
 export async function applyPlainly(
   cluster: LabCluster,
   shops: readonly Shop[],
-  leading: readonly Shop[],
+
   seconds: number,
 ): Promise<Applied> {
-  const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: shops.flatMap(ownObjects) });
+  const items = shops.flatMap(ownObjects);
+  const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   const client = await connect(cluster);
   const stop = new AbortController();
   try {
@@ -54,24 +53,18 @@ export async function applyPlainly(
       .map((type) => client.informer(type, {}, stop.signal));
     const began = performance.now();
     const elapsed = () => (performance.now() - began) / 1000;
-    const untilUp = (some: readonly Shop[]) => {
-      const namespaces = new Set(some.flatMap((shop) => shop.namespaces));
-      const wanted = some
-        .flatMap(ownObjects)
-        .filter((one) => WORKLOADS.some(({ kind }) => kind === one['kind'])).length;
-      return waitFor({ what: `${wanted} workloads to be ready in ${cluster.name}`, seconds }, async () => {
+    const namespaces = new Set(shops.flatMap((shop) => shop.namespaces));
+    const wanted = items.filter((one) => WORKLOADS.some(({ kind }) => kind === one['kind'])).length;
+    const [sent, ready] = await Promise.all([
+      cluster.kubectl(['apply', '--server-side', '-f', '-'], { input }).then(elapsed),
+      waitFor({ what: `${wanted} workloads to be ready in ${cluster.name}`, seconds }, async () => {
         const own = watches
           .flatMap((watch) => watch.list())
           .filter(({ metadata }) => namespaces.has(metadata.namespace ?? ''));
         return own.filter(isUp).length === wanted ? elapsed() : undefined;
-      });
-    };
-    const [sent, first, all] = await Promise.all([
-      cluster.kubectl(['apply', '--server-side', '-f', '-'], { input }).then(elapsed),
-      untilUp(leading),
-      untilUp(shops),
+      }),
     ]);
-    return { sent, first, all };
+    return { sent, ready };
   } finally {
     stop.abort();
     await client.close();

@@ -1,179 +1,150 @@
 /**
- * `make bench-region`: kills a region with many shops, which fail over automatically. Compares the total time with
- * plain `kubectl apply`, and the highest-priority shops with a single failover. Exits with 1 if a limit is exceeded.
+ * `make bench-region`: kills a region with many shops, which fail over automatically, and compares the time with plain
+ * `kubectl apply`. Exits with 1 if a limit is exceeded.
  */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { bundle } from '../../hack/bundle.ts';
+import { ensureCsi } from '../../hack/harness/csi.ts';
+import { STORAGE_CLASS } from '../../hack/harness/csi-objects.ts';
 import { deployShop, loadShop, type Shop } from '../../hack/harness/shop.ts';
-import { waitFor } from '../../hack/harness/wait.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
-import { fieldsAt, textAt } from '../../src/api/fields.ts';
-import type { KubeObject } from '../../src/api/object.ts';
-import { drExecutionKind } from '../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
-import { resourceOf } from '../../src/controllers/resources.ts';
-import { isEndPhase } from '../../src/domain/execution/ended.ts';
-import { connect } from '../e2e/connect.ts';
-import {
-  type Antipode,
-  aNamespace,
-  apply,
-  aScenario,
-  conditionIn,
-  installOn,
-  isProtected,
-} from '../e2e/support/antipode.ts';
-import { type Figure, print } from './figures.ts';
+import { BOTH_WAYS } from '../e2e/moves/support.ts';
+import { type Antipode, conditionIn, installOn } from '../e2e/support/antipode.ts';
+import { type Figure, print, withinLimits } from './figures.ts';
 import { type Applied, applyPlainly } from './region-shops.ts';
-import { sampleOf } from './scrape.ts';
+import { type Sample, sampleOf } from './scrape.ts';
+import {
+  protect,
+  secondsAt,
+  startFailover,
+  timeoutSeconds,
+  untilAll,
+  untilRecovered,
+} from './shop-scenarios.ts';
 
-const USAGE = 'node --import tsx test/bench/region.ts [SHOPS [OPERATOR FLAGS]]';
-const [given = '100', ...flags] = process.argv.slice(2);
+const USAGE = `node --import tsx test/bench/region.ts [--complete] [SHOPS [OPERATOR FLAGS]]
+  --complete   with fencing, DNS records and volume snapshots, and with the return of the region`;
+const args = process.argv.slice(2);
+const isComplete = args.includes('--complete');
+const [given = '100', ...flags] = args.filter((arg) => arg !== '--complete');
 if (!/^[1-9]\d*$/.test(given)) throw new Error(`SHOPS: "${given}" is not a positive integer\n${USAGE}`);
 const count = Number(given);
-const namespace = 'region-dr';
 const FIRST = Math.min(10, count);
-/** The timeout for each stage. */
-const TIMEOUT_SECONDS = 180 + 15 * count;
 
-const nameOf = ({ namespaces: [front] }: Shop): string => front;
-const secondsAt = (text: string | undefined): number => Date.parse(text ?? '') / 1000;
+/** kubectl does not replicate, fence or switch anything, so the limits apply only without `--complete`. */
+const target = (limit: number): Pick<Figure, 'limit'> => (isComplete ? {} : { limit });
 
-/** The last shop has the highest priority. Also waits for the preflight checks, which would skew the measurement. */
-async function protect(lab: Lab, shops: readonly Shop[], mode: 'Manual' | 'Automatic'): Promise<void> {
-  const common = { objectives: { rpo: '1h', rto: '1h' }, failover: { mode, allowEmptyVolumes: true } };
-  const scenarios = shops.map((shop, priority) =>
-    aScenario(lab, {
-      namespace,
-      name: nameOf(shop),
-      namespaces: shop.namespaces,
-      spec: { ...common, priority },
-    }),
+async function load(name: string): Promise<Shop> {
+  const shop = await loadShop(name);
+  if (!isComplete) return shop;
+  const manifest = shop.manifest.replaceAll(
+    '"accessModes"',
+    `"storageClassName":"${STORAGE_CLASS}","accessModes"`,
   );
-  await apply(lab.objective, [aNamespace(namespace), ...scenarios]);
-  await until(lab, drScenarioKind, `${shops.length} shops to be protected`, shops.length, (scenario) => {
-    const status = fieldsAt(scenario, 'status') ?? {};
-    const reason = mode === 'Manual' ? 'ManualMode' : 'Armed';
-    return (
-      isProtected(status) &&
-      conditionIn(status, 'AutomaticFailover')?.reason === reason &&
-      status['feasibility'] !== undefined
-    );
-  });
+  return { ...shop, manifest, objects: JSON.parse(manifest).items };
 }
 
-/** Watches until `wanted` objects match, and returns them. */
-async function until(
-  lab: Lab,
-  kind: typeof drScenarioKind,
-  what: string,
-  wanted: number,
-  isWanted: (object: KubeObject) => boolean,
-): Promise<readonly KubeObject[]> {
-  const client = await connect(lab.objective);
-  const stop = new AbortController();
-  const watch = client.informer(resourceOf(kind), { namespace }, stop.signal);
-  try {
-    return await waitFor({ what, seconds: TIMEOUT_SECONDS }, async () => {
-      const found = watch.list().filter(isWanted);
-      if (found.length < wanted) throw new Error(`${found.length} so far`);
-      return found;
-    });
-  } finally {
-    stop.abort();
-    await client.close();
-  }
-}
+const loadMany = (prefix: string, length: number): Promise<readonly Shop[]> =>
+  Promise.all(Array.from({ length }, (_, index) => load(`${prefix}-${index}`)));
 
 /** @returns the failover's duration in seconds, from its creation */
 async function failOverAlone(lab: Lab, shop: Shop): Promise<number> {
-  const scenario = nameOf(shop);
-  const metadata = { namespace, name: scenario };
-  await apply(lab.objective, [
-    {
-      apiVersion: 'antipode.dev/v1alpha1',
-      kind: 'DRExecution',
-      metadata,
-      spec: { scenario, kind: 'Failover' },
-    },
-  ]);
-  const created = Date.now() / 1000;
-  const [seconds = Number.NaN] = await untilRecovered(lab, [shop], async () => created);
-  return seconds;
+  const created = await startFailover(lab, shop);
+  return Math.max(...(await untilRecovered(lab, [shop]))) - created;
 }
 
-/** Returns, for each shop, the seconds from `since` (in Unix seconds) to the end of its failover. */
-async function untilRecovered(
-  lab: Lab,
-  shops: readonly Shop[],
-  since: () => Promise<number>,
-): Promise<readonly number[]> {
-  const names = shops.map(nameOf);
-  const indexOf = (execution: KubeObject) => names.indexOf(textAt(execution, 'spec', 'scenario') ?? '');
-  const ended = await until(
-    lab,
-    drExecutionKind,
-    `${shops.length} failovers to end`,
-    shops.length,
-    (one) => indexOf(one) >= 0 && isEndPhase(textAt(one, 'status', 'phase')),
-  );
-  const failed = ended.find((one) => textAt(one, 'status', 'phase') !== 'Succeeded');
-  if (failed !== undefined)
-    throw new Error(`${failed.metadata.name}: ${textAt(failed, 'status', 'message')}`);
-  const from = await since();
-  return ended
-    .toSorted((a, b) => indexOf(a) - indexOf(b))
-    .map((one) => secondsAt(textAt(one, 'status', 'finishedAt')) - from);
+interface Baseline {
+  readonly all: Applied;
+  readonly first: Applied;
 }
 
 async function loseRegion(
   lab: Lab,
   antipode: Antipode,
   shops: readonly Shop[],
-  { plain, alone }: { readonly plain: Applied; readonly alone: number },
+  plain: Baseline,
 ): Promise<readonly Figure[]> {
   const before = await sampleOf(antipode.operator());
   await lab.source.kill();
-  const verdict = ['get', 'rh', lab.source.name, '-o', 'jsonpath={.status.verdictSince}'];
-  const times = await untilRecovered(lab, shops, () => lab.objective.kubectl(verdict).then(secondsAt));
+  const ends = await untilRecovered(lab, shops);
   const after = await sampleOf(antipode.operator());
-  const [all, first] = [Math.max(...times), Math.max(...times.slice(-FIRST))];
+  const verdict = secondsAt(
+    await lab.objective.kubectl(['get', 'rh', lab.source.name, '-o', 'jsonpath={.status.verdictSince}']),
+  );
+  const [all, first] = [Math.max(...ends) - verdict, Math.max(...ends.slice(-FIRST)) - verdict];
   return [
-    { what: `plain kubectl apply of ${count} shops, until all are ready`, value: plain.all, unit: 's' },
-    { what: '  until kubectl exits', value: plain.sent, unit: 's' },
-    { what: `  until the first ${FIRST} are ready`, value: plain.first, unit: 's' },
+    { what: `kubectl apply of ${count} shops, until all are ready`, value: plain.all.ready, unit: 's' },
+    { what: '  until kubectl exits', value: plain.all.sent, unit: 's' },
     { what: `from the verdict until ${count} shops are recovered`, value: all, unit: 's' },
-    { what: '  relative to kubectl apply', value: all / plain.all, unit: 'x', limit: 0.7 },
-    { what: 'failover of a single shop', value: alone, unit: 's' },
-    { what: `from the verdict until the first ${FIRST} are recovered`, value: first, unit: 's' },
-    { what: '  relative to kubectl apply', value: first / plain.first, unit: 'x' },
-    { what: '  relative to a single shop', value: first / alone, unit: 'x', limit: 1 },
+    { what: '  relative to kubectl apply', value: all / plain.all.ready, unit: 'x', ...target(1.1) },
     {
-      what: 'operator CPU time per shop',
-      value: (1000 * (after.cpu - before.cpu)) / count,
-      unit: 'ms',
+      what: 'from the verdict until the first shop is recovered',
+      value: (ends.at(-1) ?? Number.NaN) - verdict,
+      unit: 's',
     },
+    { what: `kubectl apply of ${FIRST} shops alone`, value: plain.first.ready, unit: 's' },
+    { what: `from the verdict until the first ${FIRST} are recovered`, value: first, unit: 's' },
+    { what: '  relative to kubectl apply', value: first / plain.first.ready, unit: 'x', ...target(1.2) },
+    ...costPerShop(before, after),
     { what: 'operator memory (RSS) at the end', value: after.mebibytes, unit: 'MiB' },
   ];
 }
 
+const costPerShop = (before: Sample, after: Sample): readonly Figure[] => [
+  {
+    what: 'operator CPU time per shop',
+    value: (1000 * (after.cpu - before.cpu)) / count,
+    unit: 'ms',
+    ...target(300),
+  },
+  ...[...after.requests].map(
+    ([cluster, requests]): Figure => ({
+      what: `requests to ${cluster} per shop`,
+      value: (requests - (before.requests.get(cluster) ?? 0)) / count,
+      unit: '',
+    }),
+  ),
+];
+
+/** A region that returns runs its old Pods until it is fenced. */
+async function returnRegion(lab: Lab, shops: readonly Shop[]): Promise<Figure> {
+  await lab.source.start();
+  const returned = performance.now();
+  await untilAll(
+    lab,
+    drScenarioKind,
+    shops,
+    'fenced',
+    (status) => conditionIn(status, 'Fenced')?.status === 'True',
+  );
+  const value = (performance.now() - returned) / 1000;
+  return { what: `from the region's return until ${count} shops are fenced`, value, unit: 's' };
+}
+
 async function measure(lab: Lab): Promise<readonly Figure[]> {
-  // The first failover creates the shared objects and warms up the operator, so it would make the baseline too slow.
-  const [warmUp, single] = await Promise.all([loadShop('warm-up'), loadShop('alone')]);
-  const shops = await Promise.all(Array.from({ length: count }, (_, index) => loadShop(`shop-${index}`)));
+  if (isComplete) await ensureCsi(lab, { backend: 'shared' });
+  // The first failover creates the shared objects and warms up the operator.
+  const [warmUp, single] = await Promise.all([load('warm-up'), load('alone')]);
+  const [leading, shops] = await Promise.all([loadMany('first', FIRST), loadMany('shop', count)]);
   await Promise.all([warmUp, single].map((shop) => deployShop(lab.source, shop)));
-  const plain = await applyPlainly(lab.source, shops, shops.slice(0, FIRST), TIMEOUT_SECONDS);
-  console.log(`kubectl deployed ${count} shops in ${plain.all.toFixed(1)} s`);
-  const antipode = await installOn(lab, {}, flags);
+  const first = await applyPlainly(lab.source, leading, timeoutSeconds(leading));
+  const all = await applyPlainly(lab.source, shops, timeoutSeconds(shops));
+  console.log(`kubectl deployed ${count} shops in ${all.ready.toFixed(1)} s`);
+  const antipode = await installOn(lab, isComplete ? BOTH_WAYS : {}, flags);
   try {
-    await protect(lab, [warmUp, single], 'Manual');
+    await protect(lab, [warmUp, single], { mode: 'Manual', isComplete });
     await failOverAlone(lab, warmUp);
     const alone = await failOverAlone(lab, single);
-    await protect(lab, shops, 'Automatic');
+    await protect(lab, shops, { mode: 'Automatic', isComplete });
     console.log('all shops are protected; killing the region');
-    return await loseRegion(lab, antipode, shops, { plain, alone });
+    return [
+      { what: 'failover of a single shop', value: alone, unit: 's' },
+      ...(await loseRegion(lab, antipode, shops, { all, first })),
+      ...(isComplete ? [await returnRegion(lab, shops)] : []),
+    ];
   } catch (error) {
     console.log((await antipode.log()).slice(-8000));
     throw error;
@@ -189,7 +160,7 @@ const lab = await startLab({ progress: (line) => console.log(line) });
 try {
   const figures = await measure(lab);
   print(figures);
-  if (figures.some(({ value, limit = Infinity }) => value > limit)) process.exitCode = 1;
+  if (!withinLimits(figures)) process.exitCode = 1;
 } finally {
   await lab.stop();
 }

@@ -24,7 +24,7 @@ import { restoreUnits } from './restore-load.ts';
 const signal = new AbortController().signal;
 /** PVCs in the warm-up round. A process's first capture checks that the recovery region can read the snapshots. */
 const WARM_UP = 2;
-/** Velero takes six seconds per PVC, so sizes from this one up get a single round. */
+/** Velero takes seconds per PVC, so sizes from this one up get a single round. */
 const SINGLE_ROUND_FROM = 50;
 
 export interface ClaimPlan {
@@ -39,7 +39,7 @@ export interface ClaimPlan {
 export async function measureClaims(before: World, plan: ClaimPlan): Promise<readonly ClaimTiming[]> {
   const { progress, run } = plan;
   await ensureCsi(before.lab, { backend: 'shared', progress });
-  const options = { bucket: VELERO_BUCKET, features: ['EnableCSI'], progress };
+  const options = { bucket: VELERO_BUCKET, features: ['EnableCSI'], tuned: true, progress };
   const world = { ...before, velero: await ensureVelero(before.lab, options) };
   await Promise.all([before.source, before.recovery].map((one) => one.discover(signal, { refresh: true })));
   const engine = nativeEngine({ store: nativeStore(world.velero.s3), clock: systemClock, log: quiet });

@@ -86,8 +86,8 @@ export interface Verdict {
 /** The speed targets apply from this many objects. Below it, fixed costs dominate. */
 const MIN_OBJECTS_FOR_TARGETS = 2_000;
 const RESTORE_TIMES_VELERO = 10;
-const RESTORE_SHARE_OF_BARE = 0.8;
-const CAPTURE_SHARE_OF_VELERO = 0.5;
+const RESTORE_SHARE_OF_BARE = 1.2;
+const CAPTURE_SHARE_OF_VELERO = 0.4;
 const ENCRYPTED_TIMES_PLAIN = 1.1;
 const IDLE_MILLIS = 200;
 const IDLE_REQUESTS = 5;
@@ -140,7 +140,7 @@ function judgeSpeed(findings: Findings, objects: number): readonly Verdict[] {
   const timings = timingsOf(findings, objects);
   const faster = ratioOf(timings, 'Velero restore', 'native restore');
   const share = 1 / ratioOf(timings, 'native restore', 'bare client apply');
-  const capture = ratioOf(timings, 'native capture', 'Velero backup');
+  const capture = ratioOf(timings, 'native capture and proof', 'Velero backup');
   return [
     {
       what: `restore of ${counted(objects)}, speed relative to Velero`,
@@ -155,7 +155,7 @@ function judgeSpeed(findings: Findings, objects: number): readonly Verdict[] {
       held: share >= RESTORE_SHARE_OF_BARE,
     },
     {
-      what: `capture of ${counted(objects)}, time relative to Velero`,
+      what: `verified capture of ${counted(objects)}, time relative to Velero`,
       measured: `${capture.toFixed(3)} x`,
       promised: `<= ${CAPTURE_SHARE_OF_VELERO} x`,
       held: capture <= CAPTURE_SHARE_OF_VELERO,

@@ -20,7 +20,7 @@ export interface World {
 }
 
 export async function prepareWorld(lab: Lab, progress: (line: string) => void): Promise<World> {
-  const velero = await ensureVelero(lab, { bucket: VELERO_BUCKET, progress });
+  const velero = await ensureVelero(lab, { bucket: VELERO_BUCKET, tuned: true, progress });
   await velero.s3.makeBucket(NATIVE_BUCKET);
   const [source, recovery] = await Promise.all([connect(lab.source), connect(lab.recovery)]);
   const [bareSource, bareRecovery] = await Promise.all([

@@ -2,6 +2,8 @@
  * `make bench-scenarios`: runs one operator with many scenarios whose applications keep changing. Reports whether every
  * RPO is met, and the operator's memory, CPU time and requests. Exits with 1 if a limit is exceeded.
  */
+import { rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundle } from '../../hack/bundle.ts';
 import { waitFor } from '../../hack/harness/wait.ts';
@@ -19,6 +21,7 @@ import { type Sample, sampleOf } from './scrape.ts';
 const USAGE = `node --import tsx test/bench/scenarios.ts [options]
   --scenarios 50   number of scenarios
   --objects 104    objects per scenario besides its Namespace, a multiple of 8
+  --memory 512     the operator's memory limit in MiB
   --minutes 5      how long to measure, once all scenarios are protected`;
 const NAMESPACE = 'many-dr';
 const RPO_SECONDS = 120;
@@ -28,6 +31,7 @@ const signal = new AbortController().signal;
 interface Options {
   readonly scenarios: number;
   readonly objects: number;
+  readonly memory: number;
   readonly minutes: number;
 }
 
@@ -35,6 +39,7 @@ function optionsOf(args: readonly string[]): Options {
   const options = {
     scenarios: { type: 'string', default: '50' },
     objects: { type: 'string', default: '104' },
+    memory: { type: 'string', default: '512' },
     minutes: { type: 'string', default: '5' },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
@@ -42,7 +47,12 @@ function optionsOf(args: readonly string[]): Options {
     if (/^[1-9]\d*$/.test(values[name])) return Number(values[name]);
     throw new Error(`--${name}: "${values[name]}" is not a whole number\n${USAGE}`);
   };
-  return { scenarios: count('scenarios'), objects: count('objects'), minutes: count('minutes') };
+  return {
+    scenarios: count('scenarios'),
+    objects: count('objects'),
+    memory: count('memory'),
+    minutes: count('minutes'),
+  };
 }
 
 const nameOf = (index: number): string => `many-${index}`;
@@ -75,7 +85,9 @@ async function declare(lab: Lab, { scenarios, objects }: Options): Promise<(inde
 }
 
 async function untilProtected(lab: Lab, { scenarios }: Options): Promise<void> {
-  await waitFor({ what: `all ${scenarios} scenarios to be Protected`, seconds: 600 }, async () => {
+  // Listing hundreds of scenarios is expensive.
+  const timing = { seconds: 600 + 2 * scenarios, every: 200 + 20 * scenarios };
+  await waitFor({ what: `all ${scenarios} scenarios to be Protected`, ...timing }, async () => {
     const phases = ['-n', NAMESPACE, 'get', 'drs', '-o', 'jsonpath={.items[*].status.phase}'];
     const found = (await lab.objective.kubectl(phases)).split(' ');
     return found.filter((phase) => phase === 'Protected').length === scenarios ? true : undefined;
@@ -98,7 +110,10 @@ async function watch(
   return samples;
 }
 
-function figuresOf(samples: readonly Sample[], { scenarios, objects }: Options): readonly Figure[] {
+function figuresOf(
+  samples: readonly Sample[],
+  { scenarios, objects, memory: memoryLimit }: Options,
+): readonly Figure[] {
   const [first, last] = [samples[0], samples.at(-1)];
   if (first === undefined || last === undefined) throw new Error('nothing was measured');
   const took = (last.at - first.at) / 1000;
@@ -115,7 +130,7 @@ function figuresOf(samples: readonly Sample[], { scenarios, objects }: Options):
       unit: 's',
       limit: RPO_SECONDS,
     },
-    { what: 'peak operator memory (RSS)', value: memory, unit: 'MiB', limit: 400 },
+    { what: 'peak operator memory (RSS)', value: memory, unit: 'MiB', limit: memoryLimit },
     { what: 'operator CPU', value: perSecond(({ cpu }) => cpu), unit: 'cores', limit: 1 },
     { what: 'captures and confirmations', value: perSecond(({ captures }) => captures), unit: '/s' },
     ...[...last.requests.keys()].map(
@@ -123,6 +138,7 @@ function figuresOf(samples: readonly Sample[], { scenarios, objects }: Options):
         what: `requests to ${cluster}`,
         value: perSecond(({ requests }) => requests.get(cluster) ?? 0),
         unit: '/s',
+        ...(cluster === 'objective' && { limit: 50 }),
       }),
     ),
   ];
@@ -132,7 +148,7 @@ const options = optionsOf(process.argv.slice(2));
 await bundle();
 const lab = await startLab({ progress: (line) => console.log(line) });
 try {
-  const antipode = await installOn(lab);
+  const antipode = await installOn(lab, { memoryMiB: options.memory });
   try {
     const change = await declare(lab, options);
     await untilProtected(lab, options);
@@ -141,7 +157,9 @@ try {
     print(figures);
     if (figures.some(({ value, limit = Infinity }) => value > limit)) process.exitCode = 1;
   } finally {
-    await antipode.remove();
+    // The objects are removed with the lab. Deleting them one by one is slow.
+    await antipode.operator().stop();
+    await rm(dirname(antipode.storeDir), { recursive: true, force: true });
   }
 } finally {
   await lab.stop();

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { probesOf } from '../../../hack/demo/protection.ts';
 import { type InstallOptions, installAntipode, OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
-import { type Operator, startOperator } from '../../../hack/harness/operator.ts';
+import { type Operator, type OperatorOptions, startOperator } from '../../../hack/harness/operator.ts';
 import { freePort } from '../../../hack/harness/ports.ts';
 import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -37,7 +37,7 @@ export const FAILED_FOR = 5;
 /** @param flags additional command-line flags for the operator */
 export async function installOn(
   lab: Lab,
-  options: InstallOptions = {},
+  options: InstallOptions & Pick<OperatorOptions, 'memoryMiB'> = {},
   flags: readonly string[] = [],
 ): Promise<Antipode> {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-e2e-'));
@@ -56,6 +56,7 @@ export async function installOn(
       identity,
       port,
       flags,
+      memoryMiB: options.memoryMiB,
     });
   let operator = await start();
   await apply(lab.objective, [aRegionHealth(lab.source), aRegionHealth(lab.recovery)]);
