@@ -52,8 +52,8 @@ export interface PruneRequest {
   readonly verified: ReadonlySet<string>;
   /** The point that was just created or found current, and verified. It is never removed. */
   readonly justVerified?: string | undefined;
-  /** Called once to plan, and again before each removal. Only a plan may be answered from a cache. @throws KubeError */
-  use(signal: AbortSignal, purpose: 'plan' | 'remove'): Promise<PointUse>;
+  /** Called before each removal. It must not answer from a cache. @throws KubeError */
+  use(signal: AbortSignal): Promise<PointUse>;
 }
 
 export interface Pruned {

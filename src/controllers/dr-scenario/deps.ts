@@ -8,8 +8,6 @@ import type { Outlines } from './capture/hold-deleted-objects.ts';
 
 export interface CaptureDeps {
   readonly objective: Cluster;
-  /** The same cluster, read through its watches. Default: `objective`. */
-  readonly cachedObjective?: Cluster;
   readonly clusters: Clusters;
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly outlines: Outlines;

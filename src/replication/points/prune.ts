@@ -67,7 +67,7 @@ async function droppedOf(
   const own = points.filter((point) => isOwn(point, owner)).map((point) => candidate(point, request));
   const noUsers: ReadonlyMap<string, string> = new Map();
   if (lost.length + retained(own, request.policy, noUsers, now).dropped.length === 0) return new Map();
-  const use = await request.use(signal, 'plan');
+  const use = await request.use(signal);
   if (use.undecided !== undefined) return new Map();
   const withHolds = own.map((point) => ({ ...point, held: holdOf(point, use) }));
   const { kept, dropped } = retained(withHolds, request.policy, withJustVerified(use.inUse, request), now);
@@ -91,7 +91,7 @@ async function removeUnused(
   const removed: string[] = [];
   const problems: string[] = [];
   for (const [name, because] of toRemove) {
-    const use = await request.use(signal, 'remove');
+    const use = await request.use(signal);
     if (use.undecided !== undefined) break;
     if (use.inUse.has(name) || use.offered.has(name) || use.holds?.get(name) !== undefined) continue;
     const problem = await storeProblem(name, () => remove(name), signal);

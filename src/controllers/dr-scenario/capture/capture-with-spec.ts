@@ -92,14 +92,7 @@ async function captureAndVerify(
   const scenario = identityOf(inputs);
   const engine = deps.engine(spec);
 
-  const pruneInput = {
-    inputs,
-    scenario,
-    spec,
-    engine,
-    objective: deps.objective,
-    cachedObjective: deps.cachedObjective ?? deps.objective,
-  };
+  const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
   const record = { spec: written, placement: inputs.parsed.status.placement };

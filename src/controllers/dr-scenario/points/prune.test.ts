@@ -53,15 +53,7 @@ function runPrune(
   });
   const scenario = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
   const engine = partialEngine({ prune: (_, request) => prune(request) });
-  const retaining = {
-    inputs,
-    scenario,
-    spec: shopSpec,
-    engine,
-    vanished: undefined,
-    objective,
-    cachedObjective: objective,
-  };
+  const retaining = { inputs, scenario, spec: shopSpec, engine, vanished: undefined, objective };
   return storedAfterPrune(retaining, listed('new', undefined, 2), signal);
 }
 
@@ -84,7 +76,7 @@ test('a prune receives the verified points and reads the current use from the cl
   await runPrune(
     async (request) => {
       const { verified, justVerified: proven } = request;
-      Object.assign(seen, { verified, proven, use: await request.use(signal, 'remove') });
+      Object.assign(seen, { verified, proven, use: await request.use(signal) });
       return { kept: [], removed: [] };
     },
     { uid: 'uid-1' },
@@ -103,7 +95,7 @@ test('nothing is removed for a scenario that was deleted or recreated meanwhile'
   let use: PointUse | undefined;
   await runPrune(
     async (request) => {
-      use = await request.use(signal, 'remove');
+      use = await request.use(signal);
       return { kept: [], removed: [] };
     },
     { uid: 'uid-2' },

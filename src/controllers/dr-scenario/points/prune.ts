@@ -32,8 +32,6 @@ export interface PruneInput {
   readonly spec: DRScenarioSpec;
   readonly engine: Engine;
   readonly objective: Cluster;
-  /** For planning. The check before each removal reads `objective`. */
-  readonly cachedObjective: Cluster;
   /** A mass deletion that was just detected. The point from before it is kept from now on. */
   readonly vanished: MassDeletion | undefined;
 }
@@ -44,7 +42,7 @@ export async function storedAfterPrune(
   verifiedPoint: PointInStore | undefined,
   signal: AbortSignal,
 ): Promise<StoreContents> {
-  const { scenario, spec, engine, objective, cachedObjective } = input;
+  const { scenario, spec, engine, objective } = input;
   const { store } = spec.replication;
   const { known, awaited, lostBefore, verified } = listedPoints(input);
   try {
@@ -56,8 +54,7 @@ export async function storedAfterPrune(
       policy: retentionPolicy(spec),
       verified: new Set(verifiedPoint === undefined ? verified : [...verified, verifiedPoint.name]),
       justVerified: verifiedPoint?.name,
-      use: (useSignal: AbortSignal, purpose: 'plan' | 'remove') =>
-        pointUse(input, purpose === 'plan' ? cachedObjective : objective, useSignal),
+      use: (useSignal: AbortSignal) => pointUse(input, objective, useSignal),
     };
     const { kept, missing, problems = [] } = await engine.prune(scenario, request, signal);
     const problem = [
