@@ -34,7 +34,7 @@ function fit(schema: unknown, value: unknown): unknown {
   if (!isFields(value)) return value;
   const properties = fieldsAt(schema, 'properties');
   const others = fieldsAt(schema, 'additionalProperties');
-  // Every status passes through here, and Object.fromEntries is several times slower.
+  // Every status passes through here, so avoid allocating a pair for each field.
   const fitted = { ...value };
   for (const key of Object.keys(value)) fitted[key] = fit(properties?.[key] ?? others, value[key]);
   return fitted;

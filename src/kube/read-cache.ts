@@ -4,12 +4,13 @@
  * when the watch delivers them. Whenever the watch is in doubt, the read goes to the API server.
  */
 import { groupOf, type KubeObject } from '../api/object.ts';
+import { kindName } from '../domain/graph/kinds.ts';
 import { compareText } from '../domain/graph/sorting.ts';
 import { between, type Clock, seconds, type Tick } from '../domain/time.ts';
 import { isSelected, selectionOf, selectObjects } from './cached-list.ts';
 import type { Cluster, Informer, InformerOptions, ListOptions, ObjectList, ResourceType } from './cluster.ts';
 import { type Key, keyText } from './reconciler.ts';
-import { compareVersions } from './resource-version.ts';
+import { isAtMost } from './resource-version.ts';
 import { withoutManagedFields } from './wire.ts';
 
 export interface ReadCache {
@@ -50,7 +51,7 @@ interface Kind {
 
 export function createReadCache(cluster: Cluster, clock: Pick<Clock, 'tick'>): ReadCache {
   const kinds = new Map<string, WatchedKind>();
-  const idOf = ({ group, kind }: Kind): string => `${kind}.${group}`;
+  const idOf = ({ group, kind }: Kind): string => kindName(group, kind);
   const kindOf = ({ apiVersion, kind }: KubeObject): Kind => ({ group: groupOf(apiVersion), kind });
 
   const track = async <T>(
@@ -121,7 +122,7 @@ function recordStored(watched: WatchedKind, object: KubeObject, at: Tick): void 
   const earlier = watched.undelivered.get(key);
   // The responses to concurrent writes can arrive in any order.
   const isOvertaken =
-    earlier?.kind === 'stored' && isAtLeast(versionOf(earlier), object.metadata.resourceVersion);
+    earlier?.kind === 'stored' && isAtMost(object.metadata.resourceVersion, versionOf(earlier));
   if (!isOvertaken)
     watched.undelivered.set(key, { kind: 'stored', at, object: withoutManagedFields(object) });
   forgetDelivered(watched);
@@ -143,15 +144,12 @@ function recordDeleted(watched: WatchedKind, key: Key, requiredUid: string | und
 const versionOf = (write: Write): string | undefined =>
   write.kind === 'stored' ? write.object.metadata.resourceVersion : write.after;
 
-const isAtLeast = (version: string | undefined, other: string | undefined): boolean =>
-  (compareVersions(version ?? '', other ?? '') ?? -1) >= 0;
-
 function forgetDelivered({ informer, undelivered }: WatchedKind): void {
   for (const [key, write] of undelivered) if (isDelivered(write, informer)) undelivered.delete(key);
 }
 
 function isDelivered(write: Write, informer: Informer): boolean {
-  const isReached = isAtLeast(informer.position(), versionOf(write));
+  const isReached = isAtMost(versionOf(write), informer.position());
   if (write.kind === 'stored') return isReached;
   const { uid, deletionTimestamp } = informer.get(write.key)?.metadata ?? {};
   const isDeleted = uid === undefined || uid !== write.uid || deletionTimestamp !== undefined;

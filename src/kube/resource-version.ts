@@ -15,6 +15,12 @@ export function compareVersions(a: string, b: string): number | undefined {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
+/** Whether `a` was written no later than `b`. False if that cannot be told. */
+export function isAtMost(a: string | undefined, b: string | undefined): boolean {
+  const order = compareVersions(a ?? '', b ?? '');
+  return order !== undefined && order <= 0;
+}
+
 /**
  * Whether a watch that failed with this code may have an outdated resourceVersion, so that a relist is needed.
  * A lost connection does not suggest that. Neither does an overloaded server, for which a list costs far more.

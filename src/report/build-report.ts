@@ -7,7 +7,7 @@ import { arrayAt, type Fields, fieldsAt, textAt } from '../api/fields.ts';
 import type { KubeObject, ObjectMeta } from '../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../domain/conditions.ts';
-import { AUTOMATIC_LABEL } from '../domain/execution/admit.ts';
+import { isAutomatic } from '../domain/execution/admit.ts';
 import type { ExecutionReport } from '../domain/execution/report.ts';
 import { wasAborted, wasRolledBack } from '../domain/execution/rollback-status.ts';
 import { objectivesOf } from './objectives.ts';
@@ -85,12 +85,12 @@ function requestOf(
 }
 
 /** The first field manager of the spec is the client that created the object. */
-function requestedBy({ labels, managedFields }: ObjectMeta): ExecutionRecord['requestedBy'] {
-  const [creator] = arrayAt({ managedFields }, 'managedFields')
+function requestedBy(metadata: ObjectMeta): ExecutionRecord['requestedBy'] {
+  const [creator] = arrayAt(metadata, 'managedFields')
     .filter((entry) => fieldsAt(entry, 'fieldsV1', 'f:spec') !== undefined)
     .toSorted((a, b) => (textAt(a, 'time') ?? '').localeCompare(textAt(b, 'time') ?? ''));
   return {
-    automatic: labels?.[AUTOMATIC_LABEL] === 'true',
+    automatic: isAutomatic({ metadata }),
     ...present({ fieldManager: textAt(creator, 'manager') }),
   };
 }

@@ -14,7 +14,7 @@ import { systemClock } from '../../src/clock.ts';
 import { seconds } from '../../src/domain/time.ts';
 import { connect } from '../e2e/connect.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../e2e/support/antipode.ts';
-import { type Figure, print } from './figures.ts';
+import { type Figure, print, withinLimits } from './figures.ts';
 import { bareClient, mixedLoad } from './restore-load.ts';
 import { type Sample, sampleOf } from './scrape.ts';
 
@@ -155,7 +155,7 @@ try {
     console.log(`all ${options.scenarios} scenarios are protected; watching for ${options.minutes} min`);
     const figures = figuresOf(await watch(antipode, options.minutes, change), options);
     print(figures);
-    if (figures.some(({ value, limit = Infinity }) => value > limit)) process.exitCode = 1;
+    if (!withinLimits(figures)) process.exitCode = 1;
   } finally {
     // The objects are removed with the lab. Deleting them one by one is slow.
     await antipode.operator().stop();

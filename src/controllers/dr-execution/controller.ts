@@ -18,6 +18,7 @@ import { isAutomatic, refuse } from '../../domain/execution/admit.ts';
 import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-progress.ts';
 import { WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
 import { runningSteps } from '../../domain/execution/reducer.ts';
+import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { cancelRead } from '../background-read.ts';
@@ -191,14 +192,14 @@ function defer(
   now: Tick,
 ): boolean {
   const since = cache.deferred?.since ?? now;
-  const objectsOf = (unit: string) => cache.point?.manifest.units.find(({ id }) => id === unit)?.objects;
+  const objectsOf = (unit: string) => cache.point && objectsOfUnit(cache.point.manifest, unit);
   const canWait =
     between(since, now) < MAX_DEFERRAL &&
     execution.status.observedGeneration === execution.generation &&
     // Hooks would run again.
     plan.hooks === undefined &&
-    !isDeepStrictEqual(steps, execution.status.steps) &&
-    isDeferrable(before, steps, objectsOf);
+    isDeferrable(before, steps, objectsOf) &&
+    !isDeepStrictEqual(steps, execution.status.steps);
   cache.deferred = canWait ? { steps, since } : undefined;
   return canWait;
 }

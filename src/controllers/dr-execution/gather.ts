@@ -1,4 +1,4 @@
-/** Reads the input of one pass from the objective cluster.  */
+/** Reads the input of one pass from the objective cluster. */
 
 import type { KubeObject } from '../../api/object.ts';
 import {

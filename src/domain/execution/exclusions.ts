@@ -11,6 +11,7 @@ import type { KindLookup } from '../graph/kinds.ts';
 import { type Resources } from '../graph/select.ts';
 import { isPassive } from '../graph/standalone-objects.ts';
 import type { PointManifest } from '../protection/point.ts';
+import { objectsOfUnit } from '../protection/unit-objects.ts';
 
 export interface RestoreExclusions extends Pick<Resources, 'exclude' | 'excludeKinds'> {
   /** From the execution. A workload includes its whole unit, and a namespace includes everything in it. */
@@ -123,5 +124,5 @@ function includedWith(key: string, point: PointObjects): readonly string[] {
 function unitMembers(key: string, point: PointObjects): readonly string[] {
   const main = point.object(key);
   if (main === undefined || isPassive(main)) return [];
-  return point.manifest.units.find(({ id }) => id === key)?.objects ?? [];
+  return objectsOfUnit(point.manifest, key) ?? [];
 }

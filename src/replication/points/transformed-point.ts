@@ -8,6 +8,7 @@ import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts
 import { isPassive } from '../../domain/graph/standalone-objects.ts';
 import { valueAt } from '../../domain/json-pointer.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
+import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import {
   type CompiledTransforms,
   compileTransforms,
@@ -148,7 +149,7 @@ function rejectIneffectivePatch(outcome: Extract<Transformed, { kind: 'transform
 /** Returns the transform failures of a unit's objects, or undefined if the unit can be applied. */
 export function unitFailure({ manifest, failures }: TransformedPoint, unit: string): string | undefined {
   if (failures.size === 0) return undefined;
-  const keys = manifest.units.find(({ id }) => id === unit)?.objects ?? [];
+  const keys = objectsOfUnit(manifest, unit) ?? [];
   const messages = keys.flatMap((key) => failures.get(key) ?? []);
   return messages.length === 0 ? undefined : messages.slice(0, 3).join('; ');
 }
@@ -159,7 +160,7 @@ export function unitFailure({ manifest, failures }: TransformedPoint, unit: stri
  */
 export function restOfUnit(point: TransformedPoint, unit: string): OpenPoint | undefined {
   const rest = withoutFailures(point);
-  const keys = rest.manifest.units.find(({ id }) => id === unit)?.objects ?? [];
+  const keys = objectsOfUnit(rest.manifest, unit) ?? [];
   const objects = keys.flatMap((key) => point.object(key) ?? []);
   return objects.length > 0 && objects.every(isPassive) ? rest : undefined;
 }

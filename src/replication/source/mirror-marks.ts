@@ -11,7 +11,7 @@
  *         '-- everything written before `at` has been received: current as of `at`
  */
 import type { Tick } from '../../domain/time.ts';
-import { compareVersions } from '../../kube/resource-version.ts';
+import { compareVersions, isAtMost } from '../../kube/resource-version.ts';
 
 export interface Mark {
   readonly at: Tick;
@@ -50,9 +50,4 @@ export function caughtUpAt(marks: readonly Mark[], position: string): Tick | und
  */
 export function isSameVersionSequence(before: Mark, position: string, after: Mark): boolean {
   return isAtMost(before.version, position) && isAtMost(position, after.version);
-}
-
-function isAtMost(a: string, b: string): boolean {
-  const order = compareVersions(a, b);
-  return order !== undefined && order <= 0;
 }

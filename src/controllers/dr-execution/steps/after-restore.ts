@@ -7,6 +7,7 @@ import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/pod-template.ts';
+import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';
 import { recoveryNamespace, type TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import type { RunningWorld } from '../gather.ts';
@@ -100,7 +101,7 @@ interface Template {
 }
 
 function templatesOf(unit: string, point: TransformedPoint): readonly Template[] {
-  const keys = point.manifest.units.find(({ id }) => id === unit)?.objects ?? [];
+  const keys = objectsOfUnit(point.manifest, unit) ?? [];
   return keys.flatMap((key) => {
     const object = point.object(key);
     const namespace = object?.metadata.namespace;

@@ -7,6 +7,7 @@ import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
+import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
 import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
@@ -53,7 +54,7 @@ async function applyUnit(
   signal: AbortSignal,
 ): Promise<Observation> {
   const { engine, identity, target } = context;
-  const keys = keysOf(unit, point);
+  const keys = objectsOfUnit(point.manifest, unit);
   if (keys === undefined) return { kind: 'failed', message: 'the recovery point does not contain this unit' };
   const write = () => engine.restore(point, keys, identity, target, context.options, signal);
   const outcomes = await applyInTurn(keys, write, context, signal);
@@ -107,7 +108,7 @@ async function applyUnit(
 /** Rechecks the objects of an applied unit that were not ready at the last check. */
 async function awaitReady(unit: string, context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { reader, point, cache } = context;
-  const keys = cache.unready.get(unit) ?? keysOf(unit, point) ?? [];
+  const keys = cache.unready.get(unit) ?? objectsOfUnit(point.manifest, unit) ?? [];
   const live = await Promise.all(
     keys.map(async (key) => ({ key, object: await reader.object(key, signal) })),
   );
@@ -168,9 +169,6 @@ function observeUnapplied(unapplied: readonly Unapplied[]): Observation {
   const message = joinMessages((permanent.length > 0 ? permanent : unapplied).map(describeUnapplied));
   return { kind: permanent.length > 0 ? 'failed' : 'blocked', message };
 }
-
-const keysOf = (unit: string, point: OpenPoint): readonly string[] | undefined =>
-  point.manifest.units.find(({ id }) => id === unit)?.objects;
 
 /** A finished Job may be deleted by its TTL before it is checked. */
 function whenAbsent(captured: KubeObject | undefined): Readiness {

@@ -15,8 +15,9 @@ const isWatchable = (awaited: Awaited | undefined): awaited is Awaited =>
   awaited !== undefined && !WEBHOOK_KINDS.includes(kindOf(awaited.seen));
 
 /**
- * The subscriptions last until the step's next run. The step is polled instead if it waits for anything that cannot be watched.
- * @param unready undefined for each object that is missing, or whose data is not ready
+ * The subscriptions last until the step's next run. The step is polled instead if it waits for anything that cannot
+ * be watched.
+ * @param unready at least one; undefined for each object that is missing, or whose data is not ready
  * @throws KubeError
  */
 export async function watchUnready(
@@ -25,7 +26,7 @@ export async function watchUnready(
   signal: AbortSignal,
 ): Promise<void> {
   const { readinessWatches, executions } = deps;
-  if (readinessWatches === undefined || unready.length === 0 || !unready.every(isWatchable)) return;
+  if (readinessWatches === undefined || !unready.every(isWatchable)) return;
   const requests = await Promise.all(
     unready.map(async (awaited) => {
       const type = await target.typeFor(awaited.seen, signal);

@@ -78,8 +78,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
     );
     return chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION);
   };
-  const offerFreeSlots = (): void => {
-    for (const key of schedule().start) deps.queue.add(key);
+  const offerFreeSlots = (start = schedule().start): void => {
+    for (const key of start) deps.queue.add(key);
   };
   return {
     request(key, desired) {
@@ -111,9 +111,10 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const name = keyText(key);
       const slot = slots.get(name);
       if (slot === undefined || slot.running !== undefined) return done;
-      if (!schedule().start.includes(name)) {
+      const { start } = schedule();
+      if (!start.includes(name)) {
         // Its request may have changed since it was offered a slot.
-        offerFreeSlots();
+        offerFreeSlots(start);
         return done;
       }
       const stop = new AbortController();
