@@ -114,11 +114,12 @@ async function abortWhenIdle(
 
 function watchRequest({ deps: { random, timing }, type, options, resourceVersion }: InformerState) {
   const { namespace, labelSelector, fieldSelector } = options;
+  const timeout = options.watchTimeout?.() ?? randomBetween(timing.watchFrom, timing.watchTo, random);
   const search = query({
     watch: true,
     allowWatchBookmarks: true,
     resourceVersion,
-    timeoutSeconds: Math.ceil(randomBetween(timing.watchFrom, timing.watchTo, random) / 1000),
+    timeoutSeconds: Math.ceil(timeout / 1000),
     labelSelector,
     fieldSelector,
   });

@@ -11,7 +11,7 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
-import { millis } from '../../domain/time.ts';
+import { seconds } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { throttledLog } from '../../kube/watch-log.ts';
@@ -21,6 +21,7 @@ import { setFinalizer } from '../fencing-finalizer.ts';
 import { publishStatus } from '../resources.ts';
 import type { CaptureSubject } from './capture/capture.ts';
 import { recordGraph } from './capture/graph-record.ts';
+import { REPORT_START_AFTER } from './capture/replication-status.ts';
 import type { CaptureEnd } from './capture/run-capture.ts';
 import { type Decision, decide } from './decide.ts';
 import type { ReplicationDeps } from './deps.ts';
@@ -84,7 +85,8 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
 
     const history = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
-    const decision = decide(inputs, history, { tick: clock.tick(), instant: clock.now() }, specCheck);
+    const now = { tick: clock.tick(), instant: clock.now() };
+    const decision = decide(inputs, history, now, specCheck);
     const run = { key, inputs, decision };
 
     await startExecutions(run, deps, signal);
@@ -93,11 +95,18 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     const newHistory = capture === undefined ? history : afterAttempt(history, capture, clock.tick());
     const outcome = { ...startJobs(run, ended, newHistory, deps), gates: conditions };
 
-    const status = await publish(run, outcome, deps, signal);
+    // Publish the time of the next capture together with the result of the last one.
+    const next =
+      capture === undefined ? decision.capture : decide(inputs, newHistory, now, specCheck).capture;
+    const status = await publish({ ...run, decision: { ...decision, capture: next } }, outcome, deps, signal);
     histories.set(keyText(key), newHistory);
     if (ended !== undefined) jobs.captures.acknowledge(key, ended);
     if (status !== undefined) report(key, inputs, decision, capture, status, { ...deps, log });
-    return after(requeueDelay(decision, capture !== undefined, histories.size));
+    const isStartUnreported =
+      outcome.replication.kind === 'running' && status?.replication?.nextAt !== undefined;
+    return after(
+      isStartUnreported ? REPORT_START_AFTER : requeueDelay(decision, capture !== undefined, histories.size),
+    );
   };
 }
 
@@ -138,7 +147,8 @@ async function reconcileFencing(
   // A new scenario may be a recreated one. Only its fences then record that the application has left the source.
   const isNew = parsed.status.recoveryPoint === undefined && parsed.status.placement === undefined;
   // After a restart, only the fences tell whether the application was recovered without the operator.
-  if ((isNew || fencing.isStarting(key)) && !isChecked()) return { kind: 'stop', next: after(millis(200)) };
+  // The fence reconciler queues the scenario as soon as it has read them.
+  if ((isNew || fencing.isStarting(key)) && !isChecked()) return { kind: 'stop', next: after(seconds(2)) };
   if (hasFences(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view };
 }

@@ -42,13 +42,18 @@ export interface MirroredKind {
   stop(): void;
 }
 
-/** @param limit for the objects of one namespace, which can grow at any time between two captures */
+export interface WatchOptions {
+  /** For the objects of one namespace, which can grow at any time between two captures. */
+  readonly limit: Size | undefined;
+  readonly watchTimeout: () => Millis | undefined;
+}
+
 export function startKind(
   cluster: Cluster,
   type: ResourceType,
   coverage: Coverage,
   startedAfter: Mark,
-  limit: Size | undefined,
+  { limit, watchTimeout }: WatchOptions,
 ): MirroredKind {
   const stop = new AbortController();
   const keep = ({ metadata: { namespace, name } }: KubeObject): boolean =>
@@ -73,7 +78,7 @@ export function startKind(
   const onChange = (ref: ObjectRef): void => {
     if (informer.get(ref) === undefined) sizes.get(ref.namespace ?? '')?.delete(ref.name);
   };
-  const informer = cluster.informer(type, { keep, transform, onChange }, stop.signal);
+  const informer = cluster.informer(type, { keep, transform, onChange, watchTimeout }, stop.signal);
   return {
     type,
     coverage,

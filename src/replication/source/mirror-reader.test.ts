@@ -310,3 +310,13 @@ describe('a namespace that outgrows the size limit', () => {
     expect(state.stopped).toBe(0);
   });
 });
+
+test('watches are renewed every ten seconds only while many scenarios read from the mirror', async () => {
+  const { state, mirror, lease } = source();
+  for (let index = 1; index < 50; index += 1) lease(`shop-${index}`);
+  await mirror.maintain(signal);
+  const [watch] = state.started;
+  expect(watch?.watchTimeout?.()).toBeUndefined();
+  lease('shop-50');
+  expect(watch?.watchTimeout?.()).toBe(seconds(10));
+});

@@ -28,6 +28,11 @@ import { type Mark, withMark } from './mirror-marks.ts';
  * quiet kind is known to be at most 75 s old.
  */
 export const MARK_INTERVAL: Millis = seconds(10);
+/**
+ * From this number of scenarios, watches are renewed as often as marks are taken, which yields a bookmark each time.
+ * Otherwise all scenarios would date their points by the same bookmark, and become due together once a minute.
+ */
+const MANY_SCENARIOS = 50;
 /** A denied watch counts only after this long, which includes a retry, because a starting server denies everything. */
 const DENIAL_GRACE_PERIOD: Millis = seconds(20);
 /** A kind that cannot be watched is listed on every capture. The watch is retried after this interval. */
@@ -217,6 +222,7 @@ function startAndStop(state: State): void {
   }
   const mark = marks.at(-1);
   if (mark === undefined) return;
+  const watchTimeout = () => (state.leases.size >= MANY_SCENARIOS ? MARK_INTERVAL : undefined);
   for (const [id, { type, coverage }] of wanted) {
     if (!type.verbs.includes('watch')) continue;
     const newest = next.get(id) ?? kinds.get(id);
@@ -225,7 +231,7 @@ function startAndStop(state: State): void {
     if (last !== undefined && between(last.at, clock.tick()) < WATCH_RETRY_INTERVAL) continue;
     if (last !== undefined) refused.set(id, { ...last, at: clock.tick() });
     next.get(id)?.stop();
-    next.set(id, startKind(cluster, type, coverage, mark, state.limit));
+    next.set(id, startKind(cluster, type, coverage, mark, { limit: state.limit, watchTimeout }));
   }
 }
 

@@ -1,11 +1,14 @@
 /** Builds status.replication: the result of the last capture, and the time and reason of the next. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
-import { type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
+import { elapsed, fromRfc3339, type Instant, instant, seconds, toRfc3339 } from '../../../domain/time.ts';
 import type { Decision } from '../decide.ts';
 import type { StoreContents } from '../points/store-contents.ts';
 import type { CaptureState } from './capture-queue.ts';
 import type { CaptureOutcome } from './outcome.ts';
+
+/** Most captures end sooner, and then cost one status write instead of two. */
+export const REPORT_START_AFTER = seconds(2);
 
 export function replicationStatus(
   { replication: before }: DRScenarioStatus,
@@ -19,19 +22,22 @@ export function replicationStatus(
     nextReason: _nextReason,
     ...known
   } = { ...before, ...(ended && lastRun(before, ended, now)) };
+  const plannedAt = ended === undefined ? fromRfc3339(before?.nextAt ?? '') : undefined;
   switch (state.kind) {
     case 'running':
+      if (plannedAt !== undefined && elapsed(state.since, now) < REPORT_START_AFTER) return before;
       return { ...known, lastStartedAt: toRfc3339(state.since) };
     case 'waiting':
-      // It starts within milliseconds, which is not worth a write.
-      if (state.ahead === 0 && ended === undefined && before?.nextAt !== undefined) return before;
+      // The longer the queue, the less often each position is written, or these writes would slow the queue down.
+      if (plannedAt !== undefined && elapsed(plannedAt, now) < seconds(5 + state.ahead)) return before;
       return { ...known, nextAt: toRfc3339(now), nextReason: waitingReason(state.ahead) };
     case 'idle':
       break;
   }
   if (plan.kind !== 'wait') return known;
-  // Round to seconds, or the status would differ and be written on every reconcile.
-  const nextAt = instant(Math.round((now + plan.delay) / 1000) * 1000);
+  // The calculated time varies slightly between reconciles, which must not cause a write.
+  const dueAt = instant(Math.round((now + plan.delay) / 1000) * 1000);
+  const nextAt = plannedAt !== undefined && Math.abs(dueAt - plannedAt) <= seconds(1) ? plannedAt : dueAt;
   return { ...known, nextAt: toRfc3339(nextAt), nextReason: plan.because };
 }
 

@@ -76,7 +76,8 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
       const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before);
       const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
-      if (isRecent && !hasRecovered && hasChecked(request)) return before;
+      const wasChecked = hasChecked(request);
+      if (isRecent && !hasRecovered && wasChecked) return before;
       const state = await reconcileFences(request, before, deps, signal);
       const isCleanupDue =
         state.placement?.settled === true &&
@@ -85,7 +86,8 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       signal.throwIfAborted();
       lastRuns.set(name, { request, access, at, sweptAt: isCleanupDue ? at : last?.sweptAt });
       poller.waitFor(name, unreachableRegion(state));
-      return isDeepStrictEqual(state, before) ? before : state;
+      // A scenario may be waiting for its request to be checked, even if the result is the same.
+      return wasChecked && isDeepStrictEqual(state, before) ? before : state;
     },
     next: (state) => after(millis(intervalAfter(state) / 2)),
   });
