@@ -36,6 +36,22 @@ export async function readFence(
   return policy && (await cluster.get(ADMISSION_POLICY_BINDINGS, key, signal)) && placementIn(policy);
 }
 
+/** @returns a failure if the active region's fence would reject the placement. @throws KubeError */
+export async function checkFenceEpoch(
+  { cluster, scenario }: FenceTarget,
+  placement: Placement,
+  signal: AbortSignal,
+): Promise<FenceOutcome | undefined> {
+  const policy = await cluster.get(ADMISSION_POLICIES, { name: fenceName(scenario) }, signal);
+  const current = policy && placementIn(policy);
+  return mayReplace(current, placement) ? undefined : laterMove(placement.active.region, current);
+}
+
+const laterMove = (region: string, current: Placement | undefined): FenceOutcome => ({
+  kind: 'failed',
+  message: `the fence in ${region} belongs to a later move (epoch ${current?.epoch}, to ${current?.active.region}): check that no other Antipode installation manages this scenario`,
+});
+
 /** Fences the region. The result is `done` once all Pods of `side` have terminated. @throws KubeError */
 export async function fenceRegion(
   place: FenceTarget,
@@ -91,10 +107,7 @@ async function writeFence(
   const { cluster, scenario } = place;
   const existing = await cluster.get(ADMISSION_POLICIES, { name: fenceName(scenario) }, signal);
   const before = existing && placementIn(existing);
-  if (!mayReplace(before, placement)) {
-    const message = `the fence in ${side.region} belongs to a later move (epoch ${before?.epoch}, to ${before?.active.region}): check that no other Antipode installation manages this scenario`;
-    return { kind: 'failed', message };
-  }
+  if (!mayReplace(before, placement)) return laterMove(side.region, before);
   const wanted = fencePolicy(scenario, placement, side);
   place.assertLeading();
   if (existing === undefined) await cluster.create(wanted, signal);

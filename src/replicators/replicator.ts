@@ -23,6 +23,8 @@ export interface Replicator {
   prepareDemotion(signal: AbortSignal): Promise<Progress>;
   /** Done once the primary accepts no more writes. In a rollback, it may not have finished its promotion. */
   demote(options: { readonly isRollback: boolean }, signal: AbortSignal): Promise<Progress>;
+  /** Requests the promotion while the replica's region is still fenced and the primary is lost. `promote` completes it. */
+  startPromotion?(signal: AbortSignal): Promise<Progress>;
   /** Done once the replica accepts writes. */
   promote(promotion: Promotion, signal: AbortSignal): Promise<Progress>;
   /** Checks the replica for a DR test, without promoting it. */

@@ -58,16 +58,19 @@ async function round({ clusters }: Site, from: Cluster, to: Cluster, name: strin
   const scripted = await promoteWithKubectl(to);
 
   const verdictAt = Date.parse(await health('get', '-o', 'jsonpath={.status.verdictSince}'));
-  const { startedAt = '', finishedAt = '' } = steps.find(({ id }) => id === 'promote/orders') ?? {};
+  const requestedAt =
+    steps.find(({ id }) => id.match(/^(start-promotion|promote)\/orders$/))?.startedAt ?? '';
   const result = {
     lost: (await ordersOf(from, to, since)).missingMillis,
     reported: report?.replicators?.find((each) => each.name === 'orders')?.lostMillis ?? Number.NaN,
     sinceVerdict: writableAt - verdictAt,
     antipode: writableAt - started,
-    step: Date.parse(finishedAt) - Date.parse(startedAt),
+    untilRequest: Date.parse(requestedAt) - started,
     scripted,
   };
   console.log(name, result, await query(to, 'SELECT count(*) FROM orders'));
+  for (const { id, startedAt = '', finishedAt = '' } of steps.slice(0, 8))
+    console.log(`  ${id}: ${Date.parse(startedAt) - started} to ${Date.parse(finishedAt) - started} ms`);
   await inData(to, 'delete', `cluster/${SCRIPTED}`);
   await startNode(from.name, address);
   return result;
@@ -92,7 +95,11 @@ try {
     { what: 'reported loss, at most', value: worst('reported'), unit: 's' },
     { what: 'writable after the verdict, at most', value: worst('sinceVerdict'), unit: 's', limit: 30 },
     { what: 'promotion by Antipode', value: median((each) => each.antipode) / 1000, unit: 's' },
-    { what: 'its promote step', value: median((each) => each.step) / 1000, unit: 's' },
+    {
+      what: 'of that, before the promotion starts',
+      value: median((each) => each.untilRequest) / 1000,
+      unit: 's',
+    },
     { what: 'promotion with kubectl', value: median((each) => each.scripted) / 1000, unit: 's' },
     {
       what: 'Antipode / kubectl',

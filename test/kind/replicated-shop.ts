@@ -192,6 +192,9 @@ export function scenarioIn({ objective }: Clusters, scenario = 'shop') {
     /** @param onPoll called with each state until the execution has ended */
     execute: async (name: string, kind: string, onPoll?: (status: DRExecutionStatus) => Promise<void>) => {
       await start(name, kind);
+      // A watch takes no CPU time from the clusters, unlike polling with kubectl.
+      const ended = ['wait', '--for=jsonpath={.status.finishedAt}', '--timeout=15m', `drx/${name}`];
+      if (onPoll === undefined) await objective.kubectl(['-n', 'dr', ...ended]);
       return waitFor({ what: `DRExecution ${name}`, seconds: 900, every: 300 }, async () => {
         const status = await read<DRExecutionStatus>(`drx/${name}`);
         if (status.finishedAt !== undefined) return status;

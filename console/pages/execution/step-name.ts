@@ -15,6 +15,7 @@ const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> =
   Reopen: () => 'Roll back: unfence the source region',
   PrepareDemotion: (name) => `Prepare the demotion of ${name}`,
   Demote: (name) => `Demote ${name}`,
+  StartPromotion: (name) => `Start the promotion of ${name}`,
   Promote: (name) => `Promote ${name}`,
   Revert: (name) => `Roll back the promotion of ${name}`,
   Clone: (name) => `Test the replica of ${name}`,

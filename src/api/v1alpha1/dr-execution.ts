@@ -118,6 +118,7 @@ const stepKind = z.enum([
   'Resume',
   'PrepareDemotion',
   'Demote',
+  'StartPromotion',
   'Promote',
   'Revert',
   'Clone',
@@ -129,7 +130,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.',
     ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),

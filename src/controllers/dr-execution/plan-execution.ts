@@ -103,10 +103,11 @@ export function planExecution(
     ...(moveChecks.length > 0 && { checks: moveChecks }),
   };
   const suspends = move !== undefined && spec.gitOps?.suspend === true;
+  const isUrgent = plan.sourceVerdict === 'Failed' && fenceSteps.length > 0;
   const first = [
     ...(suspends ? [pendingStep('Suspend')] : []),
     ...fenceSteps,
-    ...(replicators.length > 0 ? replicatorSteps(spec, use) : []),
+    ...(replicators.length > 0 ? replicatorSteps(spec, use, isUrgent) : []),
   ];
   const steps = replicators.length > 0 ? afterReplicators(planned.steps, spec, wanted, use) : planned.steps;
   const last = [

@@ -81,14 +81,12 @@ export function freshDemotionToken(cluster: KubeObject): string | undefined {
   return token === '' || token === cluster.metadata.annotations?.[STALE_TOKEN_ANNOTATION] ? undefined : token;
 }
 
-/**
- * The role and the token must change together, or the promotion is a failover. With a token, the Cluster stays exempt
- * from the fence until the move has ended, because a rollback needs its Pods.
- */
-export const promotionPatch = (cluster: KubeObject, epoch: number, token: string | undefined): object => ({
+/** The role and the token must change together, or the promotion is a failover. */
+export const promotionPatch = (
+  cluster: KubeObject,
+  epoch: number,
+  { token, isExempt }: { readonly token?: string | undefined; readonly isExempt: boolean },
+): object => ({
   metadata: { annotations: { [EPOCH_ANNOTATION]: String(epoch) } },
-  spec: {
-    replica: { primary: selfOf(cluster), promotionToken: token ?? null },
-    ...exemption(token !== undefined),
-  },
+  spec: { replica: { primary: selfOf(cluster), promotionToken: token ?? null }, ...exemption(isExempt) },
 });

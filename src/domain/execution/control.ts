@@ -71,7 +71,7 @@ function resetStep({ id, kind, needs, aside, objects, startedAt, appliedAt }: St
     id,
     kind,
     phase: 'Pending',
-    ...(['Close', 'Open', 'Demote', 'Promote'].includes(kind) && startedAt !== undefined
+    ...(['Close', 'Open', 'Demote', 'StartPromotion', 'Promote'].includes(kind) && startedAt !== undefined
       ? { startedAt }
       : {}),
     ...(kind === 'DNS' && appliedAt !== undefined ? { appliedAt } : {}),

@@ -50,6 +50,12 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     needs: after('Prepare'),
   },
   Demote: { ...STEP_TIMEOUT, id: 'demote/', doing: 'demoting', needs: after('Close') },
+  StartPromotion: {
+    ...STEP_TIMEOUT,
+    id: 'start-promotion/',
+    doing: 'starting the promotion of',
+    needs: after('Prepare', 'Suspend'),
+  },
   Promote: { ...STEP_TIMEOUT, id: 'promote/', doing: 'promoting', needs: listedNeeds },
   Clone: { ...STEP_TIMEOUT, id: 'clone/', doing: 'testing the replica of', needs: after('Prepare') },
   Revert: {

@@ -12,12 +12,19 @@ import { replicatorMethodOf, replicatorsOf } from './subjects.ts';
 /** A DR test clones each replica, and a move promotes it. */
 export type ReplicatorUse = { readonly drTestId: string } | { readonly isPlanned: boolean };
 
-export function replicatorSteps(spec: DRScenarioSpec, use: ReplicatorUse): readonly StepStatus[] {
-  return replicatorsOf(spec).flatMap(({ name }) => {
+/** @param isUrgent whether the source is Failed and the target must be unfenced first, which takes a few seconds */
+export function replicatorSteps(
+  spec: DRScenarioSpec,
+  use: ReplicatorUse,
+  isUrgent: boolean,
+): readonly StepStatus[] {
+  return replicatorsOf(spec).flatMap(({ name, cloudNativePG }) => {
     if ('drTestId' in use) return [pendingStep('Clone', name)];
-    const demotion = use.isPlanned ? [pendingStep('PrepareDemotion', name), pendingStep('Demote', name)] : [];
-    const needs = [PREPARE, ...demotion.slice(-1).map(({ id }) => id)];
-    return [...demotion, { ...pendingStep('Promote', name), needs }];
+    const demotion = [pendingStep('PrepareDemotion', name), pendingStep('Demote', name)];
+    const headStart = isUrgent && cloudNativePG !== undefined ? [pendingStep('StartPromotion', name)] : [];
+    const first = use.isPlanned ? demotion : headStart;
+    const needs = [PREPARE, ...first.slice(-1).map(({ id }) => id)];
+    return [...first, { ...pendingStep('Promote', name), needs }];
   });
 }
 

@@ -21,7 +21,7 @@ import {
 import { copyCertificates, copyReferences } from './credentials.ts';
 import type { Pair } from './pair.ts';
 import { replication } from './replicate.ts';
-import { demote, prepareDemotion, promote } from './roles.ts';
+import { demote, prepareDemotion, promote, startPromotion } from './roles.ts';
 import { type Site, siteIn } from './site.ts';
 
 export function cloudNativePGReplicator(
@@ -38,6 +38,7 @@ export function cloudNativePGReplicator(
     replicate: replication(pair, deps),
     prepareDemotion: (signal) => prepareDemotion(pair, signal),
     demote: ({ isRollback }, signal) => demote(pair, isRollback, deps.clock, signal),
+    startPromotion: (signal) => startPromotion(pair, signal),
     promote: (promotion, signal) => promote(pair, promotion, deps.clock, signal),
     test: (drTestId, signal) => cloneForTest(pair, drTestId, deps, signal),
   };

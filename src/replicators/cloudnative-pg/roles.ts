@@ -91,6 +91,21 @@ export async function demote(
   return waiting(`waiting for the demotion token of ${from.title}`);
 }
 
+/**
+ * The Cluster stays exempt from the fence, which would otherwise stop its Pods. Anything unusual is left to `promote`.
+ * @throws KubeError
+ */
+export async function startPromotion({ to, subject }: Pair, signal: AbortSignal): Promise<Progress> {
+  const cluster = await to.read(signal);
+  if (cluster === undefined || !isReplica(cluster)) return finished(`${to.title} is not a replica`);
+  if (epochOf(cluster) > subject.epoch) return laterMove(to);
+  const instance = await to.instance(cluster, signal);
+  if (isSwitching(cluster) || typeof instance === 'string' || instance.isPrimary)
+    return finished(`${to.title} cannot be promoted yet`);
+  await to.patch(cluster, promotionPatch(cluster, subject.epoch, { isExempt: true }), signal);
+  return finished(`requested the promotion of ${to.title}`);
+}
+
 /** @throws KubeError */
 export async function promote(
   { from, to, subject }: Pair,
@@ -109,7 +124,9 @@ export async function promote(
     if (typeof instance === 'string') return waiting(`${to.title}: ${instance}`);
     if (state === 'Running' && !(await stopPrimary(from, clock, signal)))
       return waiting(`stopping the primary in ${from.region}`);
-    await to.patch(cluster, promotionPatch(cluster, subject.epoch, token), signal);
+    // A planned move keeps the exemption from the fence until it has ended, because a rollback needs the Pods.
+    const patch = promotionPatch(cluster, subject.epoch, { token, isExempt: token !== undefined });
+    await to.patch(cluster, patch, signal);
     return waiting(`promoting ${to.title}`);
   }
   if (at(cluster, 'spec', 'replica') === undefined)
@@ -118,10 +135,12 @@ export async function promote(
     return failed(
       `${to.title} is a former primary that has not been rebuilt, so it lacks the data of ${from.region}`,
     );
+  if (token === undefined && isFenceExempt(cluster))
+    await to.patch(cluster, { spec: exemption(false) }, signal);
   if (typeof instance === 'string') return waiting(`${to.title}: ${instance}`);
   const isAccepted = token === undefined || textAt(cluster, 'status', 'lastPromotionToken') === token;
   if (!instance.isPrimary || !isAccepted) return waiting(`promoting ${to.title}: ${describePhase(cluster)}`);
-  if (token === undefined && !isFenceExempt(cluster) && !(await havePodsExemption(to, false, signal)))
+  if (token === undefined && !(await havePodsExemption(to, false, signal)))
     return waiting(`waiting for CloudNativePG to label the Pods of ${to.title}`);
   return finished(`${to.title} accepts writes`);
 }

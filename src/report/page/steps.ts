@@ -15,6 +15,7 @@ const STEP_LABELS: Readonly<Record<string, string>> = {
   Open: 'Unfence the target region',
   PrepareDemotion: 'Prepare the demotion of',
   Demote: 'Demote',
+  StartPromotion: 'Start the promotion of',
   Promote: 'Promote',
   Revert: 'Roll back the promotion of',
   Clone: 'Test the replica of',

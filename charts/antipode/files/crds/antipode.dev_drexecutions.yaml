@@ -1869,7 +1869,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -1893,6 +1893,7 @@ spec:
                           - Resume
                           - PrepareDemotion
                           - Demote
+                          - StartPromotion
                           - Promote
                           - Revert
                           - Clone

@@ -6,9 +6,11 @@ import { type StepKind, subjectOf } from '../../../domain/execution/step-kinds.t
 import { placementEpoch } from '../../../domain/fencing/epochs.ts';
 import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { seconds } from '../../../domain/time.ts';
+import { checkFenceEpoch } from '../../../fencing/fence.ts';
 import type { Replicator } from '../../../replicators/replicator.ts';
 import { openReplicator } from '../../../replicators/replicators.ts';
 import { regionFacts } from '../gather.ts';
+import { fenceStep } from './fencing.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 type Work = (replicator: Replicator, context: StepContext, signal: AbortSignal) => Promise<Observation>;
@@ -47,6 +49,21 @@ export const prepareDemotion = replicatorStep((replicator, _, signal) => replica
 export const demote = replicatorStep((replicator, _, signal) =>
   replicator.demote({ isRollback: false }, signal),
 );
+
+/** Overlaps the promotion with `clear` and `open`. It first makes the check with which they reject an outdated move. */
+export const startPromotion = fenceStep({
+  side: 'to',
+  stage: 'over',
+  work: async (fence, context, signal) =>
+    (await checkFenceEpoch(fence, fence.placement, signal)) ?? requestPromotion(context, signal),
+});
+
+const requestPromotion = withReplicator('over', async (replicator, context, signal) => {
+  const isSkipped = sibling(context, 'Promote')?.waived !== undefined;
+  return isSkipped || replicator.startPromotion === undefined
+    ? { kind: 'done', message: 'no promotion was requested' }
+    : replicator.startPromotion(signal);
+});
 
 export const promote = replicatorStep((replicator, context, signal) => {
   const { move, sourceVerdict } = context.world.plan;

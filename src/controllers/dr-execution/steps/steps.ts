@@ -8,7 +8,7 @@ import { resume, suspend } from './deployers.ts';
 import { dns } from './dns.ts';
 import { close, open, reopen, withdraw } from './fencing.ts';
 import { prepare } from './prepare.ts';
-import { clone, demote, prepareDemotion, promote, revert } from './replicators.ts';
+import { clone, demote, prepareDemotion, promote, revert, startPromotion } from './replicators.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';
 import type { StepActions } from './step.ts';
@@ -25,6 +25,7 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Reopen: reopen,
   PrepareDemotion: prepareDemotion,
   Demote: demote,
+  StartPromotion: startPromotion,
   Promote: promote,
   Revert: revert,
   Clone: clone,

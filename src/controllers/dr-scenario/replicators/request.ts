@@ -45,7 +45,7 @@ function standbyOf({ parsed, executions, object }: ScenarioInputs, region: strin
     ({ status: { plan, steps = [] } }) =>
       plan?.scenarioUid === object.metadata.uid &&
       (plan?.move?.epoch ?? 0) > epoch &&
-      hasBegun(steps, 'Promote'),
+      (hasBegun(steps, 'StartPromotion') || hasBegun(steps, 'Promote')),
   );
   if (wasPromoted || attemptedPlacement !== undefined) return 'InDoubt';
   if (placement?.left?.region !== region) return 'Unused';
