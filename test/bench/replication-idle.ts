@@ -1,12 +1,33 @@
-/** Measures the cost of capturing an unchanged source, with the mirror open as in the operator. */
+/** Measures captures with the mirror open, as in the operator: of an unchanged source, and after one change. */
 import { systemClock } from '../../src/clock.ts';
+import type { Cluster } from '../../src/kube/cluster.ts';
+import { CONFIG_MAPS } from '../../src/kube/resource-types.ts';
+import type { Engine } from '../../src/replication/engine.ts';
 import { testClient } from '../e2e/kube/client.ts';
 import { captureOnce, mirroredEngine, nativeStore, PAUSE, untilUnchanged } from './replication-engine.ts';
 import type { Idle } from './replication-report.ts';
+import { timed } from './replication-turns.ts';
 import type { World } from './replication-world.ts';
 
 const CYCLES = 9;
 const signal = new AbortController().signal;
+
+async function measureChanges(
+  engine: Engine,
+  source: Cluster,
+  namespace: string,
+): Promise<readonly number[]> {
+  const durations: number[] = [];
+  while (durations.length < CYCLES) {
+    const patch = { data: { changed: String(durations.length) } };
+    await source.mergePatch(CONFIG_MAPS, { namespace, name: 'app-0' }, patch, signal);
+    await systemClock.sleep(PAUSE, signal);
+    const [kind, seconds] = await timed(() => captureOnce(engine, source, namespace));
+    if (kind !== 'captured') throw new Error(`the change was not captured: ${kind}`);
+    durations.push(Math.round(seconds * 1000) / 1000);
+  }
+  return durations;
+}
 
 export async function measureIdle(world: World, namespace: string, objects: number): Promise<Idle> {
   const { cluster, calls } = testClient(await world.lab.source.linkedKubeconfig());
@@ -27,6 +48,7 @@ export async function measureIdle(world: World, namespace: string, objects: numb
       objects,
       millis: cycles.map(({ millis }) => Math.round(millis * 10) / 10),
       requests: cycles.map(({ requests }) => requests),
+      changedSeconds: await measureChanges(engine, cluster, namespace),
     };
   } finally {
     stop.abort();

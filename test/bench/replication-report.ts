@@ -39,6 +39,8 @@ export interface Idle {
   readonly millis: readonly number[];
   /** Requests to the source's API server, including those that maintain the mirror. */
   readonly requests: readonly number[];
+  /** The durations of verified captures after one object has changed. */
+  readonly changedSeconds: readonly number[];
 }
 
 export interface Memory {
@@ -123,6 +125,7 @@ export function judge(findings: Findings): readonly Verdict[] {
   const { memory } = findings;
   return [
     ...large.flatMap((objects) => judgeSpeed(findings, objects)),
+    ...idle.map((cycles) => judgeChange(cycles, findings)),
     ...idle.flatMap(judgeIdle),
     ...(findings.encryption ?? []).map(judgeEncryption),
     ...(memory === undefined ? [] : [judgeMemory(memory)]),
@@ -161,6 +164,17 @@ function judgeSpeed(findings: Findings, objects: number): readonly Verdict[] {
       held: capture <= CAPTURE_SHARE_OF_VELERO,
     },
   ];
+}
+
+function judgeChange({ objects, changedSeconds }: Idle, findings: Findings): Verdict {
+  const velero = timingsOf(findings, objects).find(({ way }) => way === 'Velero backup');
+  const share = median(changedSeconds) / median(velero?.seconds ?? []);
+  return {
+    what: `verified capture of ${counted(objects)} after one change, time relative to Velero`,
+    measured: `${share.toFixed(3)} x`,
+    promised: `<= ${CAPTURE_SHARE_OF_VELERO} x`,
+    held: share <= CAPTURE_SHARE_OF_VELERO,
+  };
 }
 
 function judgeIdle({ objects, millis, requests }: Idle): readonly Verdict[] {

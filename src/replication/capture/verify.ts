@@ -51,18 +51,22 @@ export async function verify(
 ): Promise<VerifyResult> {
   const at = deps.clock.now();
   const view: View = await viewOf(deps, { ...point.manifest.scenario, spec, source }, signal);
-  const now = await currentObjects(deps.cache, point, spec, view, signal);
-  view.done();
   const readAt = deps.clock.tick();
-  let fields: ReadonlyMap<string, readonly string[]>;
-  try {
-    fields = await readBack(deps.store, point, now, signal);
-  } catch (error) {
-    if (!(error instanceof PointDamagedError)) throw error;
+  // The store is read while the source's API server prepares its lists.
+  const [now, damage] = await Promise.all([
+    currentObjects(deps.cache, point, spec, view, signal),
+    findDamage(deps.store, point, signal),
+  ]);
+  view.done();
+  if (damage !== undefined) {
     forgetPoint(deps.cache, point);
-    return { kind: 'mismatch', differences: [error.message] };
+    return { kind: 'mismatch', differences: [damage] };
   }
-  const compared = compare(point.manifest, now, fields);
+  const first = compare(point.manifest, now);
+  const compared =
+    first.differences.length === 0
+      ? first
+      : compare(point.manifest, now, await changedFields(deps.store, point, now, signal));
   const maker = {
     owner: { ...point.manifest.scenario, objective: deps.objective },
     store: deps.store.location,
@@ -106,38 +110,49 @@ async function currentObjects(
   return collectFrom(spec, reader, signal);
 }
 
+/** Reads the stored point and checks every digest. @returns a description of any damage. @throws StoreError */
+async function findDamage(
+  store: Store,
+  point: PublishedPoint,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { manifest } = point;
+  const digests = new Map<string, string>();
+  const visit = (stored: KubeObject): void => {
+    digests.set(objectKey(stored), objectDigest(stored, manifest.formatVersion));
+  };
+  try {
+    await eachStoredObject(store, point, visit, signal);
+  } catch (error) {
+    if (!(error instanceof PointDamagedError)) throw error;
+    return error.message;
+  }
+  const problem = findArchiveProblem(manifest, digests);
+  return problem === undefined ? undefined : damagedPointError(store, manifest.name, problem).message;
+}
+
 /**
- * Reads the stored point and checks every digest.
+ * Reads the stored point again, to explain a mismatch.
  * @returns the differing fields of objects whose content differs from the source at the same resource version
  * @throws PointDamagedError, StoreError
  */
-async function readBack(
+async function changedFields(
   store: Store,
   point: PublishedPoint,
   now: SourceObjects,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
-  const { manifest } = point;
-  const read = await digestsOf(store, point, now, signal);
-  const problem = findArchiveProblem(manifest, read.digests);
-  if (problem !== undefined) throw damagedPointError(store, manifest.name, problem);
-  return read.fields;
-}
-
-async function digestsOf(store: Store, point: PublishedPoint, now: SourceObjects, signal: AbortSignal) {
   const format = point.manifest.formatVersion;
-  const digests = new Map<string, string>();
   const fields = new Map<string, readonly string[]>();
   const visit = (stored: KubeObject): void => {
     const key = objectKey(stored);
-    const digest = objectDigest(stored, format);
-    digests.set(key, digest);
     const live = now.included.get(key)?.object;
-    if (live === undefined || !isSameVersion(live, stored) || objectDigest(live, format) === digest) return;
-    fields.set(key, differingFields(normalize(stored, format), normalize(live, format)));
+    if (live === undefined || !isSameVersion(live, stored)) return;
+    if (objectDigest(live, format) !== objectDigest(stored, format))
+      fields.set(key, differingFields(normalize(stored, format), normalize(live, format)));
   };
   await eachStoredObject(store, point, visit, signal);
-  return { digests, fields };
+  return fields;
 }
 
 const isSameVersion = (a: KubeObject, b: KubeObject): boolean =>

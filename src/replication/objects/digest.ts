@@ -1,5 +1,5 @@
 /** Computes digests of bytes and of normalised objects, so that equivalent objects have equal digests. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts';
@@ -23,7 +23,7 @@ export function canonicalJson(value: unknown): string {
 
 /** sha256 hex. */
 export function sha256(data: string | Uint8Array): string {
-  return createHash('sha256').update(data).digest('hex');
+  return hash('sha256', data);
 }
 
 /** Caches the digests of objects still in memory, because most objects are captured many times without changing. */
