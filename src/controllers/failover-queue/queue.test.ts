@@ -103,6 +103,20 @@ describe('the queue of automatic failovers', () => {
     expect(region.toBegin('shop')).toBeUndefined();
   });
 
+  it.each([
+    ['keeps', true],
+    ['loses', false],
+  ])('a failover without progress %s its slot (held back: %s)', async (_what, isHeldBack) => {
+    const region = lostRegion(ONE, { shop: 0, pay: 9 });
+    const { startedAt } = region;
+    region.show('shop', { phase: 'Running', startedAt, steps: [{ startedAt }] });
+    if (isHeldBack) region.holdBack('shop');
+
+    await region.during(seconds(60));
+
+    expect(region.toBegin('pay')?.reason).toBe(isHeldBack ? 'FailoversAtOnce' : undefined);
+  });
+
   it('counts a start once although it had to be written twice', () => {
     const region = lostRegion({ atOnce: 1, perHour: 1 }, THREE);
     region.toBegin('pay');

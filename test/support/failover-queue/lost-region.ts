@@ -32,7 +32,10 @@ export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<s
     objectOf('RegionHealth', 'eu-west', { status: { verdict: 'Failed', verdictSince: toRfc3339(since) } }),
   ];
   const woken: string[] = [];
+  /** The priorities of the executions whose workloads wait for those of a higher priority. */
+  const heldBack = new Map<string, number>();
   const deps = {
+    workloadThrottle: { heldBack: () => heldBack },
     limits,
     clock,
     watched: {
@@ -68,6 +71,7 @@ export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<s
   return {
     regions,
     woken,
+    holdBack: (name: string) => heldBack.set(`dr/${executionName(name, since)}`, priorities[name] ?? 0),
     showScenario,
     look,
     startedAt: toRfc3339(since),
