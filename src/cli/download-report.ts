@@ -1,10 +1,10 @@
 /** `antipode report EXECUTION --download DIRECTORY`: saves the signed JSON report and its HTML version. */
 import { join } from 'node:path';
-import { CONFIG_MAPS } from '../api/v1alpha1/graph-config-map.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { locateReport, reportForbidden, unpackReport } from '../domain/published-report.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
+import { CONFIG_MAPS } from '../kube/resource-types.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';

@@ -1,6 +1,5 @@
 /** `antipode notify test`: asks the operator to send a test message, and prints each receiver's answer. */
 
-import { CONFIG_MAPS } from '../api/v1alpha1/graph-config-map.ts';
 import {
   TEST_ANNOTATION,
   type TestAnswer,
@@ -11,6 +10,7 @@ import {
 import { seconds, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Key } from '../kube/reconciler.ts';
+import { CONFIG_MAPS } from '../kube/resource-types.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { REGIONS } from './read-overview.ts';

@@ -7,7 +7,7 @@ import {
   drScenarioSpec,
   drScenarioStatus,
 } from '../api/v1alpha1/dr-scenario.ts';
-import { CONFIG_MAPS, GRAPH_KEY, graphConfigMapName } from '../api/v1alpha1/graph-config-map.ts';
+import { GRAPH_KEY, graphConfigMapName } from '../api/v1alpha1/graph-config-map.ts';
 import { type Parsed, parseResource } from '../api/v1alpha1/parse.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import { findCondition } from '../domain/conditions.ts';
@@ -15,6 +15,7 @@ import { reversalOf } from '../domain/fencing/reverse-replication.ts';
 import type { GraphRecord } from '../domain/graph/render/record.ts';
 import { unpack } from '../domain/graph/render/unpack.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import { CONFIG_MAPS } from '../kube/resource-types.ts';
 
 export type Scenario = Parsed<DRScenarioSpec, DRScenarioStatus>;
 export interface ScenarioKey {

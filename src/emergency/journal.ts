@@ -8,10 +8,9 @@ import { z } from 'zod';
 import { parseJson, textAt } from '../api/fields.ts';
 import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
-import { CONFIG_MAPS } from '../api/v1alpha1/graph-config-map.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
-import { NAMESPACES } from '../kube/resource-types.ts';
+import { CONFIG_MAPS, NAMESPACES } from '../kube/resource-types.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const entry = z.object({ name: z.string(), spec: drExecutionSpec, status: drExecutionStatus });

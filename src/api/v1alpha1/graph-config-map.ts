@@ -9,13 +9,3 @@ export const graphConfigMapName = (scenario: string): string => `antipode-graph-
 export const GRAPH_KEY = 'graph';
 /** Digest of the graph, used to detect changes. */
 export const GRAPH_DIGEST_ANNOTATION = 'antipode.dev/graph-digest';
-
-/** The resource type of ConfigMaps, known without discovery. */
-export const CONFIG_MAPS = {
-  group: '',
-  version: 'v1',
-  resource: 'configmaps',
-  kind: 'ConfigMap',
-  namespaced: true,
-  verbs: ['get', 'create', 'patch'],
-};

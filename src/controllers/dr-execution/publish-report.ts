@@ -4,10 +4,10 @@ import { gzip } from 'node:zlib';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
-import { CONFIG_MAPS } from '../../api/v1alpha1/graph-config-map.ts';
 import { REPORT_KEYS, type ReportFormat, reportConfigMapName } from '../../api/v1alpha1/report-config-map.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { CONFIG_MAPS } from '../../kube/resource-types.ts';
 
 /** The API server's limit for the data of a ConfigMap, including its keys, is 1 MiB. */
 const MAX_PUBLISHED_KIB = 1000;

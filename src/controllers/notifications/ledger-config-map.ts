@@ -9,12 +9,12 @@ import { parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { notifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import { CONFIG_MAPS } from '../../api/v1alpha1/graph-config-map.ts';
 import type { RecordedIds } from '../../domain/notify/deduplicate.ts';
 import type { Incidents } from '../../domain/notify/incidents.ts';
 import { OUTCOMES } from '../../domain/notify/notification.ts';
 import type { OutboxEntry } from '../../domain/notify/outbox.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { CONFIG_MAPS } from '../../kube/resource-types.ts';
 
 export const LEDGER_NAME = 'antipode-notifications';
 

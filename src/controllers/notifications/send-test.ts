@@ -5,7 +5,6 @@
  */
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
-import { CONFIG_MAPS } from '../../api/v1alpha1/graph-config-map.ts';
 import {
   TEST_RESULT_KEY,
   type TestAnswer,
@@ -22,6 +21,7 @@ import { pendingTest, testedSubscriptions, testNotice } from '../../domain/notif
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { done, keyText, type Next } from '../../kube/reconciler.ts';
+import { CONFIG_MAPS } from '../../kube/resource-types.ts';
 import { type AddressesOf, postToReplicas } from '../../notify/alertmanager-replicas.ts';
 import type { Posted } from '../../notify/post.ts';
 import type { NotifyOptions, Watched } from './audience.ts';

@@ -7,7 +7,6 @@ import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import {
-  CONFIG_MAPS,
   GRAPH_DIGEST_ANNOTATION,
   GRAPH_KEY,
   graphConfigMapName,
@@ -17,6 +16,7 @@ import { pack } from '../../../domain/graph/render/record-codec.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
+import { CONFIG_MAPS } from '../../../kube/resource-types.ts';
 
 export interface GraphRecordDeps {
   readonly objective: Cluster;
