@@ -4,10 +4,12 @@ import type { LabCluster } from '../../../hack/lab/types.ts';
 import { millis, seconds } from '../../../src/domain/time.ts';
 import type { Cluster, Informer } from '../../../src/kube/cluster.ts';
 import { DEFAULT_INFORMER_TIMING, type InformerTiming } from '../../../src/kube/informer-state.ts';
+import { isAtMost } from '../../../src/kube/resource-version.ts';
 import { getLab } from '../lab.ts';
 import {
   CONFIG_MAPS,
   configMap,
+  core,
   directKubeconfig,
   freshNamespace,
   serverPort,
@@ -61,6 +63,23 @@ const names = (informer: Informer): string[] => informer.list().map(({ metadata 
 const untilCached = (informer: Informer, name: string) =>
   expect.poll(() => informer.get({ namespace, name })?.metadata.name, POLL_OPTIONS).toBe(name);
 const count = (verb: string): number => client.calls.filter((call) => call.verb === verb).length;
+
+test('a short watch timeout yields bookmarks for a quiet kind, without a relist or a backoff', async () => {
+  // The regular bookmark needs a watch that lasts a minute, and a watch after a backoff would come too late.
+  const backoff = { base: seconds(3600), max: seconds(3600) };
+  client = testClient(directKubeconfig(server), { informerTiming: { ...DEFAULT_INFORMER_TIMING, backoff } });
+  stop = new AbortController();
+  const options = { namespace, watchTimeout: () => seconds(5) };
+  const informer = client.cluster.informer(core('podtemplates', 'PodTemplate'), options, stop.signal);
+  await informer.synced(signal);
+  await expect.poll(() => count('watch'), POLL_OPTIONS).toBeGreaterThan(1);
+
+  const unrelated = { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name: 'unrelated' } };
+  const { resourceVersion } = (await writer.create(unrelated, signal)).metadata;
+
+  await expect.poll(() => isAtMost(resourceVersion, informer.position()), POLL_OPTIONS).toBe(true);
+  expect(count('list')).toBe(1);
+});
 
 test('caches the first list, follows changes and deletions, and passes only keys to the handler', async () => {
   for (let index = 0; index < 7; index += 1) await write(`first-${index}`);
