@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { directoryStore } from '../../test/support/store/directory-store.ts';
 import { minutes, seconds } from '../domain/time.ts';
@@ -37,6 +37,18 @@ test('get returns exactly the bytes of the latest put', async () => {
     }),
     { numRuns: 20 },
   );
+});
+
+test('a list does not read the folders of other prefixes', async () => {
+  const slots = createFileSlots(DEFAULT_THREADS, manualClock()).of(root);
+  const run = vi.spyOn(slots, 'run');
+  const counted = filesystemStore(root, Math.random, { of: () => slots });
+  for (const name of ['shop-1', 'shop-2', 'mail-1', 'wiki-1', 'wiki-2'])
+    await counted.put(`backups/${name}/archive`, bytes(name), signal);
+  run.mockClear();
+
+  expect(await counted.list('backups/mail-', signal)).toEqual(['backups/mail-1/archive']);
+  expect(run).toHaveBeenCalledTimes(2);
 });
 
 test('a store whose directory does not exist yet is empty', async () => {

@@ -73,8 +73,7 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
       checkPrefix(prefix);
       return guarded(signal, async (files) => {
         const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
-        const keys = await walk(files, root, folder);
-        return keys.filter((key) => key.startsWith(prefix)).toSorted();
+        return (await walk(files, root, folder, prefix.slice(folder.length))).toSorted();
       });
     },
     remove: async (key, signal) => {
@@ -265,15 +264,18 @@ async function read(
   }
 }
 
-/** Lists the keys below `folder` ('' or ending in '/'). A missing folder has none. */
-async function walk(files: Files, root: string, folder: string): Promise<string[]> {
+/**
+ * Lists the keys below `folder` ('' or ending in '/'). A missing folder has none.
+ * @param start skips the entries of `folder` whose names begin differently, such as the points of other scenarios
+ */
+async function walk(files: Files, root: string, folder: string, start = ''): Promise<string[]> {
   const entries = await files.entries(join(root, folder)).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return [];
     throw error;
   });
   const keys: string[] = [];
   for (const entry of entries) {
-    if (!isSegment(entry.name)) continue;
+    if (!entry.name.startsWith(start) || !isSegment(entry.name)) continue;
     if (entry.isDirectory()) keys.push(...(await walk(files, root, `${folder}${entry.name}/`)));
     else if (entry.isFile()) keys.push(folder + entry.name);
   }
