@@ -22,6 +22,8 @@ export interface ApiRequest {
   readonly repeat: Repeatable;
   /** The maximum number of attempts while the server is unreachable. @default 3 */
   readonly attempts?: number | undefined;
+  /** Does not wait for a free connection behind other calls. */
+  readonly isUrgent?: boolean | undefined;
   /** Defaults to the transport's call or list deadline. */
   readonly deadline?: Millis;
   /** Turns the body of a successful response into its `text`, once per attempt. By default the whole body is read. */

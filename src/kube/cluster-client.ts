@@ -4,7 +4,7 @@ import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { type Instant, instant } from '../domain/time.ts';
 import type { ApiRequest } from './api-request.ts';
-import type { ApplyOptions, RemoveOptions, ResourceType, SubresourceRequest } from './cluster.ts';
+import type { ApplyOptions, RawOptions, RemoveOptions, ResourceType, SubresourceRequest } from './cluster.ts';
 import { createDiscovery, type Discovery } from './discovery.ts';
 import { KubeError } from './errors.ts';
 import { exec } from './exec.ts';
@@ -310,7 +310,7 @@ async function raw(
   transport: Transport,
   path: string,
   signal: AbortSignal,
-  options: { readonly attempts?: number } = {},
+  options: RawOptions = {},
 ): Promise<string> {
   const answer = await transport.call(
     { verb: 'get', method: 'GET', path, kind: path, accept: '*/*', repeat: 'repeatable', ...options },

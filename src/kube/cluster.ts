@@ -22,7 +22,17 @@ export interface ResourceType {
   readonly names?: readonly string[];
 }
 
-export interface ListOptions {
+export interface Urgency {
+  /** For health checks: does not wait behind other calls, so that a busy client does not look like a failed server. */
+  readonly isUrgent?: boolean;
+}
+
+export interface RawOptions extends Urgency {
+  /** Limits the tries while the server is unreachable. @default 3 */
+  readonly attempts?: number;
+}
+
+export interface ListOptions extends Urgency {
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
@@ -183,8 +193,8 @@ export interface Cluster {
   proxyToService(request: ServiceRequest, signal: AbortSignal): Promise<ServiceResponse>;
   /** Returns the API server's time to the second, or undefined if it sends no Date header. @throws KubeError */
   time(signal: AbortSignal): Promise<Instant | undefined>;
-  /** GETs a path such as `/readyz` as text. `attempts` limits the tries while the server is unreachable (default 3). */
-  raw(path: string, signal: AbortSignal, options?: { readonly attempts?: number }): Promise<string>;
+  /** GETs a path such as `/readyz`  as text. */
+  raw(path: string, signal: AbortSignal, options?: RawOptions): Promise<string>;
   /** Starts a cache of one kind that reconnects automatically until `signal` aborts. */
   informer(type: ResourceType, options: InformerOptions, signal: AbortSignal): Informer;
   /** Closes pooled connections; every call afterwards throws. */

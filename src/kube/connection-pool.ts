@@ -17,7 +17,7 @@ export const CONNECT_TIMEOUT_MILLIS = 5000;
 /** API servers close idle connections after 90 s. Closing earlier means that no request uses a closing connection. */
 const IDLE_MILLIS = 60_000;
 
-export type PoolKind = 'calls' | 'watches';
+export type PoolKind = 'calls' | 'urgent calls' | 'watches';
 
 export interface TlsOptions {
   readonly secureContext: SecureContext;
@@ -45,6 +45,8 @@ export interface ConnectionPool {
   retire(dispatcher: Agent): void;
   /** Uses the credentials of `connection` for new requests. Requests in progress keep the old ones. */
   renew(connection: Connection): void;
+  /** Retires the current connections for ordinary calls. */
+  retireCalls(): void;
   /** Destroys all pooled connections. */
   close(): Promise<void>;
 }
@@ -107,6 +109,10 @@ export function createConnectionPool(
     },
     closed: closed.signal,
     retire,
+    retireCalls: () => {
+      const current = agents.get('calls');
+      if (current !== undefined) retire(current.agent);
+    },
     renew: (renewed) => {
       credentials = credentialsFrom(renewed);
     },

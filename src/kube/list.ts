@@ -50,7 +50,7 @@ export async function listAll(
 async function listOnce(
   transport: Transport,
   type: ResourceType,
-  { namespace, labelSelector, fieldSelector, keep, onEstimate, attempts }: Listing,
+  { namespace, labelSelector, fieldSelector, keep, onEstimate, attempts, isUrgent }: Listing,
   pageSize: number,
   signal: AbortSignal,
   change: (object: KubeObject) => KubeObject,
@@ -69,7 +69,7 @@ async function listOnce(
   for (;;) {
     const search = query({ labelSelector, fieldSelector, limit, continue: next });
     const path = `${collectionPath(type, namespace)}${search}`;
-    const request = { ...context, method: 'GET', path, repeat: 'repeatable', attempts } as const;
+    const request = { ...context, method: 'GET', path, repeat: 'repeatable', attempts, isUrgent } as const;
     const page = await readPage(transport, request, limit, accept, signal);
     // Aim for half the maximum, so that somewhat larger objects still fit.
     const fitting = Math.floor((page.count * MAX_PAGE_BYTES) / 2 / Math.max(1, page.bytes));

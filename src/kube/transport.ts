@@ -236,7 +236,9 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
 
 async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal) {
   const start = caller.options.clock.tick();
-  const { dispatcher, headers } = await caller.pool.authenticated('calls');
+  const { dispatcher, headers } = await caller.pool.authenticated(
+    request.isUrgent === true ? 'urgent calls' : 'calls',
+  );
   try {
     const response = await startHttp(dispatcher, toHttp(caller.connection, request, headers, signal), signal);
     caller.lastAnswer = caller.options.clock.tick();
@@ -247,7 +249,10 @@ async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal
     // No request got a response while this one waited, so the pool's idle connections are probably dead too.
     // Each of them would make a later call wait for its full deadline.
     const silent = caller.lastAnswer < start;
-    if (silent && signal.reason instanceof DeadlineExceededError) caller.pool.retire(dispatcher);
+    if (silent && signal.reason instanceof DeadlineExceededError) {
+      caller.pool.retire(dispatcher);
+      if (request.isUrgent === true) caller.pool.retireCalls();
+    }
     throw error;
   }
 }

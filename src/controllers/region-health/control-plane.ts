@@ -60,7 +60,7 @@ export async function checkControlPlane(
 ): Promise<ControlPlaneCheck> {
   try {
     return await withDeadline(clock, timeout, signal, async (bounded) => {
-      await watch.cluster.raw('/readyz', bounded, { attempts: ATTEMPTS });
+      await watch.cluster.raw('/readyz', bounded, { attempts: ATTEMPTS, isUrgent: true });
       const [nodes, uid] = await Promise.all([watch.nodes(bounded), watch.uid(bounded)]);
       const isIdle = nodes.length === 0 && !(await mayNeedNodes(watch.cluster, bounded));
       return { kind: 'answers', nodes, cluster: { client: watch.cluster, uid }, ...(isIdle && { isIdle }) };
@@ -74,7 +74,7 @@ export async function checkControlPlane(
 /** Also true if RBAC denies listing Pods. @throws KubeError */
 async function mayNeedNodes(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
   try {
-    const { items } = await cluster.list(PODS, { keep: needsNode }, signal);
+    const { items } = await cluster.list(PODS, { keep: needsNode, isUrgent: true }, signal);
     return items.length > 0;
   } catch (error) {
     if (error instanceof KubeError && error.code === 'Forbidden') return true;

@@ -44,7 +44,7 @@ export function watchNodes(cluster: Cluster, lifetime: AbortSignal): NodeWatch {
     nodes: async (signal) => {
       const staleness = informer.staleness();
       const trusted = staleness !== undefined && staleness <= MAX_STALENESS;
-      return trusted ? informer.list() : (await cluster.list(NODES, {}, signal)).items;
+      return trusted ? informer.list() : (await cluster.list(NODES, { isUrgent: true }, signal)).items;
     },
   };
 }

@@ -68,6 +68,18 @@ test('hundreds of requests share at most maxConnections connections', async () =
   await proxy.close();
 });
 
+test('an urgent request does not wait behind the calls that are queued', async () => {
+  const { cluster: busy } = testClient(directKubeconfig(server), { maxConnections: 1 });
+  const order: string[] = [];
+  const get = (name: string, isUrgent = false) =>
+    busy.raw('/readyz', signal, { isUrgent }).then(() => order.push(name));
+
+  await Promise.all([...Array.from({ length: 200 }, () => get('queued')), get('urgent', true)]);
+
+  expect(order.at(-1)).toBe('queued');
+  await busy.close();
+});
+
 test('a list is read in pages, complete, typed, and with dates as the server wrote them', async () => {
   const names = Array.from({ length: 23 }, (_, index) => `page-${String(index).padStart(2, '0')}`);
   await Promise.all(
