@@ -5,6 +5,7 @@ import { arrayAt, at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { mayReplace } from '../domain/fencing/epochs.ts';
+import { seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -12,6 +13,9 @@ import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../kube/resource-
 import type { ScenarioName } from '../replication/scenario.ts';
 import { epochMessage, fenceBinding, fenceName, fencePolicy, placementIn } from './policy.ts';
 import { describeTerminating, livePods, terminatePods } from './stop-pods.ts';
+
+/** An unresponsive region is abandoned after this time. It may have recovered by the next attempt. */
+export const FENCE_READ_TIMEOUT = seconds(5);
 
 export interface FenceTarget {
   readonly cluster: Cluster;

@@ -1,9 +1,11 @@
 /** Checks in advance that Antipode has the RBAC permissions to fence a region and fail back. Cached per cluster. */
 
 import { at } from '../api/fields.ts';
-import { between, type Clock, seconds, type Tick } from '../domain/time.ts';
+import { type Clock, seconds } from '../domain/time.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, PODS, PVCS } from '../kube/resource-types.ts';
+import { sharedRead } from '../kube/shared-read.ts';
+import { FENCE_READ_TIMEOUT } from './fence.ts';
 
 /** The permission that the chart's other roles lack comes first. */
 const REQUIRED_PERMISSIONS = [
@@ -14,23 +16,23 @@ const REQUIRED_PERMISSIONS = [
 ] as const;
 const CACHE_TTL = seconds(20);
 
-/** Returns a message with the remedy if a permission is missing, otherwise undefined. @throws KubeError */
+/** Returns a message with the remedy if a permission is missing, otherwise undefined. @throws KubeError, DeadlineExceededError */
 export type FencePermissionCheck = (cluster: Cluster, signal: AbortSignal) => Promise<string | undefined>;
 
-export function createFencePermissionCheck(clock: Pick<Clock, 'tick'>): FencePermissionCheck {
-  const known = new WeakMap<Cluster, { readonly missing: string | undefined; readonly at: Tick }>();
-  return async (cluster, signal) => {
-    const last = known.get(cluster);
-    if (last !== undefined && between(last.at, clock.tick()) < CACHE_TTL) return last.missing;
+export function createFencePermissionCheck(clock: Clock): FencePermissionCheck {
+  const denied = new WeakSet<Cluster>();
+  const check = sharedRead(clock, FENCE_READ_TIMEOUT, async (cluster, signal) => {
     let missing = await missingIn(cluster, signal);
-    if (missing !== undefined && last?.missing === undefined) {
+    if (missing !== undefined && !denied.has(cluster)) {
       // A starting API server has not loaded its roles and denies everything. This throws until it is ready.
       await cluster.raw('/readyz', signal, { attempts: 1 });
       missing = await missingIn(cluster, signal);
     }
-    known.set(cluster, { missing, at: clock.tick() });
+    if (missing === undefined) denied.delete(cluster);
+    else denied.add(cluster);
     return missing;
-  };
+  });
+  return (cluster, signal) => check(cluster, CACHE_TTL, signal);
 }
 
 async function missingIn(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {

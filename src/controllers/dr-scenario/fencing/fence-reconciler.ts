@@ -1,6 +1,8 @@
 /** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
 import { isDeepStrictEqual } from 'node:util';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import { readFence } from '../../../fencing/fence.ts';
+import { createFenceIndex } from '../../../fencing/fence-index.ts';
 import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../kube/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -17,7 +19,7 @@ export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingR
   isStarting(key: Key): boolean;
 }
 
-interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights'>, JobQueues {
+interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights' | 'readFence'>, JobQueues {
   readonly poller: Omit<ReachabilityPoller, 'reconcile'>;
 }
 
@@ -35,6 +37,8 @@ const RETRY_DELAY = seconds(5);
 const IDLE_INTERVAL = seconds(20);
 /** Longer than reading the fences takes. The rest of a run can take much longer, and must not delay a failover. */
 const START_TIMEOUT = seconds(10);
+/** Periodic checks of applications that have never moved share a list of fences for this long. */
+const MAX_INDEX_AGE = seconds(5);
 const CLEANUP_INTERVAL = minutes(60);
 const TRANSITION_REASONS: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
 
@@ -55,9 +59,17 @@ function intervalAfter(state: FencingResult | undefined): Millis {
     : TRANSITION_INTERVAL;
 }
 
+const hasNeverMoved = (request: FencingRequest, state: FencingResult | undefined): boolean =>
+  (request.placement ?? request.targetPlacement ?? state?.placement) === undefined;
+
 export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
   const { clock, clusters, poller } = jobDeps;
-  const deps = { ...jobDeps, rights: createFencePermissionCheck(clock) };
+  const direct: FencingDeps = { ...jobDeps, rights: createFencePermissionCheck(clock), readFence };
+  const index = createFenceIndex(clock);
+  const indexed = (isPeriodic: boolean): FencingDeps => ({
+    ...direct,
+    readFence: (place, signal) => index(place, isPeriodic ? MAX_INDEX_AGE : millis(0), signal),
+  });
   const lastRuns = new Map<string, LastRun>();
   const createdAt = clock.tick();
   const isStarting = (key: Key): boolean =>
@@ -78,6 +90,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
       const wasChecked = hasChecked(request);
       if (isRecent && !hasRecovered && wasChecked) return before;
+      const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
       const state = await reconcileFences(request, before, deps, signal);
       const isCleanupDue =
         state.placement?.settled === true &&

@@ -5,8 +5,8 @@ import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { DnsPublisher } from '../../../dns/external-dns.ts';
 import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
-import { type Clock, seconds } from '../../../domain/time.ts';
-import { type FenceTarget, readFence } from '../../../fencing/fence.ts';
+import type { Clock } from '../../../domain/time.ts';
+import { FENCE_READ_TIMEOUT, type FenceTarget, type readFence } from '../../../fencing/fence.ts';
 import type { FencePermissionCheck } from '../../../fencing/rbac.ts';
 import type { Cluster, Clusters } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
@@ -22,6 +22,7 @@ export interface FencingDeps {
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly store: (spec: DRScenarioSpec) => Store;
   readonly rights: FencePermissionCheck;
+  readonly readFence: typeof readFence;
   readonly announcer: DnsPublisher;
   readonly clock: Clock;
   readonly log: Log;
@@ -31,9 +32,6 @@ export interface FencingDeps {
 export interface ObservedFence extends FenceObservation {
   readonly place: FenceTarget;
 }
-
-/** An unresponsive region is abandoned after this time. It may have recovered by the next run. */
-const READ_TIMEOUT = seconds(5);
 
 /** @returns the fence state of each reachable region */
 export async function readFences(
@@ -51,9 +49,9 @@ export async function readFences(
     if (access.kind === 'unavailable') return [];
     const place = { cluster: access.cluster, scenario: request.scenario, assertLeading: deps.assertLeading };
     try {
-      return await withinDeadline(deps.clock, READ_TIMEOUT, signal, async (bounded) => {
+      return await withinDeadline(deps.clock, FENCE_READ_TIMEOUT, signal, async (bounded) => {
         const denied = forbidden ?? (await deps.rights(access.cluster, bounded));
-        const gate = await readFence(place, bounded).catch((error: unknown) => {
+        const gate = await deps.readFence(place, bounded).catch((error: unknown) => {
           if (denied === undefined || !(error instanceof KubeError) || error.code !== 'Forbidden')
             throw error;
           return undefined;
