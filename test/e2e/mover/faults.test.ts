@@ -42,8 +42,10 @@ async function prefilledTree(): Promise<string> {
   return listTree(await pathOf(lab.recovery, 'antipode-data', staged?.metadata.name ?? ''));
 }
 
-const untilReplicationError = (text: string) =>
-  world.until(text, (status) => conditionIn(status, 'Replicated')?.message.includes(text) === true);
+const untilReplicationError = (...texts: string[]) =>
+  world.until(texts.join(' and '), (status) =>
+    texts.every((text) => conditionIn(status, 'Replicated')?.message.includes(text)),
+  );
 
 beforeAll(async () => {
   lab = await getLab();
@@ -103,9 +105,8 @@ test('a wrong key and an unreadable file stop replication until they are fixed, 
   const other = join(lab.directory, 'other.key');
   writeFileSync(other, await generateX25519Identity());
   await runCli(lab, 'key', 'install', '--replace', other);
-  expect(conditionIn(await untilReplicationError('kubectl dr key install'), 'Replicated')?.message).toContain(
-    `${APP}/files`,
-  );
+  // A capture that is past its copy when the key changes fails to verify its point, and names that instead of a PVC.
+  await untilReplicationError('kubectl dr key install', `${APP}/files`);
 
   const name = 'd'.repeat(250);
   execFileSync('bash', ['-c', `for i in $(seq 17); do mkdir ${name} && cd ${name}; done`], { cwd: files });
