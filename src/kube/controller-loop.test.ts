@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
 import { recordingLog } from '../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { minutes, seconds } from '../domain/time.ts';
@@ -23,6 +24,22 @@ function start(reconcile: Reconcile, workers = 2) {
   );
   return { clock, queue, log, stop, running };
 }
+
+test('a long queue of reconciles that never wait does not block the event loop', async () => {
+  let runs = 0;
+  const { queue, stop, running } = start(async () => {
+    runs += 1;
+    return done;
+  });
+  for (let number = 0; number < 500; number += 1) queue.add(`shop/web-${number}`);
+
+  await setImmediate();
+
+  expect(runs).toBeLessThan(10);
+  await vi.waitFor(() => expect(runs).toBe(500));
+  stop.abort();
+  await running;
+});
 
 test('a reconcile receives its key and runs again after the requested delay', async () => {
   const runs: [Key, number][] = [];

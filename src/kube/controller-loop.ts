@@ -3,6 +3,7 @@
  * slot, and a key whose last reconcile was slow takes no slot at all, so keys that wait for an unreachable cluster
  * never block the others. A reconcile that exceeds its deadline is aborted and retried.
  */
+import { setImmediate } from 'node:timers/promises';
 import { type Clock, between as elapsedBetween, type Millis, millis, minutes } from '../domain/time.ts';
 import { FINISHED, onAbort, withDeadline } from './deadline.ts';
 import { describeError, type Log } from './log.ts';
@@ -73,6 +74,8 @@ async function work(
       () => slowKeys.delete(key),
     );
     if (!slowKeys.has(key)) await slowTimer;
+    // Reconciles that only read caches would otherwise drain a long queue while no response or timer is handled.
+    if (!slowKeys.has(key) && queue.depth() > 0) await setImmediate();
   }
 }
 

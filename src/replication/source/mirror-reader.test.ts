@@ -5,7 +5,7 @@ import { largeSecret } from '../../../test/support/memory.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { millis, minutes, seconds } from '../../domain/time.ts';
+import { type Millis, millis, minutes, seconds } from '../../domain/time.ts';
 import type { Cluster, Informer, InformerOptions, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { createMirror } from './mirror.ts';
@@ -319,4 +319,20 @@ test('watches are renewed every ten seconds only while many scenarios read from 
   expect(watch?.watchTimeout?.()).toBeUndefined();
   lease('shop-50');
   expect(watch?.watchTimeout?.()).toBe(seconds(10));
+});
+
+test('many scenarios share a recent API discovery, and their views are dated by it', async () => {
+  const { clock, lease, look } = source();
+  const ageAfter = async (pause: number, freshness?: Millis) => {
+    await clock.advance(seconds(pause));
+    return (await look(freshness)).age;
+  };
+  await look();
+  expect(await ageAfter(3)).toBe(0);
+
+  for (let index = 0; index < 50; index += 1) lease(`shop-${index}`);
+
+  expect(await ageAfter(3)).toBe(3);
+  expect(await ageAfter(3)).toBe(0);
+  expect(await ageAfter(1, millis(0))).toBe(0);
 });

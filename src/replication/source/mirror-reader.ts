@@ -12,7 +12,7 @@ import type { SizeBudget } from '../../memory/size-limits.ts';
 import { getFrom, listFrom } from './direct-reader.ts';
 import type { Mirror } from './mirror.ts';
 import { areSame, check, contentOf, isFresh, objectOf, type ReadScope } from './mirror-kind.ts';
-import { type Kinds, kindsOf, type SourceList, type SourceReader } from './reader.ts';
+import type { Kinds, SourceList, SourceReader } from './reader.ts';
 
 /** One read and its result. */
 export interface Read extends ReadScope {
@@ -44,9 +44,8 @@ export async function mirrorReader(
   options: ReaderOptions,
   signal: AbortSignal,
 ): Promise<MirrorReader> {
-  const startedAt = options.clock.tick();
-  const kinds = await kindsOf(mirror.cluster, signal);
-  const state: ReaderState = { ...options, mirror, requests: new Map(), reads: new Map(), asOf: startedAt };
+  const { kinds, asOf } = await mirror.servedKinds(options.freshness, signal);
+  const state: ReaderState = { ...options, mirror, requests: new Map(), reads: new Map(), asOf };
   return {
     kinds,
     list: (type, namespace, listSignal) =>

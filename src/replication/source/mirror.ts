@@ -22,6 +22,8 @@ import {
   startKind,
 } from './mirror-kind.ts';
 import { type Mark, withMark } from './mirror-marks.ts';
+import { discoverKinds, type Kinds } from './reader.ts';
+import { checkStarted } from './server-ready.ts';
 
 /**
  * The interval between marks. Bookmarks arrive every minute with versions up to five seconds old, so the cache of a
@@ -33,6 +35,8 @@ export const MARK_INTERVAL: Millis = seconds(10);
  * Otherwise all scenarios would date their points by the same bookmark, and become due together once a minute.
  */
 const MANY_SCENARIOS = 50;
+/** With that many scenarios, captures also share the API discovery, which can be megabytes, for this long. */
+const MAX_DISCOVERY_AGE: Millis = seconds(5);
 /** A denied watch counts only after this long, which includes a retry, because a starting server denies everything. */
 const DENIAL_GRACE_PERIOD: Millis = seconds(20);
 /** A kind that cannot be watched is listed on every capture. The watch is retried after this interval. */
@@ -51,8 +55,15 @@ interface Lease {
   readonly parts: ReadonlyMap<string, ReadScope>;
 }
 
+interface ServedKinds {
+  readonly kinds: Kinds;
+  readonly asOf: Tick;
+}
+
 export interface Mirror {
   readonly cluster: Cluster;
+  /** Returns the kinds that the source served at most `maxAge` ago. @throws KubeError */
+  servedKinds(maxAge: Millis, signal: AbortSignal): Promise<ServedKinds>;
   /** Returns the mirrored kind if it covers this part. */
   kind(part: ReadScope): MirroredKind | undefined;
   /** See {@link currentAsOf}. */
@@ -81,6 +92,7 @@ interface State extends MirrorDeps {
   /** Kinds that cannot be watched. */
   readonly refused: Map<string, Refused>;
   marks: readonly Mark[];
+  served?: ServedKinds;
 }
 
 interface Refused {
@@ -103,6 +115,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
   };
   return {
     cluster,
+    servedKinds: (maxAge, signal) => servedKinds(state, maxAge, signal),
     kind: (part) => {
       promoteSynced(state);
       const kind = state.kinds.get(idOf(part.type));
@@ -123,6 +136,17 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
 }
 
 const idOf = ({ group, kind }: ResourceType): string => kindName(group, kind);
+
+async function servedKinds(state: State, maxAge: Millis, signal: AbortSignal): Promise<ServedKinds> {
+  const { cluster, clock, leases, served } = state;
+  const asOf = clock.tick();
+  await checkStarted(cluster, signal);
+  const isRecent = served !== undefined && between(served.asOf, asOf) < Math.min(maxAge, MAX_DISCOVERY_AGE);
+  if (isRecent && leases.size >= MANY_SCENARIOS) return served;
+  const discovered = { kinds: await discoverKinds(cluster, signal), asOf };
+  state.served = discovered;
+  return discovered;
+}
 
 async function maintain(state: State, signal: AbortSignal): Promise<void> {
   const now = state.clock.tick();

@@ -41,6 +41,11 @@ export function listOptions(namespace: string | undefined) {
 /** @throws KubeError */
 export async function kindsOf(source: Cluster, signal: AbortSignal): Promise<Kinds> {
   await checkStarted(source, signal);
+  return discoverKinds(source, signal);
+}
+
+/** Like {@link kindsOf}, for a server that is known to have started. @throws KubeError */
+export async function discoverKinds(source: Cluster, signal: AbortSignal): Promise<Kinds> {
   const failed: FailedApi[] = [];
   const all = await source.discover(signal, { refresh: true, onFailed: (api) => failed.push(api) });
   const byName = new Map(all.map((type) => [kindName(type.group, type.kind), type]));

@@ -7,11 +7,12 @@
  *                    └──────────── cancel ───────────────┘
  */
 import {
+  type CaptureChoice,
   type CaptureRequest,
   chooseCaptures,
   type Length,
 } from '../../../domain/protection/earliest-deadline.ts';
-import { between, type Clock, type Instant, type Tick } from '../../../domain/time.ts';
+import { between, type Clock, type Instant, seconds, type Tick } from '../../../domain/time.ts';
 import { linkAbort } from '../../../kube/deadline.ts';
 import { done, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
 import type { JobQueues } from '../../background-jobs.ts';
@@ -20,6 +21,9 @@ import type { CaptureEnd } from './run-capture.ts';
 
 /** Concurrent captures that query one source region. A small API server can serve this many beside its own load. */
 const MAX_CAPTURES_PER_REGION = 4;
+
+/** Every waiting scenario asks for its position regularly, and sorting them all each time would take quadratic time. */
+const MAX_SCHEDULE_AGE = seconds(1);
 
 /** The latest capture request of a scenario. */
 export interface DesiredCapture extends CaptureSubject {
@@ -67,7 +71,8 @@ interface Slot {
 export function createCaptures(deps: CapturesDeps): Captures {
   const slots = new Map<string, Slot>();
   const outcomes = new Map<string, CaptureEnd>();
-  const schedule = () => {
+  let latest: { readonly choice: CaptureChoice; readonly at: Tick } | undefined;
+  const schedule = (): CaptureChoice => {
     const all = [...slots].map(([key, { desired, running }]) => ({ key, desired, running }));
     const waiting = all.filter(({ running }) => running === undefined).map(requestOf);
     const now = deps.clock.tick();
@@ -76,8 +81,13 @@ export function createCaptures(deps: CapturesDeps): Captures {
         ? []
         : { region: regionOf(desired), length: desired.length, lasted: between(running.startedAt, now) },
     );
-    return chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION);
+    latest = { choice: chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION), at: now };
+    return latest.choice;
   };
+  const recentSchedule = (): CaptureChoice =>
+    latest !== undefined && between(latest.at, deps.clock.tick()) < MAX_SCHEDULE_AGE
+      ? latest.choice
+      : schedule();
   const offerFreeSlots = (start = schedule().start): void => {
     for (const key of start) deps.queue.add(key);
   };
@@ -85,6 +95,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
     request(key, desired) {
       const name = keyText(key);
       const slot = slots.get(name);
+      if (slot?.desired.length !== desired.length) latest = undefined;
       if (slot === undefined) slots.set(name, { desired, running: undefined });
       else if (slot.running === undefined) slot.desired = desired;
       deps.queue.add(name);
@@ -101,7 +112,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const slot = slots.get(keyText(key));
       if (slot === undefined) return { kind: 'idle' };
       if (slot.running !== undefined) return { kind: 'running', since: slot.running.since };
-      return { kind: 'waiting', ahead: schedule().ahead.get(keyText(key)) ?? 0 };
+      return { kind: 'waiting', ahead: recentSchedule().ahead.get(keyText(key)) ?? 0 };
     },
     outcome: (key) => outcomes.get(keyText(key)),
     acknowledge(key, published) {
@@ -111,7 +122,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const name = keyText(key);
       const slot = slots.get(name);
       if (slot === undefined || slot.running !== undefined) return done;
-      const { start } = schedule();
+      const recent = recentSchedule().start;
+      const start = recent.includes(name) ? schedule().start : recent;
       if (!start.includes(name)) {
         // Its request may have changed since it was offered a slot.
         offerFreeSlots(start);
@@ -120,6 +132,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const stop = new AbortController();
       const unfollow = linkAbort(signal, stop);
       slot.running = { stop, since: deps.clock.now(), startedAt: deps.clock.tick() };
+      latest = undefined;
       deps.callers.add(name);
       try {
         outcomes.set(name, await deps.run(slot.desired, stop.signal));
