@@ -33,6 +33,15 @@ describe('nextCapture', () => {
     );
   });
 
+  it('staggers scenarios that were queued together by as long as they waited, within a limit', () => {
+    const range = (waited: Millis) => {
+      const last = { ...attempt(tick(0), seconds(10)), waited };
+      return plan(history({ last, spread: 0 })).delay - plan(history({ last, spread: 1 })).delay;
+    };
+
+    expect([0, 60, 600].map((waited) => range(seconds(waited)) / 1000)).toEqual([24, 60, 96]);
+  });
+
   it('gives the reason', () => {
     expect(plan(history({})).because).toBe('the RPO of 5m holds with time for one retry');
     expect(plan(history({ consecutiveFailures: 3 })).because).toBe('the last 3 runs failed');

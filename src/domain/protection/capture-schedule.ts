@@ -29,6 +29,8 @@ const MIN_PAUSE = seconds(2);
 const MARGIN = 0.1;
 /** The largest fraction by which jitter shortens a wait. */
 const SPREAD = 0.1;
+/** After a capture was queued, the jitter grows to the time that it waited, up to this fraction. */
+const CROWDED_SPREAD = 0.4;
 /** Longest pause between failing attempts; shorter when the RPO is. */
 const MAX_BACKOFF = seconds(300);
 
@@ -60,7 +62,8 @@ export function nextCapture(history: CaptureHistory): NextCapture {
     return { delay: waitFor(Math.max(pause, rest), sinceEnd), because };
   }
   const { interval, because } = intervalForRpo(history, last);
-  const holding = waitFor(interval * (1 - SPREAD * spread), between(last.startedAt, now));
+  const jitter = Math.max(SPREAD * interval, Math.min(last.waited ?? 0, CROWDED_SPREAD * interval));
+  const holding = waitFor(interval - jitter * spread, between(last.startedAt, now));
   const resting = waitFor(rest, sinceEnd);
   return holding >= resting
     ? { delay: holding, because }

@@ -12,6 +12,8 @@ export interface Attempt {
   readonly endedAt: Tick;
   /** The duration from the actual start. */
   readonly took: Millis;
+  /** How long it was queued behind other captures. Default: 0. */
+  readonly waited?: Millis | undefined;
   /** It copied a volume for the first time, so its duration says little about the incremental captures after it. */
   readonly isInitialCopy?: boolean;
 }
@@ -49,7 +51,7 @@ export function afterSourceCheck(
 const MAX_SAMPLES = 20;
 
 /** The result of an attempt. */
-export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'isInitialCopy'> {
+export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | 'isInitialCopy'> {
   readonly kind: 'succeeded' | 'unchanged' | 'failed';
   /** See {@link PastCaptures.missing}. */
   readonly missing?: readonly string[] | undefined;
@@ -61,10 +63,10 @@ export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'isInitialCo
  */
 export function afterAttempt(
   { durations, consecutiveFailures }: PastCaptures,
-  { kind, startedAt, took, missing = [], isInitialCopy = false }: Ended,
+  { kind, startedAt, took, waited, missing = [], isInitialCopy = false }: Ended,
   endedAt: Tick,
 ): PastCaptures {
-  const last = { startedAt, endedAt, took };
+  const last = { startedAt, endedAt, took, waited };
   if (isInitialCopy) return { last: { ...last, isInitialCopy }, durations, consecutiveFailures: 0, missing };
   switch (kind) {
     case 'succeeded':

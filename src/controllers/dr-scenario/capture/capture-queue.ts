@@ -64,6 +64,7 @@ export interface CapturesDeps extends JobQueues {
 }
 
 interface Slot {
+  readonly requestedAt: Tick;
   desired: DesiredCapture;
   running: { readonly stop: AbortController; readonly since: Instant; readonly startedAt: Tick } | undefined;
 }
@@ -96,7 +97,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const name = keyText(key);
       const slot = slots.get(name);
       if (slot?.desired.length !== desired.length) latest = undefined;
-      if (slot === undefined) slots.set(name, { desired, running: undefined });
+      if (slot === undefined)
+        slots.set(name, { requestedAt: deps.clock.tick(), desired, running: undefined });
       else if (slot.running === undefined) slot.desired = desired;
       deps.queue.add(name);
     },
@@ -135,7 +137,9 @@ export function createCaptures(deps: CapturesDeps): Captures {
       latest = undefined;
       deps.callers.add(name);
       try {
-        outcomes.set(name, await deps.run(slot.desired, stop.signal));
+        const waited = between(slot.requestedAt, slot.running.startedAt);
+        const end = await deps.run(slot.desired, stop.signal);
+        outcomes.set(name, { ...end, capture: { ...end.capture, waited } });
       } catch (error) {
         // A cancelled capture has no outcome.
         if (!stop.signal.aborted || signal.aborted) throw error;
