@@ -15,6 +15,7 @@ import { seconds } from '../../src/domain/time.ts';
 import { connect } from '../e2e/connect.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../e2e/support/antipode.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
+import { timed } from './replication-turns.ts';
 import { bareClient, mixedLoad } from './restore-load.ts';
 import { type Sample, sampleOf } from './scrape.ts';
 
@@ -22,7 +23,7 @@ const USAGE = `node --import tsx test/bench/scenarios.ts [options]
   --scenarios 50   number of scenarios
   --objects 104    objects per scenario besides its Namespace, a multiple of 8
   --memory 512     the operator's memory limit in MiB
-  --minutes 5      how long to measure, once all scenarios are protected`;
+  --minutes 5      how long to measure, once all scenarios have been protected for one RPO`;
 const NAMESPACE = 'many-dr';
 const RPO_SECONDS = 120;
 const SAMPLE_INTERVAL = seconds(2);
@@ -57,7 +58,8 @@ function optionsOf(args: readonly string[]): Options {
 
 const nameOf = (index: number): string => `many-${index}`;
 
-async function declare(lab: Lab, { scenarios, objects }: Options): Promise<(index: number) => Promise<void>> {
+/** @returns a function that changes one object, in the next scenario each time */
+async function declare(lab: Lab, { scenarios, objects }: Options): Promise<() => Promise<void>> {
   const source = await connect(lab.source);
   const bare = await bareClient(lab.source, source);
   const loads = Array.from({ length: scenarios }, (_, index) => mixedLoad(nameOf(index), objects));
@@ -73,7 +75,9 @@ async function declare(lab: Lab, { scenarios, objects }: Options): Promise<(inde
       }),
     ),
   ]);
-  return async (turn) => {
+  let turn = 0;
+  return async () => {
+    turn += 1;
     const changed: KubeObject = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -98,17 +102,20 @@ async function untilProtected(lab: Lab, { scenarios }: Options): Promise<void> {
 async function watch(
   antipode: Antipode,
   minutes: number,
-  change: (turn: number) => Promise<void>,
+  change: () => Promise<void>,
 ): Promise<readonly Sample[]> {
   const samples = [await sampleOf(antipode.operator())];
   const until = performance.now() + minutes * 60_000;
-  for (let turn = 0; performance.now() < until; turn += 1) {
-    await change(turn);
+  while (performance.now() < until) {
+    await change();
     await systemClock.sleep(SAMPLE_INTERVAL, signal);
     samples.push(await sampleOf(antipode.operator()));
   }
   return samples;
 }
+
+const highestAge = (samples: readonly Sample[]): number =>
+  Math.max(...samples.map(({ ages }) => Math.max(...ages)));
 
 function figuresOf(
   samples: readonly Sample[],
@@ -121,12 +128,12 @@ function figuresOf(
   const counted = Math.min(...samples.map(({ ages }) => ages.length));
   if (counted < scenarios)
     throw new Error(`only ${counted} of ${scenarios} scenarios had a recovery point throughout`);
-  const oldest = Math.max(...samples.flatMap(({ ages }) => ages));
+
   const memory = Math.max(...samples.map(({ mebibytes }) => mebibytes));
   return [
     {
       what: `highest recovery point age, ${scenarios} x ${objects} objects`,
-      value: oldest,
+      value: highestAge(samples),
       unit: 's',
       limit: RPO_SECONDS,
     },
@@ -151,9 +158,20 @@ try {
   const antipode = await installOn(lab, { memoryMiB: options.memory });
   try {
     const change = await declare(lab, options);
-    await untilProtected(lab, options);
-    console.log(`all ${options.scenarios} scenarios are protected; watching for ${options.minutes} min`);
-    const figures = figuresOf(await watch(antipode, options.minutes, change), options);
+    const [, untilAll] = await timed(() => untilProtected(lab, options));
+    console.log(
+      `all ${options.scenarios} scenarios are protected; watching for one RPO, then ${options.minutes} min`,
+    );
+    const settling = await watch(antipode, RPO_SECONDS / 60, change);
+    const figures: readonly Figure[] = [
+      { what: 'from their creation until all are protected', value: untilAll, unit: 's' },
+      {
+        what: 'highest recovery point age in the first RPO after that',
+        value: highestAge(settling),
+        unit: 's',
+      },
+      ...figuresOf(await watch(antipode, options.minutes, change), options),
+    ];
     print(figures);
     if (!withinLimits(figures)) process.exitCode = 1;
   } finally {
