@@ -169,6 +169,7 @@ try {
         what: 'highest recovery point age in the first RPO after that',
         value: highestAge(settling),
         unit: 's',
+        limit: RPO_SECONDS,
       },
       ...figuresOf(await watch(antipode, options.minutes, change), options),
     ];
