@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { partialCluster } from '../../test/support/region.ts';
 import { millis, seconds } from '../domain/time.ts';
+import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { createFenceIndex } from './fence-index.ts';
 import { fenceName, fencePolicy } from './policy.ts';
@@ -20,8 +21,8 @@ const placement = {
 const policy = fencePolicy(shop, placement, side('eu-west'));
 
 function setUp() {
-  const list = vi.fn(async () => ({ items: [policy], resourceVersion: '1' }));
-  const get = vi.fn(async (_, { name }) => (name === fenceName(shop) ? policy : undefined));
+  const list = vi.fn<Cluster['list']>(async () => ({ items: [policy], resourceVersion: '1' }));
+  const get = vi.fn<Cluster['get']>(async (_, { name }) => (name === fenceName(shop) ? policy : undefined));
   const cluster = partialCluster('eu-west', { list, get });
   const index = createFenceIndex(manualClock());
   const read = (name: string, maxAge = seconds(5)) =>

@@ -51,9 +51,8 @@ test('a read that times out fails for all its callers, and is not reused', async
 
   await clock.advance(seconds(5));
 
-  expect(await failed).toEqual(
-    Array(2).fill({ status: 'rejected', reason: expect.any(DeadlineExceededError) }),
-  );
+  const timedOut = { status: 'rejected', reason: expect.any(DeadlineExceededError) };
+  expect(await failed).toEqual([timedOut, timedOut]);
   const retried = read(cluster, seconds(20), signal);
   reads[1]?.('second');
   expect(await retried).toBe('second');
