@@ -16,7 +16,10 @@ const REQUIRED_PERMISSIONS = [
 ] as const;
 const CACHE_TTL = seconds(20);
 
-/** Returns a message with the remedy if a permission is missing, otherwise undefined. @throws KubeError, DeadlineExceededError */
+/**
+ * Returns a message with the remedy if a permission is missing, otherwise undefined.
+ * @throws KubeError, DeadlineExceededError
+ */
 export type FencePermissionCheck = (cluster: Cluster, signal: AbortSignal) => Promise<string | undefined>;
 
 export function createFencePermissionCheck(clock: Clock): FencePermissionCheck {

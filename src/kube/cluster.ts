@@ -193,7 +193,7 @@ export interface Cluster {
   proxyToService(request: ServiceRequest, signal: AbortSignal): Promise<ServiceResponse>;
   /** Returns the API server's time to the second, or undefined if it sends no Date header. @throws KubeError */
   time(signal: AbortSignal): Promise<Instant | undefined>;
-  /** GETs a path such as `/readyz`  as text. */
+  /** GETs a path such as `/readyz` as text. */
   raw(path: string, signal: AbortSignal, options?: RawOptions): Promise<string>;
   /** Starts a cache of one kind that reconnects automatically until `signal` aborts. */
   informer(type: ResourceType, options: InformerOptions, signal: AbortSignal): Informer;

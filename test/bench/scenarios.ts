@@ -128,7 +128,6 @@ function figuresOf(
   const counted = Math.min(...samples.map(({ ages }) => ages.length));
   if (counted < scenarios)
     throw new Error(`only ${counted} of ${scenarios} scenarios had a recovery point throughout`);
-
   const memory = Math.max(...samples.map(({ mebibytes }) => mebibytes));
   return [
     {
