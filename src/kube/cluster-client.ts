@@ -4,7 +4,14 @@ import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { type Instant, instant } from '../domain/time.ts';
 import type { ApiRequest } from './api-request.ts';
-import type { ApplyOptions, RawOptions, RemoveOptions, ResourceType, SubresourceRequest } from './cluster.ts';
+import type {
+  ApplyOptions,
+  RawOptions,
+  RemoveOptions,
+  ResourceType,
+  SubresourceRequest,
+  Urgency,
+} from './cluster.ts';
 import { createDiscovery, type Discovery } from './discovery.ts';
 import { KubeError } from './errors.ts';
 import { exec } from './exec.ts';
@@ -51,14 +58,14 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     server: connection.host,
     discover: (signal, how) => client.discovery.preferred(signal, how ?? {}),
     typeFor: (object, signal) => client.discovery.typeFor(object, signal),
-    get: (type, key, signal) => get(client, type, key, signal),
+    get: (type, key, signal, how) => get(client, type, key, how ?? {}, signal),
     list: (type, selection, signal) => {
       const { transform = (object) => object } = selection;
       return listAll(transport, type, selection, pageSize, signal, (object) => transform(offload(object)));
     },
     apply: (object, applyOptions, signal) => apply(client, object, applyOptions, signal),
     create: (object, signal, createOptions) => create(client, object, createOptions?.dryRun === true, signal),
-    replace: (object, signal) => replace(client, object, signal),
+    replace: (object, signal, how) => replace(client, object, how ?? {}, signal),
     mergePatch: (type, key, patch, signal) => mergePatch(client, type, key, patch, signal),
     remove: (type, key, signal, how) => remove(client, type, key, how ?? {}, signal),
     putSubresource: (type, key, request, signal) => putSubresource(client, type, key, request, signal),
@@ -92,10 +99,11 @@ async function get(
   { transport, offload }: Client,
   type: ResourceType,
   key: Key,
+  { isUrgent }: Urgency,
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
   const request = { verb: 'get', method: 'GET', path: objectPath(type, key), ...subject(type, key) } as const;
-  const response = await transport.call({ ...request, repeat: 'repeatable' }, signal);
+  const response = await transport.call({ ...request, repeat: 'repeatable', isUrgent }, signal);
   return response.kind === 'ok' ? offload(objectFrom(transport, request, response.text)) : undefined;
 }
 
@@ -156,7 +164,12 @@ async function create(
   );
 }
 
-async function replace(client: Client, object: KubeObject, signal: AbortSignal): Promise<KubeObject> {
+async function replace(
+  client: Client,
+  object: KubeObject,
+  { isUrgent }: Urgency,
+  signal: AbortSignal,
+): Promise<KubeObject> {
   const type = await typeOf(client, 'replace', object, signal);
   return send(
     client,
@@ -168,6 +181,7 @@ async function replace(client: Client, object: KubeObject, signal: AbortSignal):
       body: { contentType: 'application/json', text: JSON.stringify(object) },
       // If resent after a lost response, the update would conflict with itself.
       repeat: 'once',
+      isUrgent,
     },
     signal,
   );

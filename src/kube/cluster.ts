@@ -23,7 +23,10 @@ export interface ResourceType {
 }
 
 export interface Urgency {
-  /** For health checks: does not wait behind other calls, so that a busy client does not look like a failed server. */
+  /**
+   * For health checks and the operator's Lease: does not wait behind other calls, so that a busy client does not look
+   * like a failed server.
+   */
   readonly isUrgent?: boolean;
 }
 
@@ -147,7 +150,7 @@ export interface Cluster {
   ): Promise<ResourceType | undefined>;
 
   /** @returns undefined when the object does not exist. */
-  get(type: ResourceType, key: Key, signal: AbortSignal): Promise<KubeObject | undefined>;
+  get(type: ResourceType, key: Key, signal: AbortSignal, options?: Urgency): Promise<KubeObject | undefined>;
   list(type: ResourceType, options: ListOptions, signal: AbortSignal): Promise<ObjectList>;
   /** Server-side apply. Resolves the type from the object's apiVersion and kind. */
   apply(object: KubeObject, options: ApplyOptions, signal: AbortSignal): Promise<KubeObject>;
@@ -162,7 +165,7 @@ export interface Cluster {
     options?: { readonly dryRun?: boolean },
   ): Promise<KubeObject>;
   /** PUT with the object's own resourceVersion. @throws KubeError code 'Conflict'. */
-  replace(object: KubeObject, signal: AbortSignal): Promise<KubeObject>;
+  replace(object: KubeObject, signal: AbortSignal, options?: Urgency): Promise<KubeObject>;
   /** JSON merge patch; null deletes a field. */
   mergePatch(type: ResourceType, key: Key, patch: object, signal: AbortSignal): Promise<KubeObject>;
   /** @returns false if the object does not exist or fails a precondition in `options`. */

@@ -3,13 +3,16 @@
 import { numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { fromRfc3339, type Instant, instant, seconds, toRfc3339, toSeconds } from '../domain/time.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster, Urgency } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
 import { LEASES } from './resource-types.ts';
 
 /** The name of the operator's Lease, in the operator's namespace. */
 export const LEASE_NAME = 'antipode';
+
+/** A renewal that waited behind the controllers' requests would make a busy leader lose its Lease and exit. */
+const URGENT: Urgency = { isUrgent: true };
 
 export function leaseLock(
   cluster: Cluster,
@@ -18,14 +21,16 @@ export function leaseLock(
   return {
     name: `${key.namespace}/${key.name}`,
     read: async (signal) => {
-      const lease = await cluster.get(LEASES, key, signal);
+      const lease = await cluster.get(LEASES, key, signal, URGENT);
       return lease === undefined ? undefined : observed(lease);
     },
     write: async (record, version, signal) => {
       const lease = leaseOf(record, key, version);
       const create = version === undefined;
       try {
-        return observed(await (create ? cluster.create(lease, signal) : cluster.replace(lease, signal)));
+        return observed(
+          await (create ? cluster.create(lease, signal) : cluster.replace(lease, signal, URGENT)),
+        );
       } catch (error) {
         if (error instanceof KubeError && (create ? LOST_CREATE : LOST_REPLACE).has(error.code))
           return undefined;

@@ -53,6 +53,28 @@ function replica(identity: string, kubeconfig: string) {
   return { stop, ended, leads: () => state.leadership?.isLeading() === true, state };
 }
 
+test('the lease is read and renewed ahead of the calls that are queued', async () => {
+  const { cluster: busy } = testClient(directKubeconfig(server), { maxConnections: 1 });
+  const { signal } = new AbortController();
+  const lock = leaseLock(busy, { namespace, name: 'busy' });
+  const now = systemClock.now();
+  const record = { holder: 'first', leaseDuration: seconds(15), acquired: now, renewed: now, transitions: 0 };
+  await lock.write(record, undefined, signal);
+  const order: string[] = [];
+  const queued = Array.from({ length: 300 }, () =>
+    busy.raw('/version', signal).then(() => order.push('queued')),
+  );
+
+  const current = await lock.read(signal);
+  const renewed = await lock.write({ ...record, renewed: systemClock.now() }, current?.version, signal);
+  order.push('renewed');
+  await Promise.all(queued);
+
+  expect(renewed?.record.holder).toBe('first');
+  expect(order.at(-1)).toBe('queued');
+  await busy.close();
+});
+
 test('a replica takes over immediately if the leader stops, and after the lease expires if it is partitioned', async () => {
   const first = replica('first', await server.linkedKubeconfig());
   await expect.poll(first.leads, POLL_OPTIONS).toBe(true);
