@@ -209,8 +209,8 @@ export interface InformerOptions extends ListOptions {
   readonly onChange?: (ref: ObjectRef) => void;
   /** Applied before caching. Default: drops managedFields. */
   readonly transform?: (object: KubeObject) => KubeObject;
-  /** Asked before each watch. The server sends a bookmark just before the timeout. Default: 5 to 10 minutes. */
-  readonly watchTimeout?: () => Millis | undefined;
+  /** How long each watch lasts. The server sends a bookmark just before it ends. Default: 5 to 10 minutes. */
+  readonly watchTimeout?: Millis | undefined;
 }
 
 export interface Informer {

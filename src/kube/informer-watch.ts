@@ -114,7 +114,7 @@ async function abortWhenIdle(
 
 function watchRequest({ deps: { random, timing }, type, options, resourceVersion }: InformerState) {
   const { namespace, labelSelector, fieldSelector } = options;
-  const timeout = options.watchTimeout?.() ?? randomBetween(timing.watchFrom, timing.watchTo, random);
+  const timeout = options.watchTimeout ?? randomBetween(timing.watchFrom, timing.watchTo, random);
   const search = query({
     watch: true,
     allowWatchBookmarks: true,

@@ -78,7 +78,7 @@ async function run(running: InformerState, synced: () => void): Promise<never> {
     // Time spent in a list or watch request that eventually fails does not count as healthy.
     const { openedAt } = running;
     running.openedAt = undefined;
-    const healthyAfter = Math.min(timing.healthyAfter, (running.options.watchTimeout?.() ?? Infinity) / 2);
+    const healthyAfter = Math.min(timing.healthyAfter, (running.options.watchTimeout ?? Infinity) / 2);
     const healthy = openedAt !== undefined && elapsedBetween(openedAt, clock.tick()) >= healthyAfter;
     if (healthy) failures = 0;
     // A planned end needs no pause; a server that ends every watch at once does.

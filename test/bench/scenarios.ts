@@ -11,6 +11,7 @@ import { startLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
 import type { KubeObject } from '../../src/api/object.ts';
 import { systemClock } from '../../src/clock.ts';
+import { groupBy } from '../../src/domain/graph/group-by.ts';
 import { seconds } from '../../src/domain/time.ts';
 import { connect } from '../e2e/connect.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../e2e/support/antipode.ts';
@@ -117,6 +118,12 @@ async function watch(
 const highestAge = (samples: readonly Sample[]): number =>
   Math.max(...samples.map(({ ages }) => Math.max(...ages)));
 
+/** Scenarios whose points are confirmed as of the same moment also become due together. */
+function largestCohort({ ages }: Sample): number {
+  const cohorts = groupBy(ages, (age) => age.toFixed(0));
+  return Math.max(...[...cohorts.values()].map(({ length }) => length));
+}
+
 function figuresOf(
   samples: readonly Sample[],
   { scenarios, objects, memory: memoryLimit }: Options,
@@ -135,6 +142,11 @@ function figuresOf(
       value: highestAge(samples),
       unit: 's',
       limit: RPO_SECONDS,
+    },
+    {
+      what: 'most scenarios with points of the same age',
+      value: Math.max(...samples.map(largestCohort)),
+      unit: '',
     },
     { what: 'peak operator memory (RSS)', value: memory, unit: 'MiB', limit: memoryLimit },
     { what: 'operator CPU', value: perSecond(({ cpu }) => cpu), unit: 'cores', limit: 1 },

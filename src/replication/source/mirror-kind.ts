@@ -31,6 +31,7 @@ export interface MirroredKind {
   readonly type: ResourceType;
   readonly coverage: Coverage;
   readonly informer: Informer;
+  readonly watchTimeout: Millis | undefined;
   /** The last mark before the watch started. */
   readonly startedAfter: Mark;
   /** Whether its resource versions are comparable with marks; undefined until a mark follows its first list. */
@@ -45,7 +46,7 @@ export interface MirroredKind {
 export interface WatchOptions {
   /** For the objects of one namespace, which can grow at any time between two captures. */
   readonly limit: Size | undefined;
-  readonly watchTimeout: () => Millis | undefined;
+  readonly watchTimeout: Millis | undefined;
 }
 
 export function startKind(
@@ -83,6 +84,7 @@ export function startKind(
     type,
     coverage,
     informer,
+    watchTimeout,
     oversized: () => oversized,
     startedAfter,
     comparable: undefined,

@@ -312,13 +312,23 @@ describe('a namespace that outgrows the size limit', () => {
 });
 
 test('watches are renewed every ten seconds only while many scenarios read from the mirror', async () => {
-  const { state, mirror, lease } = source();
-  for (let index = 1; index < 50; index += 1) lease(`shop-${index}`);
-  await mirror.maintain(signal);
-  const [watch] = state.started;
-  expect(watch?.watchTimeout?.()).toBeUndefined();
-  lease('shop-50');
-  expect(watch?.watchTimeout?.()).toBe(seconds(10));
+  const { state, clock, mirror } = source();
+  // They all read the same part, as with a cluster-scoped kind, so the coverage never changes.
+  const lease = (name: string, hold: Millis) => mirror.lease(name, new Map([[partKey(part), part]]), hold);
+  const timeoutsAfterRound = async () => {
+    await mirror.maintain(signal);
+    return state.started.map(({ watchTimeout }) => watchTimeout);
+  };
+  for (let index = 1; index < 50; index += 1) lease(`dr/shop-${index}`, minutes(60));
+  expect(await timeoutsAfterRound()).toEqual([undefined]);
+
+  lease('dr/shop-50', minutes(1));
+  expect(await timeoutsAfterRound()).toEqual([undefined, seconds(10)]);
+  expect(await timeoutsAfterRound()).toEqual([undefined, seconds(10)]);
+  expect(state.stopped).toBe(1);
+
+  await clock.advance(minutes(2));
+  expect(await timeoutsAfterRound()).toEqual([undefined, seconds(10), undefined]);
 });
 
 test('many scenarios share a recent API discovery, and their views are dated by it', async () => {

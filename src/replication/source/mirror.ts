@@ -84,7 +84,7 @@ export interface Mirror {
 interface State extends MirrorDeps {
   readonly cluster: Cluster;
   readonly kinds: Map<string, MirroredKind>;
-  /** Replacement watches with wider coverage that are still syncing. */
+  /** Replacement watches, with wider coverage or another timeout, that are still syncing. */
   readonly next: Map<string, MirroredKind>;
   readonly leases: Map<string, Lease>;
   /** Kinds whose watch has been denied in every round since the given time. */
@@ -246,11 +246,13 @@ function startAndStop(state: State): void {
   }
   const mark = marks.at(-1);
   if (mark === undefined) return;
-  const watchTimeout = () => (state.leases.size >= MANY_SCENARIOS ? MARK_INTERVAL : undefined);
+  const watchTimeout = state.leases.size >= MANY_SCENARIOS ? MARK_INTERVAL : undefined;
   for (const [id, { type, coverage }] of wanted) {
     if (!type.verbs.includes('watch')) continue;
     const newest = next.get(id) ?? kinds.get(id);
-    if (newest?.type.version === type.version && coversAll(newest.coverage, coverage)) continue;
+    // A view is as old as its oldest kind, so one watch with a long timeout would defeat all the short ones.
+    const isAsWanted = newest?.type.version === type.version && newest.watchTimeout === watchTimeout;
+    if (isAsWanted && coversAll(newest.coverage, coverage)) continue;
     const last = refused.get(id);
     if (last !== undefined && between(last.at, clock.tick()) < WATCH_RETRY_INTERVAL) continue;
     if (last !== undefined) refused.set(id, { ...last, at: clock.tick() });

@@ -69,7 +69,7 @@ test('a short watch timeout yields bookmarks for a quiet kind, without a relist 
   const backoff = { base: seconds(3600), max: seconds(3600) };
   client = testClient(directKubeconfig(server), { informerTiming: { ...DEFAULT_INFORMER_TIMING, backoff } });
   stop = new AbortController();
-  const options = { namespace, watchTimeout: () => seconds(5) };
+  const options = { namespace, watchTimeout: seconds(5) };
   const informer = client.cluster.informer(core('podtemplates', 'PodTemplate'), options, stop.signal);
   await informer.synced(signal);
   await expect.poll(() => count('watch'), POLL_OPTIONS).toBeGreaterThan(1);
