@@ -31,6 +31,18 @@ const isWritable = (region: Cluster) =>
     () => false,
   );
 
+/** CloudNativePG restarts a promoted instance to change its archive_mode. Clients must not start before that. */
+async function expectRestartedDuringPromotion(region: Cluster, steps: DRExecutionStatus['steps']) {
+  const [row = ''] = await query(
+    region,
+    "SELECT current_setting('archive_mode'), extract(epoch FROM pg_postmaster_start_time())",
+  );
+  const [archiveMode, startedAt] = row.split('|');
+  const promotion = steps?.find(({ id }) => id === 'promote/orders');
+  expect(archiveMode).toBe('on');
+  expect(Number(startedAt) * 1000).toBeLessThan(Date.parse(promotion?.finishedAt ?? ''));
+}
+
 async function expectLosslessMove(
   kind: string,
   from: Cluster,
@@ -60,6 +72,7 @@ async function expectLosslessMove(
   expect(await redis(from, 'set', 'writable', 'yes')).not.toBe('OK');
   await scenario.untilReplicatingFrom(to);
   expect(await Promise.all([from, to].map(volumeIn))).toEqual(volumes);
+  await expectRestartedDuringPromotion(to, status.steps);
 }
 
 test(
@@ -101,7 +114,8 @@ test(
 test(
   'the replica cannot be promoted by accident, and a DR test uses a clone',
   async () => {
-    const { recovery } = site.clusters;
+    const { source, recovery } = site.clusters;
+    await scenario.untilReplicatingFrom(source);
     await expect(
       inData(recovery, 'patch', 'cluster/orders', '--type=merge', '-p', '{"spec":{"replica":null}}'),
     ).rejects.toThrow(/ValidatingAdmissionPolicy/);
@@ -119,13 +133,13 @@ test(
     const { source, recovery } = site.clusters;
     await query(source, "CREATE TABLE mistake AS SELECT 'kept' AS text");
     await waitFor({ what: 'the table in the replica', seconds: 60 }, () => query(recovery, 'TABLE mistake'));
-    const after = new Date().toISOString();
+    const after = Date.now();
     const snapshot = await waitFor(
       { what: 'a snapshot with the table', seconds: 240, every: 2000 },
       async () => {
         const { items } = JSON.parse(await inData(recovery, 'get', 'volumesnapshots', '-o', 'json'));
         const last = items.at(-1);
-        return last.metadata.creationTimestamp > after && last.status?.readyToUse === true
+        return Date.parse(last.metadata.creationTimestamp) > after && last.status?.readyToUse === true
           ? String(last.metadata.name)
           : undefined;
       },
@@ -187,6 +201,7 @@ test(
 
     await startNode(source.name, address);
     await scenario.untilReplicatingFrom(recovery);
+    await expectRestartedDuringPromotion(recovery, steps);
     expect(await query(source, 'SELECT pg_is_in_recovery()')).toEqual(['t']);
     expect(await redis(source, 'role')).toMatch(/^slave/);
     expect(await volumeIn(source)).not.toBe(diverged);

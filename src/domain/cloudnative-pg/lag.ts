@@ -12,6 +12,12 @@ export const instanceStatus = z.object({
   currentLsn: z.string().optional(),
   receivedLsn: z.string().optional(),
   isWalReceiverActive: z.boolean().optional(),
+  pendingRestart: z.boolean().optional(),
+  /** True while the instance manager restarts PostgreSQL. */
+  mightBeUnavailable: z.boolean().optional(),
+  currentWAL: z.string().optional(),
+  /** The timeline of the last checkpoint. */
+  timeLineID: z.number().optional(),
 });
 export type InstanceStatus = z.infer<typeof instanceStatus>;
 

@@ -7,11 +7,11 @@ import { drTestIdentity, drTestNamespace } from '../../domain/dr-test/namespace-
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { namespaceMapper } from '../../domain/namespace-mapping.ts';
 import { namespacedName } from '../../domain/replicators/subjects.ts';
+import type { Clock } from '../../domain/time.ts';
 import { apiServers } from '../../dr-test/isolate.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import {
   failed,
-  finished,
   type Progress,
   type Replicator,
   type ReplicatorDeps,
@@ -21,7 +21,7 @@ import {
 import { copyCertificates, copyReferences } from './credentials.ts';
 import type { Pair } from './pair.ts';
 import { replication } from './replicate.ts';
-import { demote, prepareDemotion, promote, startPromotion } from './roles.ts';
+import { afterRestart, demote, prepareDemotion, promote, startPromotion } from './roles.ts';
 import { type Site, siteIn } from './site.ts';
 
 export function cloudNativePGReplicator(
@@ -54,7 +54,7 @@ async function cloneForTest(
   const namespace = drTestNamespace(drTestId, from.namespace);
   const site = siteIn(to.region, { namespace, name: to.name }, deps);
   const clone = await site.read(signal);
-  if (clone !== undefined) return promoteClone(clone, site, signal);
+  if (clone !== undefined) return promoteClone(clone, site, deps.clock, signal);
   const replica = await to.read(signal);
   if (replica === undefined) return failed(`there is no replica: ${to.title} does not exist`);
   const wanted = testClone(replica, namespace);
@@ -71,12 +71,17 @@ async function cloneForTest(
 }
 
 /** @throws KubeError */
-async function promoteClone(clone: KubeObject, site: Site, signal: AbortSignal): Promise<Progress> {
+async function promoteClone(
+  clone: KubeObject,
+  site: Site,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Progress> {
   if (conditionOf(clone, 'Ready')?.status !== 'True')
     return waiting(`${site.title}: ${describePhase(clone)}`);
   if (isReplica(clone)) await site.patch(clone, { spec: { replica: { enabled: false } } }, signal);
   const instance = await site.instance(clone, signal);
   return typeof instance !== 'string' && instance.isPrimary
-    ? finished(`${site.title} is a writable clone of the replica`)
+    ? afterRestart(site, `${site.title} is a writable clone of the replica`, clock, signal)
     : waiting(`promoting ${site.title}`);
 }

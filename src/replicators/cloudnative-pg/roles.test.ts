@@ -3,6 +3,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { NO_REPLICATOR_SERVICES, ORDERS, specWith } from '../../../test/support/replicators.ts';
 import { epochOf, exemption, isFenceExempt, isReplica } from '../../domain/cloudnative-pg/cluster.ts';
+import { seconds } from '../../domain/time.ts';
 import type { Clusters } from '../../kube/cluster.ts';
 import { openReplicator } from '../replicators.ts';
 import { CNPG_CLUSTERS } from './site.ts';
@@ -23,7 +24,8 @@ async function failingOver(epoch: number) {
     },
     signal,
   );
-  const postgres = { isPrimary: false, systemID: '1' };
+  const postgres = { isPrimary: false, systemID: '1', pendingRestart: false };
+  const clock = manualClock();
   const region = () => ({
     kind: 'available',
     cluster: { ...cluster, raw: async () => JSON.stringify(postgres) },
@@ -32,7 +34,7 @@ async function failingOver(epoch: number) {
     { scenario: { namespace: 'dr', name: 'shop' }, spec: specWith([ORDERS]), name: 'orders', epoch: 6 },
     {
       clusters: { region } as unknown as Clusters,
-      clock: manualClock(),
+      clock,
       assertLeading: () => undefined,
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
@@ -41,19 +43,39 @@ async function failingOver(epoch: number) {
     const live = await cluster.get(CNPG_CLUSTERS, key, signal);
     return live && { isReplica: isReplica(live), isExempt: isFenceExempt(live), epoch: epochOf(live) };
   };
-  return { replicator, postgres, state };
+  /** @param meanwhile runs a second after the call has begun */
+  const promote = async (meanwhile = () => {}) => {
+    const progress = replicator?.promote({ from: 'Lost' }, signal);
+    await clock.advance(seconds(1));
+    meanwhile();
+    await clock.advance(seconds(1));
+    return (await progress)?.kind;
+  };
+  return { replicator, postgres, state, promote };
 }
 
 test('a promotion that starts behind the fence keeps the exemption until the promote step', async () => {
-  const { replicator, postgres, state } = await failingOver(3);
+  const { replicator, postgres, state, promote } = await failingOver(3);
   for (const _ of ['first attempt', 'after a restart']) {
     expect(await replicator?.startPromotion?.(signal)).toMatchObject({ kind: 'done' });
     expect(await state()).toEqual({ isReplica: false, isExempt: true, epoch: 6 });
   }
-  expect(await replicator?.promote({ from: 'Lost' }, signal)).toMatchObject({ kind: 'waiting' });
+  expect(await promote()).toBe('waiting');
   expect(await state()).toEqual({ isReplica: false, isExempt: false, epoch: 6 });
   postgres.isPrimary = true;
-  expect(await replicator?.promote({ from: 'Lost' }, signal)).toMatchObject({ kind: 'done' });
+  expect(await promote()).toBe('done');
+});
+
+test('a promotion is not done until PostgreSQL has restarted, even if the need shows only later', async () => {
+  const { postgres, promote } = await failingOver(3);
+  await promote();
+  postgres.isPrimary = true;
+  expect(await promote(() => Object.assign(postgres, { pendingRestart: true }))).toBe('waiting');
+  expect(await promote()).toBe('waiting');
+  postgres.pendingRestart = false;
+  expect(await promote(() => Object.assign(postgres, { systemID: '' }))).toBe('waiting');
+  postgres.systemID = '1';
+  expect(await promote()).toBe('done');
 });
 
 test('an outdated failover does not start a promotion', async () => {

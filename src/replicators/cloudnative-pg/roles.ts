@@ -16,6 +16,7 @@ import {
   isSwitching,
   promotionPatch,
 } from '../../domain/cloudnative-pg/cluster.ts';
+import { type Restart, restartOf } from '../../domain/cloudnative-pg/restart.ts';
 import { type Clock, elapsed, seconds } from '../../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -142,7 +143,38 @@ export async function promote(
   if (!instance.isPrimary || !isAccepted) return waiting(`promoting ${to.title}: ${describePhase(cluster)}`);
   if (token === undefined && !(await havePodsExemption(to, false, signal)))
     return waiting(`waiting for CloudNativePG to label the Pods of ${to.title}`);
-  return finished(`${to.title} accepts writes`);
+  return afterRestart(to, `${to.title} accepts writes`, clock, signal);
+}
+
+/** Longer than the instance manager takes from its checkpoint until it has reloaded the settings. */
+const RELOAD_TIME = seconds(2);
+
+/**
+ * Finishes a promotion once no restart is imminent. See domain/cloudnative-pg/restart.ts.
+ * @param result the message once it has finished
+ * @throws KubeError
+ */
+export async function afterRestart(
+  site: Site,
+  result: string,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Progress> {
+  const observe = async (): Promise<Restart> => {
+    const cluster = await site.read(signal);
+    const instance = cluster && (await site.instance(cluster, signal));
+    return cluster === undefined || typeof instance !== 'object'
+      ? 'Imminent'
+      : restartOf(cluster, instance, clock.now());
+  };
+  let restart = await observe();
+  if (restart === 'None') {
+    await clock.sleep(RELOAD_TIME, signal);
+    restart = await observe();
+  }
+  if (restart === 'Imminent')
+    return waiting(`waiting for CloudNativePG to restart the promoted ${site.title}`);
+  return finished(restart === 'Deferred' ? `${result}. CloudNativePG has yet to restart it` : result);
 }
 
 const FENCING_DEADLINE = seconds(2);
