@@ -154,6 +154,8 @@ test('a region that is lost during a copy fails over, returns and fails back', {
   expect(await inFiles(recovery, LIST_TREE)).toBe(tree);
 
   await inFiles(recovery, 'echo changed > photos/7.jpg && setfattr -x user.origin private');
+  const soon = JSON.stringify({ spec: { failure: { recoverAfter: '20s' } } });
+  await objective.kubectl(['patch', `rh/${source.name}`, '--type=merge', '-p', soon]);
   await startNode(source.name, address);
   await until(
     'reversed replication',
@@ -165,7 +167,7 @@ test('a region that is lost during a copy fails over, returns and fails back', {
   const ORDERS = "SELECT count(*), md5(string_agg(id || item, ',' ORDER BY id)) FROM orders";
   const [changed, orders] = [await inFiles(recovery, LIST_TREE), await sql(recovery, ORDERS)];
 
-  console.log(await bash('kubectl dr failback shop -n dr --yes'));
+  console.log(await site.run('kubectl dr failback shop -n dr --yes'));
 
   expect(await inFiles(source, LIST_TREE)).toBe(changed);
   expect(await sql(source, ORDERS)).toEqual(orders);

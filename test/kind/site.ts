@@ -19,6 +19,8 @@ export interface Site {
   readonly clusters: Clusters;
   /** Runs the commands in one section of a page in docs; see `follow`. */
   follow(page: string, heading: string, change?: (text: string) => string): Promise<void>;
+  /** Runs a command in the clone, where the quick start installs the CLI. @returns its output */
+  run(command: string): Promise<string>;
   remove(): Promise<void>;
 }
 
@@ -35,6 +37,7 @@ export async function makeSite(storage: 'shared' | 'apart', s3Cluster = 'objecti
   return {
     clusters,
     follow: (...section) => follow(reader, ...section),
+    run: (command) => bash(command, { cwd }),
     remove: async () => {
       await downClusters();
       await rm(cwd, { recursive: true, force: true });
