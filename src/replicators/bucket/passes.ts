@@ -10,7 +10,7 @@ import { removeExactly } from '../../fencing/requests.ts';
 import { PODS } from '../../kube/resource-types.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { MOVER_LABEL } from '../../replication/volumes/mover/marks.ts';
-import { createPod } from '../../replication/volumes/mover/pods.ts';
+import { createPod, lacksTask } from '../../replication/volumes/mover/pods.ts';
 import { readSettings } from '../../store/s3-access.ts';
 import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
 
@@ -23,7 +23,10 @@ export const startOfPass = ({ metadata }: KubeObject): Instant =>
 
 /** All methods throw KubeError and StoreError. */
 export interface Passes {
-  /** Returns the Pod of this kind of pass, and deletes all others. `isAlone` is false until those are gone. */
+  /**
+   * Returns the Pod of this kind of pass, and deletes all others, including one that can never start. `isAlone` is
+   * false until those are gone.
+   */
   only(
     kind: 'regular' | 'final' | 'none',
     signal: AbortSignal,
@@ -77,7 +80,8 @@ export function bucketPasses(
         signal,
       );
       const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-      const pod = live.find(({ metadata }) => metadata.annotations?.[PASS_ANNOTATION] === markOf(kind));
+      const found = live.find(({ metadata }) => metadata.annotations?.[PASS_ANNOTATION] === markOf(kind));
+      const pod = found === undefined || (await lacksTask(found, region(), signal)) ? undefined : found;
       for (const other of live) if (other !== pod) await remove(other, signal);
       return { pod, isAlone: items.every((item) => item === pod) };
     },

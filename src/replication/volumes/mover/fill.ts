@@ -1,13 +1,13 @@
 /** Brings a staging volume to a snapshot. Each call does the next step and returns, so it can resume anywhere. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { explainFailure, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
+import { explainFailure, podState } from '../../../domain/mover/pod.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure, type MoverResult } from '../../../domain/mover/task.ts';
 import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import { getOne, POD, PVC, patchOne, removeOne, SECRET } from '../kinds.ts';
-import { REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
+import { getOne, POD, PVC, patchOne, removeOne } from '../kinds.ts';
+import { lacksTask, REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import {
   createStagedClaim,
@@ -89,11 +89,7 @@ async function followPod(
       isProgressing: true,
     };
   }
-  // The operator may have been killed between creating the Pod and its Secret.
-  if (
-    (await getOne(region, SECRET, { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod) }, signal)) ===
-    undefined
-  ) {
+  if (await lacksTask(pod, region, signal)) {
     await removeOne(region, pod, signal);
     return { kind: 'waiting', message: 'replacing a mover Pod that has no task' };
   }

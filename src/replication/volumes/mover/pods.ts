@@ -19,7 +19,7 @@ import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { ScenarioName } from '../../scenario.ts';
-import { EVENT, getOne, listOf, POD, PVC, STORAGE_CLASS } from '../kinds.ts';
+import { EVENT, getOne, listOf, POD, PVC, SECRET, STORAGE_CLASS } from '../kinds.ts';
 import type { TransferId } from '../transfers.ts';
 import type { Mover, MoverAccess } from './access.ts';
 import { uniqueName } from './marks.ts';
@@ -99,6 +99,13 @@ export async function createPod(
   };
   await createIfAbsent(secret, region, signal);
   return pod;
+}
+
+/** A Pod never starts if the operator was interrupted between creating it and its Secret. @throws KubeError */
+export async function lacksTask(pod: KubeObject, region: Cluster, signal: AbortSignal): Promise<boolean> {
+  if (podState(pod).kind !== 'starting') return false;
+  const key = { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod) };
+  return (await getOne(region, SECRET, key, signal)) === undefined;
 }
 
 /** Why a volume is not provisioned or mounted is reported only in Events. @throws KubeError */

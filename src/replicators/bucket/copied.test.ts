@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { INVOICES, NO_REPLICATOR_SERVICES, specWith } from '../../../test/support/replicators.ts';
+import { taskSecretOf } from '../../domain/mover/pod.ts';
+import { MOVER_NAME, MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
+import type { Cluster, Clusters } from '../../kube/cluster.ts';
+import { PODS } from '../../kube/resource-types.ts';
+import { SECRET } from '../../replication/volumes/kinds.ts';
+import { openReplicator } from '../replicators.ts';
+
+const signal = new AbortController().signal;
+const namespace = MOVER_NAMESPACE;
+
+function demote(cluster: Cluster) {
+  const replicator = openReplicator(
+    { scenario: { namespace: 'dr', name: 'shop' }, spec: specWith([INVOICES]), name: 'invoices', epoch: 6 },
+    {
+      clusters: { region: () => ({ kind: 'available', cluster }) } as unknown as Clusters,
+      clock: manualClock(),
+      assertLeading: () => undefined,
+      replicatorServices: NO_REPLICATOR_SERVICES,
+    },
+  );
+  return replicator?.demote({ isRollback: false }, signal);
+}
+
+test('the final copy is started again if the operator was killed between creating its Pod and its Secret', async () => {
+  const { cluster } = memoryCluster('eu-north', { '': ['Pod', 'Secret', 'ConfigMap'] });
+  const metadata = { namespace, name: MOVER_NAME };
+  await cluster.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { image: 'mover' } }, signal);
+  const killed: Cluster = {
+    ...cluster,
+    create: (object) =>
+      object.kind === 'Secret' ? Promise.reject(new Error('killed')) : cluster.create(object, signal),
+  };
+  await expect(demote(killed)).rejects.toThrow('killed');
+
+  await demote(cluster);
+  await demote(cluster);
+
+  const { items: pods } = await cluster.list(PODS, { namespace }, signal);
+  const { items: secrets } = await cluster.list(SECRET, { namespace }, signal);
+  expect(pods).toHaveLength(1);
+  expect(secrets.map((secret) => secret.metadata.name)).toEqual(pods.map(taskSecretOf));
+  await demote(cluster);
+  expect((await cluster.list(PODS, { namespace }, signal)).items).toEqual(pods);
+});
