@@ -1,6 +1,7 @@
 /**
  * `make bench-scenarios`: runs one operator with many scenarios whose applications keep changing. Reports whether every
- * RPO is met, and the operator's memory, CPU time and requests. Exits with 1 if a limit is exceeded.
+ * RPO is met, also across a restart, and the operator's memory, CPU time and requests. Exits with 1 if a limit is
+ * exceeded.
  */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -57,6 +58,8 @@ function optionsOf(args: readonly string[]): Options {
   };
 }
 
+const timeoutSeconds = (scenarios: number): number => 600 + 2 * scenarios;
+
 const nameOf = (index: number): string => `many-${index}`;
 
 /** @returns a function that changes one object, in the next scenario each time */
@@ -91,7 +94,7 @@ async function declare(lab: Lab, { scenarios, objects }: Options): Promise<() =>
 
 async function untilProtected(lab: Lab, { scenarios }: Options): Promise<void> {
   // Listing hundreds of scenarios is expensive.
-  const timing = { seconds: 600 + 2 * scenarios, every: 200 + 20 * scenarios };
+  const timing = { seconds: timeoutSeconds(scenarios), every: 200 + 20 * scenarios };
   await waitFor({ what: `all ${scenarios} scenarios to be Protected`, ...timing }, async () => {
     const phases = ['-n', NAMESPACE, 'get', 'drs', '-o', 'jsonpath={.items[*].status.phase}'];
     const found = (await lab.objective.kubectl(phases)).split(' ');
@@ -102,17 +105,22 @@ async function untilProtected(lab: Lab, { scenarios }: Options): Promise<void> {
 /** Changes one object before each sample, so that every scenario regularly has a change to capture. */
 async function watch(
   antipode: Antipode,
-  minutes: number,
   change: () => Promise<void>,
+  isLast: (sample: Sample) => boolean,
 ): Promise<readonly Sample[]> {
-  const samples = [await sampleOf(antipode.operator())];
-  const until = performance.now() + minutes * 60_000;
-  while (performance.now() < until) {
+  const samples: Sample[] = [];
+  for (;;) {
+    const sample = await sampleOf(antipode.operator());
+    samples.push(sample);
+    if (isLast(sample)) return samples;
     await change();
     await systemClock.sleep(SAMPLE_INTERVAL, signal);
-    samples.push(await sampleOf(antipode.operator()));
   }
-  return samples;
+}
+
+function afterMinutes(minutes: number): (sample: Sample) => boolean {
+  const until = performance.now() + minutes * 60_000;
+  return ({ at }) => at >= until;
 }
 
 const highestAge = (samples: readonly Sample[]): number =>
@@ -122,6 +130,30 @@ const highestAge = (samples: readonly Sample[]): number =>
 function largestCohort({ ages }: Sample): number {
   const cohorts = groupBy(ages, (age) => age.toFixed(0));
   return Math.max(...[...cohorts.values()].map(({ length }) => length));
+}
+
+async function restart(
+  antipode: Antipode,
+  change: () => Promise<void>,
+  { scenarios }: Options,
+): Promise<readonly Figure[]> {
+  const killedAt = performance.now();
+  await antipode.killAndRestart();
+  const samples = await watch(antipode, change, ({ at, ages }) => {
+    const elapsed = (at - killedAt) / 1000;
+    const renewed = ages.filter((age) => age < elapsed).length;
+    if (renewed < scenarios && elapsed > timeoutSeconds(scenarios))
+      throw new Error(`only ${renewed} of ${scenarios} scenarios were captured after the restart`);
+    return renewed === scenarios;
+  });
+  return [
+    {
+      what: 'from a restart until all are captured again',
+      value: (performance.now() - killedAt) / 1000,
+      unit: 's',
+    },
+    { what: '  highest recovery point age', value: highestAge(samples), unit: 's', limit: RPO_SECONDS },
+  ];
 }
 
 function figuresOf(
@@ -173,7 +205,7 @@ try {
     console.log(
       `all ${options.scenarios} scenarios are protected; watching for one RPO, then ${options.minutes} min`,
     );
-    const settling = await watch(antipode, RPO_SECONDS / 60, change);
+    const settling = await watch(antipode, change, afterMinutes(RPO_SECONDS / 60));
     const figures: readonly Figure[] = [
       { what: 'from their creation until all are protected', value: untilAll, unit: 's' },
       {
@@ -182,7 +214,8 @@ try {
         unit: 's',
         limit: RPO_SECONDS,
       },
-      ...figuresOf(await watch(antipode, options.minutes, change), options),
+      ...figuresOf(await watch(antipode, change, afterMinutes(options.minutes)), options),
+      ...(await restart(antipode, change, options)),
     ];
     print(figures);
     if (!withinLimits(figures)) process.exitCode = 1;
