@@ -5,8 +5,7 @@ import { INVOICES, NO_REPLICATOR_SERVICES, specWith } from '../../../test/suppor
 import { taskSecretOf } from '../../domain/mover/pod.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
 import type { Cluster, Clusters } from '../../kube/cluster.ts';
-import { PODS } from '../../kube/resource-types.ts';
-import { SECRET } from '../../replication/volumes/kinds.ts';
+import { PODS, SECRETS } from '../../kube/resource-types.ts';
 import { openReplicator } from '../replicators.ts';
 
 const signal = new AbortController().signal;
@@ -40,7 +39,7 @@ test('the final copy is started again if the operator was killed between creatin
   await demote(cluster);
 
   const { items: pods } = await cluster.list(PODS, { namespace }, signal);
-  const { items: secrets } = await cluster.list(SECRET, { namespace }, signal);
+  const { items: secrets } = await cluster.list(SECRETS, { namespace }, signal);
   expect(pods).toHaveLength(1);
   expect(secrets.map((secret) => secret.metadata.name)).toEqual(pods.map(taskSecretOf));
   await demote(cluster);
