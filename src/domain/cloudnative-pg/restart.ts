@@ -3,8 +3,9 @@
  * smart shutdown refuses new connections until the open ones end, for up to three minutes. Clients that start before
  * the restart would therefore cause an outage just after the move has succeeded. Pure.
  */
-import { arrayAt, at, textAt } from '../../api/fields.ts';
+import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { conditionOf } from '../graph/readiness/verdict.ts';
 import { elapsed, fromRfc3339, type Instant, seconds } from '../time.ts';
 import type { InstanceStatus } from './lag.ts';
 
@@ -30,10 +31,8 @@ export function restartOf(cluster: KubeObject, primary: InstanceStatus, now: Ins
 }
 
 function unreadySince(cluster: KubeObject): Instant | undefined {
-  const ready = arrayAt(cluster, 'status', 'conditions').find((each) => textAt(each, 'type') === 'Ready');
-  return textAt(ready, 'status') === 'False'
-    ? fromRfc3339(textAt(ready, 'lastTransitionTime') ?? '')
-    : undefined;
+  const ready = conditionOf(cluster, 'Ready');
+  return ready?.status === 'False' ? fromRfc3339(ready.lastTransitionTime ?? '') : undefined;
 }
 
 /** The settings are reloaded only after a checkpoint on the new timeline. A WAL file's name starts with its timeline. */

@@ -4,6 +4,7 @@
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { conditionOf } from '../graph/readiness/verdict.ts';
 import type { Instant } from '../time.ts';
 import { fromRfc3339 } from '../time.ts';
 
@@ -14,14 +15,12 @@ export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';
 export function nodesLostBefore(nodes: readonly KubeObject[], fencedAt: Instant): readonly string[] {
   return nodes
     .filter((node) => {
-      const ready = arrayAt(node, 'status', 'conditions').find(
-        (condition) => textAt(condition, 'type') === 'Ready',
-      );
-      const lostAt = fromRfc3339(textAt(ready, 'lastTransitionTime') ?? '') ?? fencedAt;
+      const ready = conditionOf(node, 'Ready');
+      const lostAt = fromRfc3339(ready?.lastTransitionTime ?? '') ?? fencedAt;
       const isOff = arrayAt(node, 'spec', 'taints').some(
         (taint) => textAt(taint, 'key') === OUT_OF_SERVICE_TAINT,
       );
-      return textAt(ready, 'status') === 'Unknown' && lostAt <= fencedAt && !isOff;
+      return ready?.status === 'Unknown' && lostAt <= fencedAt && !isOff;
     })
     .map(({ metadata }) => metadata.name);
 }

@@ -82,6 +82,11 @@ async function promoteClone(
   if (isReplica(clone)) await site.patch(clone, { spec: { replica: { enabled: false } } }, signal);
   const instance = await site.instance(clone, signal);
   return typeof instance !== 'string' && instance.isPrimary
-    ? afterRestart(site, `${site.title} is a writable clone of the replica`, clock, signal)
+    ? afterRestart(
+        { site, cluster: clone, instance },
+        `${site.title} is a writable clone of the replica`,
+        clock,
+        signal,
+      )
     : waiting(`promoting ${site.title}`);
 }

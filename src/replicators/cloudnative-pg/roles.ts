@@ -1,5 +1,6 @@
 /** Demotes and promotes CloudNativePG Clusters. Each result is confirmed by PostgreSQL, not by the Cluster's spec. */
 import { at, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import {
   areInstancesFenced,
@@ -16,6 +17,7 @@ import {
   isSwitching,
   promotionPatch,
 } from '../../domain/cloudnative-pg/cluster.ts';
+import type { InstanceStatus } from '../../domain/cloudnative-pg/lag.ts';
 import { type Restart, restartOf } from '../../domain/cloudnative-pg/restart.ts';
 import { type Clock, elapsed, seconds } from '../../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
@@ -143,11 +145,18 @@ export async function promote(
   if (!instance.isPrimary || !isAccepted) return waiting(`promoting ${to.title}: ${describePhase(cluster)}`);
   if (token === undefined && !(await havePodsExemption(to, false, signal)))
     return waiting(`waiting for CloudNativePG to label the Pods of ${to.title}`);
-  return afterRestart(to, `${to.title} accepts writes`, clock, signal);
+  return afterRestart({ site: to, cluster, instance }, `${to.title} accepts writes`, clock, signal);
 }
 
 /** Longer than the instance manager takes from its checkpoint until it has reloaded the settings. */
 const RELOAD_TIME = seconds(2);
+
+interface Promoted {
+  readonly site: Site;
+  /** Both as the caller has just read them. */
+  readonly cluster: KubeObject;
+  readonly instance: InstanceStatus;
+}
 
 /**
  * Finishes a promotion once no restart is imminent. See domain/cloudnative-pg/restart.ts.
@@ -155,26 +164,27 @@ const RELOAD_TIME = seconds(2);
  * @throws KubeError
  */
 export async function afterRestart(
-  site: Site,
+  { site, cluster, instance }: Promoted,
   result: string,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Progress> {
-  const observe = async (): Promise<Restart> => {
-    const cluster = await site.read(signal);
-    const instance = cluster && (await site.instance(cluster, signal));
-    return cluster === undefined || typeof instance !== 'object'
-      ? 'Imminent'
-      : restartOf(cluster, instance, clock.now());
-  };
-  let restart = await observe();
+  let restart = restartOf(cluster, instance, clock.now());
   if (restart === 'None') {
     await clock.sleep(RELOAD_TIME, signal);
-    restart = await observe();
+    restart = await readRestart(site, clock, signal);
   }
   if (restart === 'Imminent')
     return waiting(`waiting for CloudNativePG to restart the promoted ${site.title}`);
   return finished(restart === 'Deferred' ? `${result}. CloudNativePG has yet to restart it` : result);
+}
+
+/** An instance that does not answer is taken to be restarting. @throws KubeError */
+async function readRestart(site: Site, clock: Clock, signal: AbortSignal): Promise<Restart> {
+  const cluster = await site.read(signal);
+  if (cluster === undefined) return 'Imminent';
+  const instance = await site.instance(cluster, signal);
+  return typeof instance === 'string' ? 'Imminent' : restartOf(cluster, instance, clock.now());
 }
 
 const FENCING_DEADLINE = seconds(2);

@@ -12,6 +12,7 @@ export interface StatusCondition {
   readonly reason: string | undefined;
   readonly message: string | undefined;
   readonly observedGeneration: number | undefined;
+  readonly lastTransitionTime: string | undefined;
 }
 
 export function conditionOf(object: KubeObject | undefined, type: string): StatusCondition | undefined {
@@ -24,6 +25,7 @@ export function conditionOf(object: KubeObject | undefined, type: string): Statu
     reason: textAt(found, 'reason'),
     message: textAt(found, 'message'),
     observedGeneration: numberAt(found, 'observedGeneration'),
+    lastTransitionTime: textAt(found, 'lastTransitionTime'),
   };
 }
 
