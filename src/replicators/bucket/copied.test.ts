@@ -24,10 +24,26 @@ function demote(cluster: Cluster) {
   return replicator?.demote({ isRollback: false }, signal);
 }
 
-test('the final copy is started again if the operator was killed between creating its Pod and its Secret', async () => {
+async function regionWithMover() {
   const { cluster } = memoryCluster('eu-north', { '': ['Pod', 'Secret', 'ConfigMap'] });
   const metadata = { namespace, name: MOVER_NAME };
   await cluster.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { image: 'mover' } }, signal);
+  return cluster;
+}
+
+test('the final copy reports why its Pod has not started', async () => {
+  const cluster = await regionWithMover();
+  await demote(cluster);
+  const message = '0/3 nodes are available';
+  const status = { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', message }] };
+  const [pod] = (await cluster.list(PODS, { namespace }, signal)).items;
+  await cluster.mergePatch(PODS, { namespace, name: pod?.metadata.name ?? '' }, { status }, signal);
+
+  expect(await demote(cluster)).toMatchObject({ kind: 'waiting', message: expect.stringContaining(message) });
+});
+
+test('the final copy is started again if the operator was killed between creating its Pod and its Secret', async () => {
+  const cluster = await regionWithMover();
   const killed: Cluster = {
     ...cluster,
     create: (object) =>

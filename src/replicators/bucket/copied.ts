@@ -43,6 +43,13 @@ function resultOf(pod: KubeObject, now: Instant): PassResult | undefined {
     : failure('InvalidTask', state.result.kind);
 }
 
+function describeFinalPass(pod: KubeObject | undefined, location: string): string {
+  const state = pod && podState(pod);
+  if (state?.kind === 'running') return `running the final copy to ${location}`;
+  const cause = state?.kind === 'starting' && state.detail !== undefined ? `: ${state.detail}` : '';
+  return `waiting for the Pod of the final copy to ${location} to start${cause}`;
+}
+
 const heldWarning = (count: number): Observed['warning'] =>
   count === 0
     ? undefined
@@ -94,7 +101,7 @@ export function copiedBucket(settings: BucketSpec, subject: Subject, deps: Repli
       const problem = pod === undefined && isAlone ? await passes.start('final', signal) : undefined;
       if (problem !== undefined) return failed(problem);
       const result = pod && resultOf(pod, clock.now());
-      if (result === undefined) return waiting(`running the final copy to ${to.location}`);
+      if (result === undefined) return waiting(describeFinalPass(pod, to.location));
       return result.kind === 'Failed'
         ? failed(explainFailure(result, region))
         : finished(`${to.location} is complete`);
