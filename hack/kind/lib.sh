@@ -48,14 +48,17 @@ k() { local cluster=$1; shift; kubectl --kubeconfig="$LAB/kubeconfig/$cluster" "
 address() { "$RUNTIME" inspect -f "{{.NetworkSettings.Networks.$NETWORK.IPAddress}}" "$1-control-plane"; }
 # load IMAGE CLUSTER...: loads the image into each cluster that lacks it
 load() {
-  local archive image=$1 cluster; shift
+  local archive image=$1 cluster job jobs=() failed=0; shift
   archive=$(mktemp -u "$LAB/image.XXXX.tar")
   for cluster; do
     "$RUNTIME" exec "$cluster-control-plane" ctr --namespace k8s.io images list -q | grep -x "$image" >/dev/null && continue
     [ -f "$archive" ] || "$RUNTIME" save -o "$archive" "$image"
-    kind load image-archive "$archive" --name "$cluster"
+    kind load image-archive "$archive" --name "$cluster" &
+    jobs+=($!)
   done
+  for job in "${jobs[@]}"; do wait "$job" || failed=1; done
   rm -f "$archive"
+  return $failed
 }
 # timed NAME COMMAND...: runs the command and appends its duration to log/times
 timed() {
