@@ -1,6 +1,7 @@
 /** Describes each PVC after a recovery, for the report: it has its data, is empty, or waits for a volume. Pure. */
 import { MAX_VOLUME_STATUSES, type PvcState } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointManifest, PointVolume } from '../protection/point.ts';
+import { isRestoredByVelero } from './methods.ts';
 import type { PvcDataState } from './pvc-data-state.ts';
 import { isCopied } from './shared-storage.ts';
 
@@ -13,14 +14,16 @@ const ORDER: readonly PvcState['state'][] = ['Wrong', 'Waiting', 'Empty', 'HasDa
  * @param lostSince describes the data loss since an RFC 3339 time; returns undefined if it is unknown
  */
 export function pvcStates(
-  { volumes = [] }: Pick<PointManifest, 'volumes'>,
+  { volumes = [], capturedAt }: Partial<Pick<PointManifest, 'volumes' | 'capturedAt'>>,
   dataStates: ReadonlyMap<string, PvcDataState>,
   lostSince: (time: string) => string | undefined = () => undefined,
 ): PvcState[] {
   return volumes
     .map((volume) => {
       const dataState = dataStates.get(volume.claim);
-      const restoredAsOf = dataState?.kind === 'proven' ? volume.instant : undefined;
+      // Velero records no snapshot time for moved data. The snapshot is taken after the capture starts.
+      const asOf = isRestoredByVelero(volume) ? capturedAt : volume.instant;
+      const restoredAsOf = dataState?.kind === 'proven' ? asOf : undefined;
       const lost = restoredAsOf === undefined ? undefined : lostSince(restoredAsOf);
       const state = { claim: volume.claim, ...stateOf(volume, dataState) };
       return lost === undefined ? state : { ...state, lost };

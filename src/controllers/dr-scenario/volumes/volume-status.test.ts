@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { instant, tick } from '../../../domain/time.ts';
+import { pvcStates } from '../../../domain/volumes/pvc-states.ts';
 import { unprotectedOf } from '../../../domain/volumes/unprotected.ts';
+import { volumesOf } from '../../../replication/velero/results/volume-info.ts';
+import type { ExecutionView } from '../../executions.ts';
 import { volumeStatuses } from './volume-status.ts';
 
 const claim = 'PersistentVolumeClaim/shop/db';
@@ -49,4 +52,25 @@ test('a failed refresh ends the protection until one succeeds', () => {
 
 test('a restore in one region is no evidence for another', () => {
   expect(after(after(copied, undefined).volumes, undefined, 'south').reasons).toEqual(['RestoreNotVerified']);
+});
+
+test.each([
+  { data: { kind: 'proven' }, region: 'north', reasons: [] },
+  { data: { kind: 'proven' }, region: 'south', reasons: ['RestoreNotVerified'] },
+  { data: { kind: 'refuted', message: '' }, region: 'north', reasons: ['RestoreNotVerified'] },
+  { data: { kind: 'kept', message: '', isShared: true }, region: 'north', reasons: ['RestoreNotVerified'] },
+] as const)("Velero's data mover, after a test in $region with $data.kind data: $reasons", (test) => {
+  const moved = { pvcNamespace: 'shop', pvcName: 'db', snapshotDataMoved: true, result: 'succeeded' };
+  const volumes = volumesOf([{ key: claim, isBlock: false }], [moved], true);
+  const point = { volumes: [...volumes], capturedAt: '2026-03-01T12:00:00Z' };
+  const claims = pvcStates(point, new Map([[claim, test.data]]), () => '35s');
+  const execution = {
+    status: { plan: { recoveryRegion: test.region }, report: { claims } },
+  } as ExecutionView;
+  const news = { source: undefined, sampled: undefined, maintenance: undefined, executions: [execution] };
+  const before = volumes.map(({ strategy }) => ({ claim, strategy, reason: '' }));
+
+  const statuses = volumeStatuses(before, news, specTo('north'), instant(0)) ?? [];
+
+  expect(unprotectedOf(statuses, specTo('north')).map(({ reason }) => reason)).toEqual(test.reasons);
 });
