@@ -46,5 +46,6 @@ COPY --from=build --chown=65532:65532 /points /var/lib/antipode
 USER 65532:65532
 EXPOSE 8080
 # Node runs as PID 1. It handles SIGTERM and reaps the child processes that it starts, so no init is needed.
-ENTRYPOINT ["/usr/local/bin/node", "dist/main.js"]
+# With a memory limit of up to 512 MiB, V8 would use a semi-space of 1 MiB and collect garbage far more often.
+ENTRYPOINT ["/usr/local/bin/node", "--max-semi-space-size=16", "dist/main.js"]
 CMD ["--help"]

@@ -32,10 +32,13 @@ const PROGRAM = join(ROOT, 'dist', 'main.js');
 export const PATIENT_LEASE = ['--lease-duration=90s', '--lease-renew-deadline=60s'];
 
 /**
- * The heap limit in the chart's container, where V8 uses half of the 512 MiB memory limit
- * (`Heap::OldGenerationSizeFromPhysicalMemory`). Without a limit, V8 rarely collects garbage on a large machine.
+ * The heap of the chart's container. V8 uses half of the memory limit for the old generation, and the image sets the
+ * semi-space. Without these flags, V8 rarely collects garbage on a large machine.
  */
-export const heapFlag = (memoryMiB = 512): string => `--max-old-space-size=${Math.floor(memoryMiB / 2)}`;
+export const heapFlags = (memoryMiB = 512): readonly string[] => [
+  `--max-old-space-size=${Math.floor(memoryMiB / 2)}`,
+  '--max-semi-space-size=16',
+];
 
 /** Returns the command line that starts the built operator. */
 export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): readonly string[] {
@@ -50,7 +53,7 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
   const wrongClock = `--import=data:text/javascript,const { now } = Date; Date.now = () => now() + ${clockAheadMillis}`;
   const node = [
     process.execPath,
-    heapFlag(options.memoryMiB),
+    ...heapFlags(options.memoryMiB),
     '--trace-warnings',
     ...(clockAheadMillis === 0 ? [] : [wrongClock]),
   ];

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
-import { heapFlag } from '../../hack/harness/operator.ts';
+import { heapFlags } from '../../hack/harness/operator.ts';
 import { startS3Server } from '../support/store/s3-server.ts';
 import type { EngineTask } from './large-objects-engine.ts';
 import { startApiServer } from './large-objects-server.ts';
@@ -54,7 +54,7 @@ try {
     namespaces,
   };
   const env = { ...process.env, UV_THREADPOOL_SIZE: '32' };
-  const engine = spawn(process.execPath, [heapFlag(), outfile, JSON.stringify(task)], {
+  const engine = spawn(process.execPath, [...heapFlags(), outfile, JSON.stringify(task)], {
     stdio: 'inherit',
     env,
   });

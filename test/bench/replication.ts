@@ -9,7 +9,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
-import { heapFlag } from '../../hack/harness/operator.ts';
+import { heapFlags } from '../../hack/harness/operator.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import { chart } from './replication-chart.ts';
 import { measureClaims } from './replication-claims.ts';
@@ -181,7 +181,7 @@ async function measureMemory(world: World, objects: number): Promise<Memory> {
   await promisify(execFile)(compiler, ['-p', join(root, 'test/bench/tsconfig.memory.json')]);
   const program = join(root, 'dist/bench-memory/test/bench/replication-memory.js');
   const printed = await new Promise<string>((resolve, reject) => {
-    const child = execFile(process.execPath, [heapFlag(), program], (error, stdout, stderr) =>
+    const child = execFile(process.execPath, [...heapFlags(), program], (error, stdout, stderr) =>
       error === null ? resolve(stdout) : reject(new Error(stderr, { cause: error })),
     );
     child.stdin?.end(JSON.stringify(task));

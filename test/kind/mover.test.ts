@@ -106,7 +106,7 @@ test('copies and refreshes recover from a killed mover, operator and S3 server',
 }, async () => {
   const kills = [
     (region: Cluster) => onNode(region, 'pkill -KILL -f "^/usr/local/bin/node /app/dist/mover"'),
-    () => onNode(objective, 'pkill -KILL -f "^/usr/local/bin/node dist/main.js"'),
+    () => onNode(objective, 'pkill -KILL -f "^/usr/local/bin/node .*dist/main.js"'),
     () => onNode(objective, 'pkill -KILL versitygw'),
   ];
   for (const kill of kills) {
