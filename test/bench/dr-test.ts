@@ -39,9 +39,10 @@ const loadOf = (count: number) =>
 async function measure(lab: Lab, count: number): Promise<readonly Figure[]> {
   const [recovery, objective] = await Promise.all([connect(lab.recovery), connect(lab.objective)]);
   await installCrds(lab, objective);
-  const engine = nativeEngine({ store: directoryStore(lab.directory), clock: systemClock, log: quiet });
+  const store = directoryStore(lab.directory);
+  const engine = nativeEngine({ store, clock: systemClock, log: quiet });
   const objects = loadOf(count);
-  const execute = await scenarioToMeasure({ objective, recovery }, engine, NAMESPACE, (scenario) =>
+  const execute = await scenarioToMeasure({ objective, recovery }, { engine, store }, NAMESPACE, (scenario) =>
     pointOf(NAMESPACE, scenario, objects),
   );
   const first = await timesOf('Test', execute);

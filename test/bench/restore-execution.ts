@@ -25,6 +25,7 @@ import { seconds } from '../../src/domain/time.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
 import type { Engine, OpenPoint } from '../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../src/replication/scenario.ts';
+import type { Store } from '../../src/store/store.ts';
 import { quiet } from '../e2e/connect.ts';
 import { NO_REPLICATOR_SERVICES } from '../support/replicators.ts';
 
@@ -41,6 +42,11 @@ export interface Measured {
   readonly probed: number;
 }
 
+interface Storage {
+  readonly engine: Engine;
+  readonly store: Store;
+}
+
 /** Creates an execution and drives it to its end. */
 export type MeasureExecution = (kind: DRExecutionSpec['kind']) => Promise<Measured>;
 
@@ -51,14 +57,14 @@ export type MeasureExecution = (kind: DRExecutionSpec['kind']) => Promise<Measur
  */
 export async function scenarioToMeasure(
   clusters: { readonly objective: Cluster; readonly recovery: Cluster },
-  engine: Engine,
+  storage: Storage,
   namespace: string,
   pointFor: (scenario: ScenarioIdentity) => OpenPoint,
 ): Promise<MeasureExecution> {
   const { objective } = clusters;
   const point = await declare(objective, namespace, pointFor);
   const recovery = watched(clusters.recovery);
-  const reconcile = drExecutionReconciler(depsOf(objective, recovery.cluster, engine, point));
+  const reconcile = drExecutionReconciler(depsOf(objective, recovery.cluster, storage, point));
   let count = 0;
   return async (kind) => {
     count += 1;
@@ -150,7 +156,12 @@ async function declare(
   return point;
 }
 
-function depsOf(objective: Cluster, recovery: Cluster, engine: Engine, point: OpenPoint): ExecutionDeps {
+function depsOf(
+  objective: Cluster,
+  recovery: Cluster,
+  { engine, store }: Storage,
+  point: OpenPoint,
+): ExecutionDeps {
   const unexpected = (): never => {
     throw new Error('an execution unexpectedly used this dependency');
   };
@@ -161,7 +172,7 @@ function depsOf(objective: Cluster, recovery: Cluster, engine: Engine, point: Op
     clusters: { objective, region: () => ({ kind: 'available', cluster: recovery }) },
     engine: () => withPoint,
     storePlace: () => ({ filesystem: { path: '/nowhere' } }),
-    store: unexpected,
+    store: () => store,
     replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),

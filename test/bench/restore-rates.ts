@@ -56,7 +56,7 @@ export async function restoreRates(
         break;
     }
     const pointFor = (scenario: Parameters<typeof pointOf>[1]) => pointOf(namespace, scenario, objects);
-    const execute = await scenarioToMeasure({ objective, recovery }, engine, namespace, pointFor);
+    const execute = await scenarioToMeasure({ objective, recovery }, { engine, store }, namespace, pointFor);
     const { status, written } = await execute('Failover');
     if (status.phase !== 'Succeeded') throw new Error(`the execution failed: ${status.message}`);
     return perSecond(written);
