@@ -16,7 +16,7 @@ import { checkLocation } from './location.ts';
 import { VeleroProblem } from './problem.ts';
 import { collectGarbage, prune, removeOne } from './prune.ts';
 import { restore } from './restore/restore.ts';
-import type { WaveResult } from './restore/run-wave.ts';
+import type { WaveContext, WaveResult } from './restore/run-wave.ts';
 import type { Waves } from './restore/waves.ts';
 import type { VeleroSettings } from './settings.ts';
 
@@ -37,7 +37,7 @@ export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSetti
   const { native } = engineDeps;
   const { reconcileStandby: _, ...shared } = native;
   const busy = new Set<string>();
-  const waves = new Map<string, Waves<WaveResult>>();
+  const waves = new Map<string, Waves<WaveContext, WaveResult>>();
   const deps = { ...engineDeps, settings, busy, waves, manifests: createManifestCache() };
   return {
     ...shared,

@@ -112,7 +112,7 @@ test('a failed upload fails the capture with the PVC and the mover’s error, an
   expect(await world.engine.points(scenarioNamed(UNLUCKY), signal)).toEqual([]);
 });
 
-test('a PVC that the mover does not fill is reported until it is deleted, and is then restored, also into a mapped namespace', async () => {
+test('a PVC that the mover does not fill is reported until it is deleted, and is then restored, with and without a namespace mapping', async () => {
   await writeFile(join(await csi.source.volumePath(UNLUCKY, 'data'), 'rows'), 'kept');
   const { manifest } = await pointOf(UNLUCKY);
   const point = transformedPoint(await world.engine.open(manifest.name, signal), [
@@ -143,6 +143,13 @@ test('a PVC that the mover does not fill is reported until it is deleted, and is
   expect(evidence).toMatchObject({ kind: 'refuted', message: expect.stringContaining('the bucket is gone') });
   expect(await evidenceOf(point, LUCKY)).toEqual({ kind: 'proven' });
   expect(await readFile(join(await csi.recovery.volumePath(LUCKY, 'data'), 'rows'), 'utf8')).toBe('kept');
+
+  // As in a failover after a DR test, the same point is now restored with other transforms.
+  const unmapped = await world.engine.open(manifest.name, signal);
+  await restoreOf(unmapped, UNLUCKY);
+
+  expect(await evidenceOf(unmapped, UNLUCKY)).toEqual({ kind: 'proven' });
+  expect(await readFile(join(await csi.recovery.volumePath(UNLUCKY, 'data'), 'rows'), 'utf8')).toBe('kept');
 });
 
 test('every row that was durable before the recovery point is restored after the source is lost', async () => {

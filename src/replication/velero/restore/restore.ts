@@ -17,13 +17,13 @@ import type { ScenarioIdentity } from '../../scenario.ts';
 import { VeleroProblem } from '../problem.ts';
 import type { ResultMessage } from '../results/results.ts';
 import { pvcsWithoutDataMover } from './pvc-uploads.ts';
-import { runWave, type WaveDeps, type WaveResult } from './run-wave.ts';
+import { runWave, type WaveContext, type WaveDeps, type WaveResult } from './run-wave.ts';
 import { createWaves, type Waves } from './waves.ts';
 
 export interface RestoreDeps extends WaveDeps {
   readonly native: Pick<Engine, 'restore'>;
   /** Keyed by point and target. Concurrent restores of the same point share one Restore. */
-  readonly waves: Map<string, Waves<WaveResult>>;
+  readonly waves: Map<string, Waves<WaveContext, WaveResult>>;
 }
 
 /** See Engine.restore. @throws KubeError */
@@ -44,7 +44,8 @@ export async function restore(
   if (created.some(({ kind }) => kind !== 'applied')) return created;
   const [first = ''] = keys;
   const plain = keys.filter((key) => !needsDecision(point.object(key), point));
-  const answer = await wavesFor(deps, point, scenario, target).join(plain, signal).catch(problemAsAnswer);
+  const wave = { point, scenario, target };
+  const answer = await wavesFor(deps, wave).join(plain, signal, wave).catch(problemAsAnswer);
   if (answer.kind === 'unfinished') return [{ kind: 'blocked', key: first, message: answer.message }];
   const failedAt = keys.findIndex((key) => answer.failed.has(key));
   const succeeded = failedAt < 0 ? keys : keys.slice(0, failedAt);
@@ -114,17 +115,15 @@ function problemAsAnswer(error: unknown): WaveResult {
   throw error;
 }
 
-function wavesFor(
-  deps: RestoreDeps,
-  point: OpenPoint,
-  scenario: ScenarioIdentity,
-  target: Cluster,
-): Waves<WaveResult> {
+function wavesFor(deps: RestoreDeps, { point, target }: WaveContext): Waves<WaveContext, WaveResult> {
   const id = `${target.name} ${target.server} ${point.digest}`;
   const known = deps.waves.get(id);
   if (known !== undefined) return known;
-  const created = createWaves<WaveResult>(deps.clock, (keys, signal) =>
-    runWave(keys, { point, scenario, target }, deps, signal),
+  const created = createWaves<WaveContext, WaveResult>(
+    deps.clock,
+    (keys, signal, wave) => runWave(keys, wave, deps, signal),
+    // Each execution transforms the point in its own way, and the digest does not show that.
+    (a, b) => a.point === b.point,
   );
   // Only restores of the same point are batched, and few run concurrently, so one entry is enough.
   deps.waves.clear();

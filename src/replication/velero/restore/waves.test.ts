@@ -8,7 +8,7 @@ const { signal } = new AbortController();
 test('concurrent requests share a wave, and later ones go into the next', async () => {
   const clock = manualClock();
   const waves: (readonly string[])[] = [];
-  const wave = createWaves<number>(clock, async (keys, waveSignal) => {
+  const wave = createWaves<void, number>(clock, async (keys, waveSignal) => {
     waves.push(keys);
     await clock.sleep(millis(1000), waveSignal);
     return waves.length;
@@ -29,7 +29,7 @@ test('concurrent requests share a wave, and later ones go into the next', async 
 test('a failed wave rejects all of its callers, and the next one runs', async () => {
   const clock = manualClock();
   let runs = 0;
-  const wave = createWaves<string>(clock, async () => {
+  const wave = createWaves<void, string>(clock, async () => {
     runs += 1;
     if (runs === 1) throw new Error('no store');
     return 'fine';
@@ -47,7 +47,7 @@ test('a failed wave rejects all of its callers, and the next one runs', async ()
 test('a wave continues while any caller still waits for it', async () => {
   const clock = manualClock();
   let aborted = false;
-  const wave = createWaves<string>(clock, async (_, waveSignal) => {
+  const wave = createWaves<void, string>(clock, async (_, waveSignal) => {
     await clock.sleep(millis(1000), signal);
     aborted = waveSignal.aborted;
     return 'fine';
@@ -61,4 +61,18 @@ test('a wave continues while any caller still waits for it', async () => {
 
   expect(await Promise.all(both)).toEqual(['fine', 'fine']);
   expect(aborted).toBe(false);
+});
+
+test('callers with different contexts get separate waves, each with its own context', async () => {
+  const clock = manualClock();
+  const wave = createWaves<string, string>(clock, async (keys, _, context) => `${context}: ${keys}`);
+
+  const answers = [
+    wave.join(['a'], signal, 'test'),
+    wave.join(['b'], signal, 'failover'),
+    wave.join(['c'], signal, 'test'),
+  ];
+  await clock.advance(millis(100));
+
+  expect(await Promise.all(answers)).toEqual(['test: a,c', 'failover: b', 'test: a,c']);
 });

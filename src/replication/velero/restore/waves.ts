@@ -5,35 +5,45 @@
 import { type Clock, millis } from '../../../domain/time.ts';
 
 /** Restores all of these objects. Every caller in the wave receives the same result. */
-export type RunWave<Answer> = (keys: readonly string[], signal: AbortSignal) => Promise<Answer>;
+export type RunWave<Context, Answer> = (
+  keys: readonly string[],
+  signal: AbortSignal,
+  context: Context,
+) => Promise<Answer>;
 
-export interface Waves<Answer> {
+export interface Waves<Context, Answer> {
   /** @returns the result of the wave that included these keys. @throws the error of that wave */
-  join(keys: readonly string[], signal: AbortSignal): Promise<Answer>;
+  join(keys: readonly string[], signal: AbortSignal, context: Context): Promise<Answer>;
 }
 
 /** Units that start together arrive within this time of each other. */
 const BATCH_WINDOW = millis(50);
 
-interface Waiting<Answer> {
+interface Waiting<Context, Answer> {
+  readonly context: Context;
   readonly keys: readonly string[];
   readonly signal: AbortSignal;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
 }
 
-export function createWaves<Answer>(clock: Clock, run: RunWave<Answer>): Waves<Answer> {
-  let waiting: Waiting<Answer>[] = [];
+/** @param isSame whether callers with these contexts can share a wave */
+export function createWaves<Context, Answer>(
+  clock: Clock,
+  run: RunWave<Context, Answer>,
+  isSame: (a: Context, b: Context) => boolean = Object.is,
+): Waves<Context, Answer> {
+  let waiting: Waiting<Context, Answer>[] = [];
   let isRunning = false;
   let draining: Promise<void> = Promise.resolve();
-  const runNext = async (): Promise<void> => {
-    const wave = waiting;
-    waiting = [];
+  const runNext = async (context: Context): Promise<void> => {
+    const wave = waiting.filter((caller) => isSame(caller.context, context));
+    waiting = waiting.filter((caller) => !isSame(caller.context, context));
     // One caller's abort must not cancel the wave for the others.
     const signals = wave.map(({ signal }) => signal);
     const keys = [...new Set(wave.flatMap((caller) => caller.keys))];
     try {
-      const answer = await run(keys, allAborted(signals));
+      const answer = await run(keys, allAborted(signals), context);
       for (const { resolve } of wave) resolve(answer);
     } catch (error) {
       for (const { reject } of wave) reject(error);
@@ -44,16 +54,16 @@ export function createWaves<Answer>(clock: Clock, run: RunWave<Answer>): Waves<A
     try {
       // This sleep cannot be aborted, because the signals belong to the individual callers.
       await clock.sleep(BATCH_WINDOW, new AbortController().signal);
-      while (waiting.length > 0) await runNext();
+      while (waiting[0] !== undefined) await runNext(waiting[0].context);
     } finally {
       isRunning = false;
     }
   };
   return {
-    join: async (keys, signal) => {
+    join: async (keys, signal, context) => {
       signal.throwIfAborted();
       const answer = new Promise<Answer>((resolve, reject) => {
-        waiting.push({ keys, signal, resolve, reject });
+        waiting.push({ context, keys, signal, resolve, reject });
       });
       if (!isRunning) draining = drain();
       return Promise.race([answer, draining.then(() => answer)]);
