@@ -59,18 +59,21 @@ test.each([
   { data: { kind: 'proven' }, region: 'south', reasons: ['RestoreNotVerified'] },
   { data: { kind: 'refuted', message: '' }, region: 'north', reasons: ['RestoreNotVerified'] },
   { data: { kind: 'kept', message: '', isShared: true }, region: 'north', reasons: ['RestoreNotVerified'] },
-] as const)("Velero's data mover, after a test in $region with $data.kind data: $reasons", (test) => {
-  const moved = { pvcNamespace: 'shop', pvcName: 'db', snapshotDataMoved: true, result: 'succeeded' };
-  const volumes = volumesOf([{ key: claim, isBlock: false }], [moved], true);
-  const point = { volumes: [...volumes], capturedAt: '2026-03-01T12:00:00Z' };
-  const claims = pvcStates(point, new Map([[claim, test.data]]), () => '35s');
-  const execution = {
-    status: { plan: { recoveryRegion: test.region }, report: { claims } },
-  } as ExecutionView;
-  const news = { source: undefined, sampled: undefined, maintenance: undefined, executions: [execution] };
-  const before = volumes.map(({ strategy }) => ({ claim, strategy, reason: '' }));
+] as const)(
+  "Velero's data mover, after a test in $region with $data.kind data: $reasons",
+  ({ data, region, reasons }) => {
+    const moved = { pvcNamespace: 'shop', pvcName: 'db', snapshotDataMoved: true, result: 'succeeded' };
+    const volumes = volumesOf([{ key: claim, isBlock: false }], [moved], true);
+    const point = { volumes: [...volumes], capturedAt: '2026-03-01T12:00:00Z' };
+    const claims = pvcStates(point, new Map([[claim, data]]), () => '35s');
+    const execution = {
+      status: { plan: { recoveryRegion: region }, report: { claims } },
+    } as ExecutionView;
+    const news = { source: undefined, sampled: undefined, maintenance: undefined, executions: [execution] };
+    const before = volumes.map(({ strategy }) => ({ claim, strategy, reason: '' }));
 
-  const statuses = volumeStatuses(before, news, specTo('north'), instant(0)) ?? [];
+    const statuses = volumeStatuses(before, news, specTo('north'), instant(0)) ?? [];
 
-  expect(unprotectedOf(statuses, specTo('north')).map(({ reason }) => reason)).toEqual(test.reasons);
-});
+    expect(unprotectedOf(statuses, specTo('north')).map(({ reason }) => reason)).toEqual(reasons);
+  },
+);

@@ -65,7 +65,7 @@ test('a wave continues while any caller still waits for it', async () => {
 
 test('callers with different contexts get separate waves, each with its own context', async () => {
   const clock = manualClock();
-  const wave = createWaves<string, string>(clock, async (keys, _, context) => `${context}: ${keys}`);
+  const wave = createWaves<string, string>(clock, async (keys, _, context) => `${context}: ${keys.join()}`);
 
   const answers = [
     wave.join(['a'], signal, 'test'),
