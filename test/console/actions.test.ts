@@ -148,7 +148,8 @@ it('closes the dialog on Escape without starting anything', async () => {
   await page.keyboard.press('Escape');
   await page.waitForURL('**/#/scenario/dr/shop');
 
-  expect(await page.locator('dialog').count()).toBe(0);
+  // The URL changes before the page is rendered.
+  await page.waitForSelector('dialog', { state: 'detached' });
   expect(cluster.created).toEqual([]);
 });
 
