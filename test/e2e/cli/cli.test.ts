@@ -102,7 +102,9 @@ async function resourceVersions(): Promise<string> {
   ];
   const scenarios = await lab.objective.kubectl(['get', 'drs,rh', '-A', ...format]);
   const [front] = shop.namespaces;
-  return scenarios + (await lab.source.kubectl(['-n', front, 'get', 'all,cm,secret', ...format]));
+  // `all` would expand from kubectl's discovery cache, which can still list CRDs that another test has deleted.
+  const kinds = 'deployments,statefulsets,replicasets,jobs,cronjobs,hpa,pods,services,configmaps,secrets';
+  return scenarios + (await lab.source.kubectl(['-n', front, 'get', kinds, ...format]));
 }
 
 describe('antipode status, points and doctor', () => {
