@@ -103,7 +103,7 @@ async function resourceVersions(): Promise<string> {
   const scenarios = await lab.objective.kubectl(['get', 'drs,rh', '-A', ...format]);
   const [front] = shop.namespaces;
   // `all` would expand from kubectl's discovery cache, which can still list CRDs that another test has deleted.
-  const kinds = 'deployments,statefulsets,replicasets,jobs,cronjobs,hpa,pods,services,configmaps,secrets';
+  const kinds = 'deploy,sts,ds,rs,rc,jobs,cronjobs,hpa,pods,svc,cm,secret';
   return scenarios + (await lab.source.kubectl(['-n', front, 'get', kinds, ...format]));
 }
 
