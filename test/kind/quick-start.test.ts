@@ -78,7 +78,8 @@ test(
 
     await follow('6');
 
-    expect(await inDr('get', 'drs/shop', '-o', 'jsonpath={.status.activeRegion}')).toBe(source.name);
+    // The CLI returns when the execution ends. Another controller then updates the scenario's status.
+    await inDr('wait', `--for=jsonpath={.status.activeRegion}=${source.name}`, '--timeout=30s', 'drs/shop');
     expect(orders.length).toBeGreaterThan(10_000);
     expect(await sql(source, `SELECT id, at FROM orders ORDER BY id LIMIT ${orders.length}`)).toEqual(orders);
   },
