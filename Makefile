@@ -49,7 +49,7 @@ test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts
 
-test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (up to two hours)
+test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)
 	@npx vitest run --project kind
 
 bench: node_modules/.installed ## Measure the performance figures in the README
