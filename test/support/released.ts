@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { arrayAt, isFields, textAt } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
+import { parseKeyFile } from '../../src/domain/recovery-key.ts';
+import { directoryStore } from './store/directory-store.ts';
+import { withKeyring } from './store/keyring.ts';
 
 export const RELEASED = join(import.meta.dirname, '../fixtures/released');
 
@@ -13,6 +16,9 @@ export const RELEASED_OBJECT_FILES = [
   ['6e551e5', 'failed-over-drs.yaml'],
   ['d3d676b', 'failed-over.yaml'],
   ['d3d676b', 'away-and-protected.yaml'],
+  ['be941917', 'drscenario.yaml'],
+  ['be941917', 'recoverypoints.yaml'],
+  ['be941917', 'drexecution.yaml'],
 ] as const;
 
 /** The objects of one API group in a file written by `kubectl get -o yaml`. */
@@ -21,9 +27,19 @@ export async function releasedObjects(
   file: string,
   group = 'antipode.dev',
 ): Promise<readonly KubeObject[]> {
-  const list = load(await readFile(join(RELEASED, version, file), 'utf8'));
-  return arrayAt(list, 'items').filter(
+  const content = load(await readFile(join(RELEASED, version, file), 'utf8'));
+  return [content, ...arrayAt(content, 'items')].filter(
     (item): item is KubeObject =>
       isFields(item) && textAt(item, 'apiVersion')?.startsWith(`${group}/`) === true,
   );
+}
+
+/** The bucket of release be941917, opened with its key file. Each point has the value of `v` in its ConfigMap. */
+export async function releasedBucket() {
+  const folder = join(RELEASED, 'be941917');
+  const keyring = await parseKeyFile(await readFile(join(folder, 'test-only-recovery.key')));
+  if (typeof keyring === 'string') throw new Error(keyring);
+  const lines = (await readFile(join(folder, 'points.txt'), 'utf8')).trim().split('\n');
+  const points = lines.map((line) => line.split(' ')).map(([name = '', value]) => ({ name, value }));
+  return { folder, keyring, points, store: withKeyring(directoryStore(join(folder, 'bucket')), keyring) };
 }
