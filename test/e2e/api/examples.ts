@@ -1,4 +1,4 @@
-/** Finds the manifests that users may copy: the YAML blocks in the documentation, and the files in examples/. */
+/** Finds the manifests and commands that users may copy: the code blocks in the documentation, and the files in examples/. */
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { loadAll } from 'js-yaml';
@@ -8,6 +8,7 @@ import { GROUP } from '../../../src/api/v1alpha1/common.ts';
 const ROOT = path.join(import.meta.dirname, '../../..');
 /** Also matches the indented blocks in list items. */
 const YAML_BLOCK = /^( *)```ya?ml\n([\s\S]*?)^\1```/gm;
+const SHELL_BLOCK = /^( *)```sh\n([\s\S]*?)^\1```/gm;
 
 export interface Example {
   /** The file, and for a page the line of the block: `README.md:12`. */
@@ -37,6 +38,22 @@ export async function exampleFiles(): Promise<readonly Example[]> {
   const examples = await Promise.all(files.map(async (file) => parseExamples(file, await read(file))));
   // The replicator example has no resource of Antipode. test/kind applies it.
   return examples.flat().filter(({ where }) => !where.includes('/replicators/'));
+}
+
+/** Returns the commands in the `sh` blocks of the documentation and the READMEs, with continued lines joined. */
+export async function documentedCommands(): Promise<readonly { page: string; command: string }[]> {
+  const folders = await Promise.all(['docs', 'charts', 'examples'].map((folder) => filesIn(folder, '.md')));
+  const commands = ['README.md', ...folders.flat()].map(async (page) =>
+    [...(await read(page)).matchAll(SHELL_BLOCK)]
+      .flatMap(({ 2: block = '' }) =>
+        block
+          .replaceAll(/\\\n */g, '')
+          .trim()
+          .split('\n'),
+      )
+      .map((line) => ({ page, command: line.trim() })),
+  );
+  return (await Promise.all(commands)).flat();
 }
 
 const read = (file: string): Promise<string> => readFile(path.join(ROOT, file), 'utf8');
