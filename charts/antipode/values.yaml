@@ -23,7 +23,8 @@ crds:
 # docs/getting-started/two-clusters.md.
 allowRecoveryRegion: false
 
-# One replica is the leader and the others are on standby. More than one requires store.existingClaim.
+# One replica is the leader and the others are on standby. With more than one, give every DRScenario a bucket,
+# or set store.existingClaim to a ReadWriteMany PVC.
 replicas: 1
 # trace, debug, info, warn, error
 logLevel: info

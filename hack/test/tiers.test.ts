@@ -35,7 +35,7 @@ it.each([
     ['dr-test', 'gitops', 'moves', 'platforms'],
   ],
   [['test/e2e/dns/switching.test.ts'], ['dns']],
-  [['src/kube/informer.test.ts', 'README.md'], []],
+  [['src/kube/informer.test.ts', 'CHANGELOG.md'], []],
   [['src/new-folder/file.ts'], AREAS],
   [['test/e2e/volumes/support.ts'], AREAS],
   [['package-lock.json'], AREAS],

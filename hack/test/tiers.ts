@@ -75,6 +75,8 @@ export const areaOf = (path: string): Area | undefined =>
 /** The first matching pattern decides. A path that matches none can affect every area. */
 const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
+  [/^README\.md$/, ['chart']],
+  [/^hack\/kind\/.*(down|confine|lib)\.sh$/, ['lab']],
   [/^(test\/(bench|faults|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
   // These areas execute commands and manifests from the docs.
   [/^docs\//, ['api', 'chart', 'monitoring']],

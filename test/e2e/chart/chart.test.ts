@@ -53,11 +53,15 @@ describe('helm', () => {
     ).resolves.toContain('created');
   });
 
+  it('warns that replicas do not share recovery points without a bucket or a PVC', async () => {
+    expect(await notes(['replicas=2'])).toContain('its own emptyDir');
+    expect(await notes(['replicas=2', 'store.existingClaim=points'])).not.toContain('emptyDir');
+  });
+
   it.each([
     ['an unknown part', 'part=everything', 'part'],
     ['an unknown value', 'replica=2', 'replica'],
     ['a log level that does not exist', 'logLevel=loud', 'logLevel'],
-    ['several replicas without a shared store', 'replicas=2', 'existingClaim'],
     ['a negative number of replicas', 'replicas=-1', 'replicas'],
     ['a port out of range', 'service.port=70000', 'port'],
     ['an invalid namespace name', 'scenarioNamespaces={Shop}', 'scenarioNamespaces'],
