@@ -1,5 +1,5 @@
 name: Set up
-description: Installs Node.js and Go, and restores the lab's programs
+description: Allows user namespaces, installs Node.js and Go, and restores the lab's programs
 inputs:
   cache:
     description: Names the cache, because each Make target builds different programs. Empty disables it.
@@ -7,6 +7,9 @@ inputs:
 runs:
   using: composite
   steps:
+    # The lab isolates Pods with `unshare -rn`, which AppArmor denies on Ubuntu 24.04.
+    - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+      shell: bash
     - uses: actions/setup-node@v4
       with:
         node-version: 24

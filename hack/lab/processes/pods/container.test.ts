@@ -56,6 +56,6 @@ test('reports why network isolation is unavailable', async () => {
   });
 
   await expect(withoutNetwork(['node'])).rejects.toThrow(
-    'a NetworkPolicy applies, but this machine cannot isolate a process from the network: Operation not permitted',
+    /cannot isolate a process from the network: Operation not permitted.*apparmor_restrict_unprivileged_userns=0/,
   );
 });

@@ -9,6 +9,8 @@ import { LOOPBACK } from '../ports.ts';
 import type { Container } from './pod.ts';
 
 const execute = promisify(execFile);
+const ALLOW_USER_NAMESPACES =
+  'The lab needs unprivileged user namespaces. On Ubuntu 24.04 or later, run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0';
 
 /** @throws Error if the container has no command, because the lab has no images */
 export function commandOf(container: Container): readonly string[] {
@@ -49,7 +51,7 @@ export async function withoutNetwork(command: readonly string[]): Promise<readon
   } catch (error) {
     const reason = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : '';
     throw new Error(
-      `a NetworkPolicy applies, but this machine cannot isolate a process from the network: ${reason || 'unshare is not installed'}`,
+      `a NetworkPolicy applies, but this machine cannot isolate a process from the network: ${reason === '' ? 'unshare is not installed' : `${reason}. ${ALLOW_USER_NAMESPACES}`}`,
       { cause: error },
     );
   }
