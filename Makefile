@@ -23,13 +23,13 @@ demo: node_modules/.installed ## Protect a sample shop, kill its region and fail
 	@ENGINE=$(ENGINE) ON=$(ON) npx tsx hack/demo/demo.ts
 
 demo-down: node_modules/.installed ## Stop the demo's clusters and remove their files
-	@npx tsx hack/lab/cli.ts down
-	@hack/kind/down.sh
+	@npx tsx hack/demo/down.ts
 
 lab: node_modules/.installed ## Start the lab with Antipode installed: make lab > lab.env && . ./lab.env
 	@npx tsx hack/installed-lab.ts
 
-lab-down: demo-down ## Stop the lab and remove its files
+lab-down: node_modules/.installed ## Stop the lab and remove its files
+	@npx tsx hack/lab/cli.ts down
 
 test: node_modules/.installed ## Static checks, unit and console tests, and the core end-to-end tests (under 15 minutes)
 	@npx tsx hack/test/run.ts core

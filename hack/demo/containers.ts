@@ -11,6 +11,7 @@ import { addressOf, downClusters, s3Endpoint, shopIn, startDns, upClusters } fro
 import { follow } from '../kind/follow.ts';
 import { countOrders } from '../kind/orders.ts';
 import type { Clusters } from '../lab/types.ts';
+import { kindOwner, markKindAsDemo, OTHER_KIND_CLUSTERS } from './ownership.ts';
 import type { Count, Place } from './place.ts';
 import type { Stages } from './stages.ts';
 
@@ -34,7 +35,9 @@ export async function onContainers(stages: Stages): Promise<Place> {
   const clusters = await stage(
     'Starting three kind clusters with separate storage, an S3 server, DNS, and a shop with 10,000 orders',
     async () => {
-      await downClusters();
+      if (kindOwner(process.env) === 'other') throw new Error(OTHER_KIND_CLUSTERS);
+      await downClusters(say);
+      markKindAsDemo(process.env);
       const created = await upClusters(say);
       await startDns(say);
       return created;

@@ -15,10 +15,11 @@ import { freePort } from '../harness/ports.ts';
 import { deployShop, loadShop } from '../harness/shop.ts';
 import { waitFor } from '../harness/wait.ts';
 import { downLab, upLab } from '../lab/detached.ts';
-import { attachLab } from '../lab/lab.ts';
+import { attachLab, DEFAULT_LAB } from '../lab/lab.ts';
 import type { Lab } from '../lab/types.ts';
 import { countRows, startDatabase, startStorage } from './database.ts';
 import { answerOrders } from './orders.ts';
+import { demoLabEnvironment } from './ownership.ts';
 import type { Place } from './place.ts';
 import { loadProtection, PROTECTION_FILE } from './protection.ts';
 import type { Stages } from './stages.ts';
@@ -38,6 +39,7 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
   const database = await startDatabase(csi);
   await protect(lab, plan, stages);
   const { source, recovery } = lab;
+  const labCommand = `ANTIPODE_LAB_DIR=${demoLabEnvironment(process.env).ANTIPODE_LAB_DIR} npm run lab --`;
   return {
     clusters: lab,
     seconds: { verdict: VERDICT_SECONDS, failover: FAILOVER_SECONDS[engine] },
@@ -58,8 +60,8 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     metrics: async () => (await fetch(metricsUrl)).text(),
     afterwards: [
       `curl -s ${metricsUrl} | grep antipode_`,
-      'npm run lab -- status',
-      `npm run lab -- start ${source.name}    # restart the killed region; Antipode then fences it`,
+      `${labCommand} status`,
+      `${labCommand} start ${source.name}    # restart the killed region; Antipode then fences it`,
       // The lab's Velero servers replicate in one direction only.
       ...(engine === 'native'
         ? ['node dist/cli/main.js failback shop -n dr    # fail back, once the scenario is Protected again']
@@ -73,8 +75,9 @@ async function prepare(engine: EngineName, { stage, say, show }: Stages): Promis
   const lab = await stage(
     'Starting DNS and three real Kubernetes control planes, each with simulated nodes in three zones',
     async () => {
-      await downLab({ environment: process.env });
-      return upLab({ environment: process.env, progress: say });
+      const environment = demoLabEnvironment(process.env);
+      await downLab({ environment });
+      return upLab({ environment, progress: say });
     },
   );
   // Velero's data mover needs real Pods, so with Velero both regions share their snapshots.
@@ -147,7 +150,7 @@ async function protect(lab: Lab, plan: object, { stage, show }: Stages): Promise
 
 /** Returns the last lines of the operator's log. Fails if the operator has not been started. */
 export async function operatorLog(): Promise<string> {
-  const { objective } = await attachLab();
+  const { objective } = await attachLab(join(demoLabEnvironment(process.env).ANTIPODE_LAB_DIR, DEFAULT_LAB));
   const path = join(dirname(objective.directory), 'operator.log');
   return `--- ${path}\n${readFileSync(path, 'utf8').split('\n').slice(-15).join('\n')}`;
 }

@@ -36,8 +36,8 @@ export async function startDns(say: (line: string) => void): Promise<void> {
   await bash(join(SCRIPTS, 'dns.sh'), { say });
 }
 
-export async function downClusters(): Promise<void> {
-  await bash(join(SCRIPTS, 'down.sh'));
+export async function downClusters(say: (line: string) => void): Promise<void> {
+  await bash(join(SCRIPTS, 'down.sh'), { say });
 }
 
 function clusterOf(name: string, kubectl: string): Cluster {

@@ -39,7 +39,7 @@ export async function makeSite(storage: 'shared' | 'apart', s3Cluster = 'objecti
     follow: (...section) => follow(reader, ...section),
     run: (command) => bash(command, { cwd }),
     remove: async () => {
-      await downClusters();
+      await downClusters(say);
       await rm(cwd, { recursive: true, force: true });
     },
   };
