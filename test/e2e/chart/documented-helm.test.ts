@@ -9,7 +9,9 @@ import { documentedCommands } from '../api/examples.ts';
 import { CHART, helm, helmPath } from './helm.ts';
 
 const RENDERS = /^helm (?:--kube-context \S+ )?(?:install|upgrade|template) /;
-const commands = (await documentedCommands()).filter(({ command }) => /\bhelm (?!uninstall )/.test(command));
+const commands = (await documentedCommands()).filter(({ command }) =>
+  /\bhelm .*\b(install|upgrade|template) /.test(command),
+);
 const cwd = await mkdtemp(join(tmpdir(), 'antipode-helm-'));
 
 /** Provides the files that the commands name. A command with an outdated version finds no package. */
