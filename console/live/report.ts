@@ -1,28 +1,24 @@
-/** Reads an execution's signed report from the ConfigMap in which the operator publishes it. */
+/** Fetches an execution's report from the console's server, which verifies its signature. */
+import { z } from 'zod';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
 import type { ExecutionObject } from '../../src/domain/overview/facts.ts';
-import {
-  locateReport,
-  type ReportFile,
-  reportForbidden,
-  reportUnavailable,
-  unpackReport,
-} from '../../src/domain/published-report.ts';
+import { type ReportFile, reportUnavailable } from '../../src/domain/published-report.ts';
 import { answered, type Fetch, messageOf } from './requests.ts';
+
+const download = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('verified'), json: z.string(), html: z.string() }),
+  z.object({ kind: z.literal('unavailable'), message: z.string() }),
+]);
 
 export async function fetchReport(
   fetch: Fetch,
-  { namespace, status }: ExecutionObject,
+  { namespace, name }: ExecutionObject,
   format: ReportFormat,
 ): Promise<ReportFile> {
-  const { evidence = { state: 'None' } } = status;
-  const location = locateReport(status.evidence);
-  if (location.kind === 'unavailable') return location;
   try {
-    const response = await fetch(`/api/kube/api/v1/namespaces/${namespace}/configmaps/${location.configMap}`);
-    if (response.status === 403) return reportForbidden(namespace, location.configMap);
-    const configMap: unknown = response.status === 404 ? undefined : await (await answered(response)).json();
-    return await unpackReport(configMap, format, evidence);
+    const response = await answered(await fetch(`/api/reports/${namespace}/${name}`));
+    const report = download.parse(await response.json());
+    return report.kind === 'verified' ? { kind: 'file', text: report[format] } : report;
   } catch (error) {
     return reportUnavailable(`The report could not be downloaded: ${messageOf(error)}`);
   }

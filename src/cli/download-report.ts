@@ -1,19 +1,22 @@
-/** `antipode report EXECUTION --download DIRECTORY`: saves the signed JSON report and its HTML version. */
+/** `antipode report EXECUTION --download DIRECTORY`: verifies the signed report, and saves it as JSON and HTML. */
 import { join } from 'node:path';
 import { hasEnded } from '../domain/execution/ended.ts';
-import { locateReport, reportForbidden, unpackReport } from '../domain/published-report.ts';
+import { locateReport, reportForbidden } from '../domain/published-report.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { CONFIG_MAPS } from '../kube/resource-types.ts';
+import { verifiedDownload } from '../report/verified-download.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
 import { json } from './terminal-escape.ts';
+import { keyIn } from './verify-report.ts';
 import type { TextFormat } from './with-objective.ts';
 
 interface DownloadOptions {
   readonly directory: string;
+  readonly keyFile: string | undefined;
   readonly output: TextFormat;
 }
 
@@ -21,10 +24,12 @@ interface DownloadOptions {
 export async function downloadReport(
   objective: Cluster,
   key: ScenarioKey,
-  { directory, output }: DownloadOptions,
-  { name: program, createPrivateFile, signal }: CliContext,
+  { directory, keyFile, output }: DownloadOptions,
+  { createPrivateFile, read, signal }: CliContext,
 ): Promise<Outcome> {
   const { namespace, name } = key;
+  const publicKey = keyFile === undefined ? undefined : await keyIn(keyFile, read);
+  if (publicKey?.kind === 'invalid') return problem(`${keyFile} ${publicKey.message}`);
   const object = await objective.get(EXECUTIONS, key, signal);
   if (object === undefined)
     return problem(
@@ -45,18 +50,18 @@ export async function downloadReport(
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     return problem(reportForbidden(namespace, location.configMap).message);
   }
+  const report = await verifiedDownload(configMap, { ...key, uid: object.metadata.uid, evidence }, publicKey);
+  if (report.kind === 'unavailable') return problem(report.message);
   const paths = { json: join(directory, `${name}.json`), html: join(directory, `${name}.html`) };
   let saved = '';
   for (const format of ['json', 'html'] as const) {
-    const file = await unpackReport(configMap, format, evidence);
-    if (file.kind === 'unavailable') return problem(`${saved}${file.message}`);
-    const failure = await createPrivateFile(paths[format], file.text);
+    const failure = await createPrivateFile(paths[format], report[format]);
     if (failure !== undefined) return problem(`${saved}${paths[format]} could not be created: ${failure}`);
     saved = `Saved only ${paths[format]}. `;
   }
   const text =
     output === 'json'
       ? json(paths)
-      : `Saved ${paths.json} (signed) and ${paths.html}\nVerify the signature with: ${program} report verify ${paths.json} --key public.pem\n`;
+      : `Saved ${paths.json} (signed) and ${paths.html}\nVerified the signature with the key ${report.keyId}\n`;
   return { kind: 'done', text, notes: [] };
 }

@@ -1,8 +1,10 @@
-import { gzipSync } from 'node:zlib';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { run } from '../../test/support/cli/program.ts';
-import { anObject } from '../../test/support/objects.ts';
+import { RELEASED, releasedObjects } from '../../test/support/released.ts';
 import { anEnded } from '../../test/support/report/execution.ts';
+import { aPublishedReport, aReportConfigMap } from '../../test/support/report/published.ts';
 
 const { object, spec, status } = anEnded();
 const withStatus = (changes: object = {}) => ({
@@ -63,20 +65,61 @@ describe('antipode report', () => {
 
 describe('antipode report --download', () => {
   const stored = { state: 'Written', json: 'reports/fire.json', html: 'reports/fire.html' };
-  const execution = withStatus({ evidence: { ...stored, configMap: 'antipode-report-fire' } });
-  const pack = (text: string): string => gzipSync(text).toString('base64');
-  const configMap = anObject('ConfigMap', 'dr/antipode-report-fire', {
-    binaryData: { 'report.json.gz': pack('{"signed":1}'), 'report.html.gz': pack('<p>report</p>') },
-  });
+  const { evidence, configMap, files: signed } = aPublishedReport();
+  const other = aPublishedReport();
+  const execution = withStatus({ evidence });
   const published = { objective: [...execution.objective, configMap] };
   const args = ['report', 'fire', '--download', 'out'];
 
-  it('saves both files, and prints the command that verifies the signature', async () => {
+  it('saves both files, and names the key that verified them', async () => {
     const { code, stdout, files } = await run(args, published);
 
     expect(code).toBe(0);
-    expect(files).toMatchObject({ 'out/fire.json': '{"signed":1}', 'out/fire.html': '<p>report</p>' });
-    expect(stdout).toContain('antipode report verify out/fire.json');
+    expect(files).toMatchObject({ 'out/fire.json': signed.json, 'out/fire.html': signed.html });
+    expect(stdout).toContain(evidence.keyId);
+  });
+
+  it('saves nothing if the report was replaced', async () => {
+    const { code, stderr, files } = await run(args, { objective: [...execution.objective, other.configMap] });
+
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/was replaced.*reports\/fire\.json/);
+    expect(Object.keys(files).filter((path) => path.startsWith('out/'))).toEqual([]);
+  });
+
+  it.each([
+    ['is another key', args, other.publicKey, 1, evidence.keyId],
+    ['is not a key', args, 'text', 1, 'key.pem is not a public key'],
+    ['is given without --download', ['report', 'fire'], other.publicKey, 2, '--key needs --download'],
+  ])('fails if --key %s', async (_, command, pem, code, message) => {
+    expect(
+      await run([...command, '--key', 'key.pem'], { ...published, files: { 'key.pem': pem } }),
+    ).toMatchObject({ code, stderr: expect.stringContaining(message) });
+  });
+
+  it('saves a report of release be941917 unchanged, but only with its public key', async () => {
+    const name = 'compat-be941917-32232';
+    const read = (file: string) => readFileSync(join(RELEASED, 'be941917', file), 'utf8');
+    const json = read(`bucket/antipode/reports/dr.compat-be941917/${name}-126c0e16.json`);
+    const world = {
+      objective: [
+        ...(await releasedObjects('be941917', 'drexecution.yaml')),
+        aReportConfigMap(json, `antipode-report-${name}-126c0e16`),
+      ],
+      files: { 'public.pem': read('report-public.pem') },
+    };
+    const download = ['report', name, '--download', 'out'];
+
+    const withoutKey = await run(download, world);
+    const { files } = await run([...download, '--key', 'public.pem'], world);
+    const verified = await run(['report', 'verify', `out/${name}.json`, '--key', 'public.pem'], { files });
+
+    expect(withoutKey).toMatchObject({ code: 1, stderr: expect.stringContaining('--key public.pem') });
+    expect(files).toMatchObject({
+      [`out/${name}.json`]: json,
+      [`out/${name}.html`]: expect.stringContaining(name),
+    });
+    expect(verified.code).toBe(0);
   });
 
   it('prints the paths as JSON', async () => {

@@ -12,24 +12,33 @@ export const addReportCommand: AddCommand = (program, around, ended) => {
       .argument('<execution>', 'name of the DRExecution')
       .option(
         '--download <directory>',
-        'save the signed report as EXECUTION.json and EXECUTION.html in an existing directory',
+        'verify the signed report, and save it as EXECUTION.json and EXECUTION.html in an existing directory',
+      )
+      .option(
+        '--key <file>',
+        'with --download: PEM file with the public key that must have signed the report',
       ),
-  ).action(async (name: string, options: AnswerOptions & { readonly download?: string }) => {
-    const { download: directory, output } = options;
-    ended(
-      await withObjective(options, around, (objective, namespace) =>
-        directory === undefined
-          ? showReport(objective, { namespace, name }, output, around.signal)
-          : downloadReport(objective, { namespace, name }, { directory, output }, around),
-      ),
-    );
-  });
+  ).action(
+    async (name: string, options: AnswerOptions & { readonly download?: string; readonly key?: string }) => {
+      const { download: directory, key: keyFile, output } = options;
+      if (keyFile !== undefined && directory === undefined) report.error('error: --key needs --download');
+      ended(
+        await withObjective(options, around, (objective, namespace) =>
+          directory === undefined
+            ? showReport(objective, { namespace, name }, output, around.signal)
+            : downloadReport(objective, { namespace, name }, { directory, keyFile, output }, around),
+        ),
+      );
+    },
+  );
   report
     .command('verify')
     .description('Verify the signature of a report file and show its summary')
     .argument('<file>', 'the signed JSON report, or - for stdin')
     .option('--key <file>', 'PEM file with the public key that must have signed the report')
-    .action(async (file: string, { key }: { readonly key?: string }) => {
+    .action(async (file: string) => {
+      // The parent command has the same option, so commander stores the value there.
+      const { key } = report.opts<{ key?: string }>();
       ended(await verifyReport(file, key, around.read));
     });
 };

@@ -1,5 +1,5 @@
 /** `antipode report verify`: summarises a report file and verifies its signature. Needs no cluster. */
-import { type PublicKey, readPublicKey } from '../report/keys.ts';
+import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../report/keys.ts';
 import { readReport } from '../report/signed-report.ts';
 import { visible } from '../report/text.ts';
 import { FileTooLargeError } from './file-size.ts';
@@ -9,8 +9,6 @@ import { summaryOf } from './report-text.ts';
 /** An execution is at most 1.5 MiB, and its report is not much larger. */
 const MAX_REPORT_MIB = 16;
 const MAX_KEY_MIB = 1;
-
-const GET_KEY = `kubectl -n antipode-system get secret antipode-report-key -o jsonpath='{.data.public\\.pem}' | base64 -d > public.pem`;
 
 type Read = (path: string, most: number) => Promise<string | undefined>;
 
@@ -25,7 +23,7 @@ export async function verifyReport(file: string, keyFile: string | undefined, re
   const summary = summaryOf(found.report);
   const claimedKeys = found.keyIds.map(visible).join(', ') || 'an unnamed key';
   if (key === undefined) {
-    const message = `the signature was not verified, so anyone could have written this report. It claims to be signed with ${claimedKeys}. Get the public key from a trusted source or from the cluster, and pass it with --key:\n  ${GET_KEY}`;
+    const message = `the signature was not verified, so anyone could have written this report. It claims to be signed with ${claimedKeys}. Get the public key from a trusted source or from the cluster, and pass it with --key:\n  ${EXPORT_PUBLIC_KEY}`;
     return { kind: 'problem', message, text: `Not verified. The file contains:\n\n${summary}` };
   }
   if (found.isGenuine !== true) {
@@ -36,7 +34,7 @@ export async function verifyReport(file: string, keyFile: string | undefined, re
   return { kind: 'done', text: `${summary}\n${verdict}`, notes: [] };
 }
 
-async function keyIn(file: string, read: Read): Promise<PublicKey> {
+export async function keyIn(file: string, read: Read): Promise<PublicKey> {
   const text = await textOf(file, MAX_KEY_MIB, read);
   return text.kind === 'invalid' ? text : readPublicKey(text.text);
 }

@@ -4,6 +4,7 @@ import type { Transport } from '../kube/transport.ts';
 import type { Guard } from './guard.ts';
 import type { ReadPage } from './pages.ts';
 import { createPassThrough, type PassThrough } from './pass-through.ts';
+import { sendReport } from './report.ts';
 import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './responses.ts';
 import { isApiRequest, type Route, routeOf } from './routes.ts';
 
@@ -73,6 +74,7 @@ async function answer(
   const route = routeOf(request);
   if (route.kind === 'kube' && route.route.kind === 'allowed')
     return passThrough(route.route, parts.connectionOf(request), request, response);
+  if (route.kind === 'report') return sendReport(route, parts.connectionOf(request), response);
   return respondLocally(parts, route, request, response);
 }
 

@@ -7,6 +7,8 @@ export type Route =
   | { readonly kind: 'page'; readonly name: string }
   /** The user and cluster information. */
   | { readonly kind: 'session' }
+  /** An execution's verified report. */
+  | { readonly kind: 'report'; readonly namespace: string; readonly name: string }
   | { readonly kind: 'kube'; readonly route: KubeRoute }
   | { readonly kind: 'unknown' };
 
@@ -14,6 +16,7 @@ export type Route =
 export type ConsoleRequest = Pick<IncomingMessage, 'method' | 'url' | 'headers'>;
 
 const KUBE = '/api/kube';
+const REPORT = /^\/api\/reports\/([a-z0-9][-a-z0-9]*)\/([a-z0-9][-.a-z0-9]*)$/;
 
 export function routeOf({ method = '', url = '', headers }: ConsoleRequest): Route {
   const { path, query } = splitUrl(url);
@@ -24,6 +27,9 @@ export function routeOf({ method = '', url = '', headers }: ConsoleRequest): Rou
   }
   if (method !== 'GET') return { kind: 'unknown' };
   if (path === '/api/session') return { kind: 'session' };
+  const [, namespace, execution] = REPORT.exec(path) ?? [];
+  if (namespace !== undefined && execution !== undefined)
+    return { kind: 'report', namespace, name: execution };
   if (path === '/') return { kind: 'page', name: 'index.html' };
   const [, name] = /^\/([a-z0-9][-.a-z0-9]*)$/i.exec(path) ?? [];
   return name === undefined ? { kind: 'unknown' } : { kind: 'page', name };

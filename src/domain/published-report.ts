@@ -56,7 +56,7 @@ export async function unpackReport(
   }
 }
 
-function storeHint({ json, html }: EvidenceStatus): string {
+export function storeHint({ json, html }: EvidenceStatus): string {
   const keys = [json, html].filter((key) => key !== undefined).join(' and ');
   return `Get the report from the scenario's store${keys === '' ? '' : `: ${keys}`}`;
 }

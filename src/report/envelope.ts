@@ -34,8 +34,11 @@ export function signedEnvelope(payloadType: string, payload: Uint8Array, { id, k
  * The text of an envelope that other programs verify too. It has the signature twice: with our key ID, and without.
  * DSSE does not define key IDs, and go-securesystemslib skips a signature whose ID differs from the one it computes.
  */
-export function seal(payloadType: string, payload: Uint8Array, key: SigningKey): string {
-  const signed = signedEnvelope(payloadType, payload, key);
+export const seal = (payloadType: string, payload: Uint8Array, key: SigningKey): string =>
+  envelopeText(signedEnvelope(payloadType, payload, key));
+
+/** Serialises an envelope as {@link seal} describes. */
+export function envelopeText(signed: ReturnType<typeof signedEnvelope>): string {
   const signatures = signed.signatures.flatMap((signature) => [signature, { sig: signature.sig }]);
   return `${JSON.stringify({ ...signed, signatures })}\n`;
 }

@@ -67,6 +67,12 @@ export function readPublicKey(text: string): PublicKey {
   }
 }
 
+/** The public half of a key, encoded as in its Secret. */
+export const encodedPublicKey = ({ key }: SigningKey): string =>
+  Buffer.from(createPublicKey(key).export({ type: 'spki', format: 'pem' })).toString('base64');
+
+export const EXPORT_PUBLIC_KEY = `kubectl -n antipode-system get secret antipode-report-key -o jsonpath='{.data.public\\.pem}' | base64 -d > public.pem`;
+
 function keyId(publicKey: KeyObject): string {
   const der = publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(der).digest('hex')}`;

@@ -154,6 +154,11 @@ export const executionReport = z
     versions: z
       .object({ antipode: text.describe('The operator that wrote this.') })
       .describe('Software versions.'),
+    publicKey: text
+      .optional()
+      .describe(
+        "The signer's public key, as base64-encoded PEM. Trust it only if its fingerprint is one that you already know. Absent before 0.3.0.",
+      ),
   })
   .meta({ title: 'Antipode execution report, format 1' });
 export type ExecutionRecord = z.infer<typeof executionReport>;

@@ -1,14 +1,14 @@
 /** Signs a report, and parses and verifies a signed report file. Pure. */
 import { at, parseJson } from '../api/fields.ts';
 import { isSignedBy, openEnvelope, seal } from './envelope.ts';
-import type { PublicKey, SigningKey } from './keys.ts';
+import { encodedPublicKey, type PublicKey, type SigningKey } from './keys.ts';
 import { type ExecutionRecord, executionReport, REPORT_FORMAT } from './report.ts';
 
-const PAYLOAD_TYPE = 'application/vnd.antipode.report.v1+json';
+export const PAYLOAD_TYPE = 'application/vnd.antipode.report.v1+json';
 
-/** The text of the file that is kept. */
+/** The text of the file that is kept. The public key must come first: a download reads it without parsing the payload. */
 export const signReport = (report: ExecutionRecord, key: SigningKey): string =>
-  seal(PAYLOAD_TYPE, Buffer.from(JSON.stringify(report)), key);
+  seal(PAYLOAD_TYPE, Buffer.from(JSON.stringify({ publicKey: encodedPublicKey(key), ...report })), key);
 
 export type ReadReport =
   | {

@@ -3,7 +3,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
 import { load } from 'js-yaml';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { at } from '../../src/api/fields.ts';
@@ -125,7 +124,7 @@ it.each(['', '#/scenario/dr/shop', `#/execution/dr/${FAILOVER}`, '#/execution/dr
 
 describe('the signed report', () => {
   const name = 'antipode-report-failover';
-  const pack = (content: string): string => gzipSync(content).toString('base64');
+  const route = `**/api/reports/dr/${FAILOVER}`;
   const publish = () =>
     updateStatus('drexecutions', FAILOVER, {
       evidence: { state: 'Written', json: 'a.json', configMap: name },
@@ -136,14 +135,9 @@ describe('the signed report', () => {
     ['html', '<script>document.title="broken"</script>'],
   ])('is downloaded as %s, unchanged', async (format, content) => {
     publish();
-    const binaryData = { [`report.${format}.gz`]: pack(content) };
-    cluster.put('configmaps', {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { namespace: 'dr', name },
-      binaryData,
-    });
     const page = await open(`#/execution/dr/${FAILOVER}`);
+    const json = { kind: 'verified', json: '', html: '', [format]: content };
+    await page.route(route, (request) => request.fulfill({ json }));
 
     const [download] = await Promise.all([
       page.waitForEvent('download'),
@@ -155,12 +149,12 @@ describe('the signed report', () => {
   });
 
   it.each([
-    [403, 'You do not have permission to download the report'],
-    [404, 'has been deleted'],
+    [200, `The report was replaced: it does not have the key sha256:${'0'.repeat(64)}`],
+    [502, 'the API server is unreachable'],
   ])('explains a %i response', async (status, message) => {
     publish();
     const page = await open(`#/execution/dr/${FAILOVER}`);
-    await page.route(`**/configmaps/${name}`, (route) => route.fulfill({ status, json: {} }));
+    await page.route(route, (request) => request.fulfill({ status, json: { kind: 'unavailable', message } }));
     await page.getByRole('button', { name: '(JSON)' }).click();
 
     expect(await page.getByRole('alert').innerText()).toContain(message);

@@ -32,7 +32,7 @@ export function DownloadReport({ execution }: { execution: ExecutionObject }) {
         <Button onClick={() => void download('json')}>Download signed report (JSON)</Button>
         <Button onClick={() => void download('html')}>Download report (HTML)</Button>
         <span class="why">
-          Verify the signature with{' '}
+          Each download is verified. To verify a saved file, run{' '}
           <code>kubectl dr report verify {execution.name}.json --key public.pem</code>
         </span>
       </div>
@@ -45,10 +45,7 @@ export function DownloadReport({ execution }: { execution: ExecutionObject }) {
   );
 }
 
-/**
- * Anyone who can write ConfigMaps in the namespace controls `text`. The opaque content type ensures that the browser
- * saves it, and never renders it in the console's origin.
- */
+/** The opaque content type ensures that the browser saves the file, and never renders it in the console's origin. */
 function saveFile(name: string, text: string): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));

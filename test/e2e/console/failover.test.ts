@@ -1,4 +1,5 @@
 /** Tests the console on real clusters, by keyboard alone: protect a shop, test it, and fail over when its region dies. */
+import { readFile } from 'node:fs/promises';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
@@ -155,6 +156,11 @@ it('reports the outage without a reload, and fails over by keyboard alone, throu
 
   await page.waitForSelector('#report :text("Failover succeeded")', { timeout: 3 * MINUTES });
   expect(await problemsOnAllScreens(page, 'live-report')).toEqual([]);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: '(HTML)' }).click(),
+  ]);
+  expect(await readFile(await download.path(), 'utf8')).toMatch(/<h1>Failover of \S+ succeeded/);
   expect(await page.evaluate('globalThis.isSame')).toBe(true);
   expect(browserErrors).toEqual([]);
   const web = ['-n', shop.namespaces[0], 'rollout', 'status', 'deployment/web', '--timeout=1s'];
