@@ -4,6 +4,7 @@
  */
 
 import { DRAFT_PREFIX } from '../api/v1alpha1/draft-name.ts';
+import { REPORT_CONFIG_MAP_PREFIX } from '../api/v1alpha1/report-config-map.ts';
 import type { ApiRequest } from '../kube/api-request.ts';
 
 export type KubeRoute =
@@ -36,6 +37,7 @@ const ALLOWED: readonly Allowed[] = [
     allow('GET', `${ANTIPODE}/namespaces/*/${resource}/*`),
   ]),
   allow('GET', '/api/v1/namespaces/*/configmaps/antipode-graph-*'),
+  allow('GET', `/api/v1/namespaces/*/configmaps/${REPORT_CONFIG_MAP_PREFIX}*`),
   allow('POST', `${ANTIPODE}/namespaces/*/drscenarios`),
   allow('POST', `${ANTIPODE}/namespaces/*/drexecutions`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drscenarios/*`),

@@ -3,7 +3,7 @@
  * own RBAC permissions. It is in the execution's namespace and is owned by the DRExecution.
  */
 
-const REPORT_CONFIG_MAP_PREFIX = 'antipode-report-';
+export const REPORT_CONFIG_MAP_PREFIX = 'antipode-report-';
 
 /** The keys in `binaryData`. Each value is the gzip of the file that is in the store. */
 export const REPORT_KEYS = { json: 'report.json.gz', html: 'report.html.gz' } as const;
