@@ -506,6 +506,9 @@ spec:
                             region:
                               description: Region of the bucket.
                               default: us-east-1
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
+                                  message: must be the name of a region, e.g. eu-central-1
                               type: string
                               minLength: 1
                               maxLength: 63
@@ -1075,6 +1078,9 @@ spec:
                                   region:
                                     description: Region of the bucket.
                                     default: us-east-1
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
+                                        message: must be the name of a region, e.g. eu-central-1
                                     type: string
                                     minLength: 1
                                     maxLength: 63
@@ -1131,6 +1137,9 @@ spec:
                                   region:
                                     description: Region of the bucket.
                                     default: us-east-1
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
+                                        message: must be the name of a region, e.g. eu-central-1
                                     type: string
                                     minLength: 1
                                     maxLength: 63
@@ -2541,6 +2550,7 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 63
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                 endpoint:
                                   description: Address of an S3 server that is not AWS.
                                   type: string
@@ -3517,6 +3527,7 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 63
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                 endpoint:
                                   description: Address of an S3 server that is not AWS.
                                   type: string
@@ -3965,6 +3976,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 63
+                                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                       endpoint:
                                         description: Address of an S3 server that is not AWS.
                                         type: string
@@ -4009,6 +4021,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 63
+                                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                       endpoint:
                                         description: Address of an S3 server that is not AWS.
                                         type: string
@@ -5089,6 +5102,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 63
+                              pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                             endpoint:
                               description: Address of an S3 server that is not AWS.
                               type: string
@@ -5328,6 +5342,7 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 63
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                               endpoint:
                                 description: Address of an S3 server that is not AWS.
                                 type: string
@@ -5571,6 +5586,7 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 63
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                               endpoint:
                                 description: Address of an S3 server that is not AWS.
                                 type: string

@@ -399,9 +399,45 @@ spec:
                         description: 'Whether they may use replicators, which run Jobs and manage CloudNativePG Clusters in those namespaces. Default: false.'
                         type: boolean
                       patches:
-                        description: Whether their transforms may patch objects restored here, including cluster-scoped objects.
+                        description: Whether their transforms may change any field of any object restored here, and their dependency rules may name cluster-scoped objects.
                         default: false
                         type: boolean
+                      hostnames:
+                        description: 'Host names that they may publish in `dns.records`. Default: none, or any if `namespaces` or `into` contains `*`.'
+                        type: array
+                        items:
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                              message: must be a lower-case host name without a final dot, with '*' for any characters, e.g. *.shop.example.com
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                      frontends:
+                        description: Services, Ingresses and Gateways outside those namespaces that their DNS records may point to, as `namespace` or `namespace/name`.
+                        type: array
+                        items:
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?(/[-a-z0-9.*]+)?$')
+                              message: must be a namespace or namespace/name, with '*' for any characters, e.g. flux-system/shop-*
+                          type: string
+                          minLength: 1
+                          maxLength: 317
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                      deployers:
+                        description: Flux and Argo CD objects outside `into` that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.
+                        type: array
+                        items:
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?(/[-a-z0-9.*]+)?$')
+                              message: must be a namespace or namespace/name, with '*' for any characters, e.g. flux-system/shop-*
+                          type: string
+                          minLength: 1
+                          maxLength: 317
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
                     required:
                       - scenariosIn
                   maxItems: 64

@@ -1,9 +1,11 @@
 /** Parses and validates the operator's command line. */
 import { parseArgs } from 'node:util';
+import type { ZodType } from 'zod';
+import { scopedReceiver, scopedStore } from './api/allowlists.ts';
 import { parseJson } from './api/fields.ts';
 import { notify } from './api/v1alpha1/dr-scenario-notify.ts';
 import type { NotifyOptions } from './controllers/notifications/audience.ts';
-import type { AccessPolicy } from './domain/access.ts';
+import type { AccessPolicy } from './domain/access/grant.ts';
 import type { FailoverLimits } from './domain/failover-queue/order.ts';
 import { type Millis, parseDuration } from './domain/time.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
@@ -51,13 +53,14 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --closed-regions          deny by default: scenarios may not use regions without spec.access, or stores that are
                             not in --allowed-stores (default: both are allowed)
   --allowed-stores LIST     comma-separated directories and buckets (s3://bucket/folder, gs://…, az://…,
-                            https://server/bucket/folder) that scenarios may use as their store (default: any)
+                            https://server/bucket/folder) that scenarios may use as their store, or the chart value
+                            access.stores as JSON (default: any; none for scenarios limited to some namespaces)
   --probe-image IMAGE       image with Node.js, for the Pods that check whether a DR test is isolated (default antipode)
   --probe-pull-secret NAME  Secret in the operator's namespace with which DR tests pull that image (default: none)
   --notify JSON             notification receivers, in the format of a DRScenario's spec.notify, for scenarios that
                             define none (default [])
   --allowed-receivers LIST  comma-separated URLs that spec.notify may use, including all paths below them
-                            (default: any; none with --closed-regions)
+                            or the chart value access.receivers as JSON (default: any; none with --closed-regions)
   --failovers-at-once N     maximum concurrent automatic failovers; 0 is unlimited (default 10)
   --failovers-per-hour N    maximum automatic failovers started per hour; 0 is unlimited (default 0)
   --log-level LEVEL         ${LOG_LEVELS.join(', ')} (default info)
@@ -93,6 +96,10 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
       message: '--notify must be a JSON list of receivers, as in spec.notify of a DRScenario',
     };
   const { kubeconfig, 'closed-regions': isClosed } = read;
+  const stores = allowedOf('allowed-stores', read['allowed-stores'], scopedStore, isClosed);
+  if (typeof stores === 'string') return { kind: 'invalid', message: stores };
+  const allowed = allowedOf('allowed-receivers', read['allowed-receivers'], scopedReceiver, isClosed);
+  if (typeof allowed === 'string') return { kind: 'invalid', message: allowed };
   const options = {
     namespace,
     identity,
@@ -107,10 +114,11 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     probePullSecret: read['probe-pull-secret'],
     access: {
       isClosed,
-      stores: allowedOf(isClosed, read['allowed-stores']),
+      stores,
+      receivers: allowed,
       ...(read['allow-recovery-region'] && { allowsRecoveryRegion: true }),
     },
-    notify: { receivers: receivers.data, allowed: allowedOf(isClosed, read['allowed-receivers']) },
+    notify: { receivers: receivers.data, allowed },
   };
   return { kind: 'options', options };
 }
@@ -148,13 +156,27 @@ function readFlags(args: readonly string[]) {
   }
 }
 
-/** Parses an allowlist. Undefined allows everything. */
-function allowedOf(isClosed: boolean, list: string | undefined): readonly string[] | undefined {
-  const allowed = list
-    ?.split(',')
-    .map((entry) => entry.trim())
-    .filter((entry) => entry !== '');
-  return allowed ?? (isClosed ? [] : undefined);
+/** Parses an allowlist. @returns undefined if everything is allowed, or a string that says what is wrong */
+function allowedOf<Scoped>(
+  flag: string,
+  list: string | undefined,
+  scoped: ZodType<Scoped>,
+  isClosed: boolean,
+): readonly (string | Scoped)[] | string | undefined {
+  if (list === undefined) return isClosed ? [] : undefined;
+  const written: unknown = /^\s*[[{]/.test(list) ? parseJson(list) : list.split(',');
+  if (!Array.isArray(written)) return `--${flag} must be a JSON list, or locations separated by commas`;
+  const entries: (string | Scoped)[] = [];
+  for (const [index, entry] of written.entries()) {
+    const parsed =
+      typeof entry === 'string' ? { success: true as const, data: entry.trim() } : scoped.safeParse(entry);
+    if (!parsed.success)
+      return parsed.error.issues
+        .map(({ path, message }) => `--${[`${flag}[${index}]`, ...path].join('.')}: ${message}`)
+        .join('; ');
+    if (parsed.data !== '') entries.push(parsed.data);
+  }
+  return entries;
 }
 
 const LIMIT_FLAGS = ['failovers-at-once', 'failovers-per-hour'] as const;

@@ -17,6 +17,7 @@ import { objectiveRegionReader } from './controllers/objective-region.ts';
 import { recoveryPointReconciler } from './controllers/recovery-point/controller.ts';
 import { regionHealthReconciler } from './controllers/region-health/controller.ts';
 import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
+import { createScenarioAccess } from './controllers/scenario-access.ts';
 import { authority, DNS_QUERY_TIMEOUT } from './dns/authoritative.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
 import { hostResolver } from './dns/resolve-host.ts';
@@ -36,7 +37,6 @@ import { type Metrics } from './metrics/metrics.ts';
 import { signingKeys } from './notify/signing-keys.ts';
 import type { Options } from './options.ts';
 import { proberFor } from './probes/prober.ts';
-import { createEngines } from './replication/engines.ts';
 import { clusterLimits } from './replication/restore/cluster-limits.ts';
 import { createMirrors } from './replication/source/mirrors.ts';
 import { createSlots } from './replication/volumes/mover/slots.ts';
@@ -82,7 +82,10 @@ export function createReconcilers(
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
   const moverServices = { secrets, random, slots: createSlots(), transfers };
-  const engines = createEngines({
+  const access = createScenarioAccess({
+    regions: watched.regions,
+    policy: options.access,
+    storeDir: options.storeDir,
     stores,
     clusters,
     clock,
@@ -101,12 +104,10 @@ export function createReconcilers(
     cachedObjective: deps.cachedObjective,
     accessPolicy: options.access,
     objectiveRegion: objectiveRegionReader(objective, clock),
-    clusters,
+    ...access,
     clock,
     log,
     events,
-    engine: engines.of,
-    engines,
     announcer: externalDnsPublisher(objective),
     replicatorServices: {
       secrets,
@@ -124,8 +125,8 @@ export function createReconcilers(
     authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
     resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
   };
-  const store = (spec: DRScenarioSpec) => stores.at(stores.place(spec));
-  const jobs = createScenarioJobs({ ...common, ...dns, store, scenarios: queues.scenarios }, deps.declareJob);
+
+  const jobs = createScenarioJobs({ ...common, ...dns, scenarios: queues.scenarios }, deps.declareJob);
   const hooks = createHookRuns({ ...queues, clock });
   const workloadThrottle = createWorkloadThrottle(clock);
   const turns = createFailoverQueue({
@@ -143,12 +144,13 @@ export function createReconcilers(
     evidence: evidenceReconciler({
       ...common,
       namespace: options.namespace,
-      storeAt: (place) => stores.at(place),
+
       makeKeyPair,
       version: ANTIPODE_VERSION,
     }),
     regions: regionHealthReconciler({
       ...common,
+      clusters,
       probes: proberFor(clock, deps.proxyFor),
       watched,
       observer: metrics,
@@ -165,7 +167,6 @@ export function createReconcilers(
       ...dns,
       observer: metrics,
       hooks,
-      store,
       turns,
       readinessWatches: createReadinessWatches(clock, leadership.signal),
       executions: queues.executions,

@@ -49,10 +49,12 @@ store:
 access:
   # Denies access to regions without spec.access, and allows only the stores and receivers listed below.
   closed: false
-  # Directory and bucket prefixes that scenarios may use as their store, e.g. /points/team-shop,
-  # s3://bucket/folder, https://s3.example.com/bucket. Empty: any, unless closed is true.
+  # The directories and buckets that scenarios may use, with their Secrets. See docs/configure/teams.md.
+  #   - { scenariosIn: [team-shop], location: "s3://bucket/shop", secrets: [shop-bucket] }
+  # Empty: any, unless closed is true or spec.access limits the scenario to some namespaces.
   stores: []
-  # URL prefixes that scenarios may send notifications to, e.g. https://hooks.example.com/team-shop.
+  # URL prefixes that scenarios may make the operator call. A plain URL applies to every scenario.
+  #   - { scenariosIn: [team-shop], url: "https://hooks.example.com/shop" }
   # Empty: any, unless closed is true. The receivers in notify are always allowed.
   receivers: []
 

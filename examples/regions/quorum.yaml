@@ -22,3 +22,4 @@ spec:
     - scenariosIn: [dr]
       namespaces: [shop, shop-data]
       into: [shop, shop-data]
+      hostnames: [shop.example.com]

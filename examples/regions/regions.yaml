@@ -19,10 +19,12 @@ spec:
   failure:
     for: 60s # how long all zones must be down before the verdict is Failed
   # Without access rules, every scenario can use the region. Fencing requires both namespaces and into.
+  # With these rules, a scenario's bucket must be in the chart value access.stores: see docs/configure/teams.md.
   access:
     - scenariosIn: [dr]
       namespaces: [shop, shop-data] # may be protected
       into: [shop, shop-data] # may be restored into
+      hostnames: [shop.example.com]
 ---
 apiVersion: antipode.dev/v1alpha1
 kind: RegionHealth
@@ -36,3 +38,4 @@ spec:
     - scenariosIn: [dr]
       namespaces: [shop, shop-data]
       into: [shop, shop-data]
+      hostnames: [shop.example.com]

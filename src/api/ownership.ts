@@ -25,6 +25,8 @@ export const SOURCE_UID_ANNOTATION = 'antipode.dev/source-uid';
 
 /** Label on a fence's policy and binding. The value is the same as for {@link SCENARIO_LABEL}. */
 export const FENCE_LABEL = 'antipode.dev/gate';
+/** Label on a suspended deployer. It ends with the value of {@link SCENARIO_LABEL}. */
+export const SUSPENSION_LABEL_PREFIX = 'suspended.antipode.dev/';
 /** Annotation on objects that fencing has parked: a suspended Job, a Pod saved in a PodTemplate, webhooks set to fail open. */
 export const PARKED_ANNOTATION = 'antipode.dev/parked';
 /** Annotation set to the unfencing epoch on Pod controllers, so that they retry creating Pods immediately. */

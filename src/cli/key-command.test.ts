@@ -74,15 +74,27 @@ describe('rotation and trust', () => {
 
 describe('antipode restic', () => {
   it('needs no cluster when it has the YAML of the scenario', async () => {
-    const yaml = fileOf({ replication: { store: { s3: { bucket: 'points', region: "it's" } } } });
+    const yaml = fileOf({ replication: { store: { s3: { bucket: 'points', region: 'eu-central-1' } } } });
     const args = ['restic', 'shop', 'shop/db', '--key', 'my.key', '-f', 'new.yaml'];
 
     const { code, stdout } = await run(args, { objective: [], files: { ...files, ...yaml } });
 
     expect(code).toBe(0);
     expect(stdout).toContain(`export RESTIC_PASSWORD=${repositoryPassword(key, 'dr.shop/shop.db')}\n`);
-    expect(stdout).toContain(String.raw`export AWS_DEFAULT_REGION='it'\''s'`);
+    expect(stdout).toContain("export AWS_DEFAULT_REGION='eu-central-1'");
   });
+
+  it.each(["it's", 'server.test/'])(
+    'rejects the region %s, which would become part of a host name',
+    async (region) => {
+      const yaml = fileOf({ replication: { store: { s3: { bucket: 'points', region } } } });
+      const args = ['restic', 'shop', 'shop/db', '--key', 'my.key', '-f', 'new.yaml'];
+
+      const result = await run(args, { objective: [], files: { ...files, ...yaml } });
+
+      expect(result).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('s3.region') });
+    },
+  );
 
   it('lists the PVCs that the mover copies when another is named', async () => {
     const volumes = [

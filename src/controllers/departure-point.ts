@@ -15,7 +15,12 @@ export async function openDeparture(
   signal: AbortSignal,
 ): Promise<OpenPoint | undefined> {
   const engine = engineOf(inStoreOf(spec, store));
-  return (await engine.manifest(recoveryPoint, signal)) && engine.open(recoveryPoint, signal);
+  const point = (await engine.manifest(recoveryPoint, signal)) && (await engine.open(recoveryPoint, signal));
+  if (point?.access === undefined) return point;
+  // It was restored in the region that it does not come from, whichever direction the spec has now.
+  const { region: target } =
+    point.manifest.sourceRegion === spec.recovery.region ? spec.source : spec.recovery;
+  return { ...point, access: { ...point.access, target } };
 }
 
 /** The name of the departure point while it may be needed. It is not needed if the previous region is read-only. */

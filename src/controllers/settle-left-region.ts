@@ -17,7 +17,7 @@ import { changesSince, describeChange, divergenceFile } from '../fencing/diverge
 import { keptUntil } from '../fencing/divergence/kept-volumes.ts';
 import { adopt, isPvcKey, keysIn, liveObjects } from '../fencing/divergence/leftover-objects.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
-import type { Cluster } from '../kube/cluster.ts';
+import type { Cluster, Principal } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Engine, OpenPoint } from '../replication/engine.ts';
 import { renamedBy } from '../replication/points/wanted-point.ts';
@@ -38,8 +38,8 @@ export interface LeftRegion {
 }
 
 export interface SettleDeps {
-  readonly engine: (spec: DRScenarioSpec) => Engine;
-  readonly store: (spec: DRScenarioSpec) => Store;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
+  readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -50,14 +50,16 @@ export async function settleLeftRegion(
   signal: AbortSignal,
 ): Promise<DivergenceStatus | undefined> {
   const {
+    scenario,
     spec,
     placement: { departure },
   } = region;
-  const point = departure && (await openDeparture(departure, spec, deps.engine, signal));
+  const point =
+    departure && (await openDeparture(departure, spec, (inStore) => deps.engine(inStore, scenario), signal));
   if (point === undefined) return undefined;
   const divergence =
     departure?.lossless === true ? undefined : await recordDivergence(region, point, deps, signal);
-  await adopt(region.place, await keysToAdopt(region, point, deps.engine(spec), signal), signal);
+  await adopt(region.place, await keysToAdopt(region, point, deps.engine(spec, scenario), signal), signal);
   return divergence;
 }
 
@@ -82,7 +84,7 @@ async function recordDivergence(
   const until = keptUntil(spec, deps.clock.now());
 
   const summary = { region, since, overlapMillis: Math.max(0, to - from), keptUntil: until };
-  const [store, content] = [deps.store(spec), { ...summary, claims, changes }];
+  const [store, content] = [deps.store(spec, scenario), { ...summary, claims, changes }];
   const { file, body } = await divergenceFile(store, { scenario, epoch: placement.epoch }, content, signal);
   await store.put(file, body, signal);
   return {
@@ -104,7 +106,7 @@ export async function surveyRegion(
 ): Promise<Pick<PointManifest, 'objects' | 'leftOut'>> {
   const unordered = { ...spec, dependencies: { ...spec.dependencies, edges: [] } };
   const survey = await deps
-    .engine(spec)
+    .engine(spec, scenario)
     .preview(scenario, unordered, { source: cluster, recovery: undefined }, signal);
   if (survey.kind === 'unorderable')
     throw new InvalidRulesError(`in ${cluster.name}: ${refusedCapture(survey).message}`);

@@ -1,6 +1,7 @@
 /** Checks from the operator that a record's new addresses are serving. */
+
+import { isReceiverUrlAllowed } from '../domain/access/receivers.ts';
 import type { AddressCheck, AddressRequest } from '../domain/dns/address-check.ts';
-import { isReceiverUrlAllowed } from '../domain/notify/receiver-allowlist.ts';
 import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
+import { denialOf, describeDenial, toPublish } from '../domain/access/grant.ts';
 import { parseTarget, type Target } from '../domain/dns/address.ts';
 import { type AddressCheck, addressChecks } from '../domain/dns/address-check.ts';
 import {
@@ -19,6 +20,7 @@ import {
 } from '../domain/dns/desired.ts';
 import { type Frontend, frontendAddresses, frontendOf } from '../domain/dns/frontend.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
+import { grantOf } from '../kube/confined-cluster.ts';
 import { GATEWAYS, INGRESSES, SERVICES } from '../kube/resource-types.ts';
 
 /**
@@ -105,7 +107,10 @@ async function publishRecord(
   request: PublishRecordRequest,
   signal: AbortSignal,
 ): Promise<PublishRecordResult> {
-  const { scenario, regionName } = request;
+  const { scenario, regionName, region, record } = request;
+  const denial =
+    region.kind === 'available' ? denialOf(grantOf(region.cluster), toPublish(record.hostname)) : undefined;
+  if (denial !== undefined) return { kind: 'refused', message: describeDenial(denial) };
   const result = await resolveRecord(request, signal);
   if (result.kind !== 'desired') return result;
   const { desired } = result;

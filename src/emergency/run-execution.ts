@@ -7,7 +7,7 @@ import { createHookRuns, HOOKS_DEADLINE } from '../controllers/dr-execution/hook
 import { authority, DNS_QUERY_TIMEOUT } from '../dns/authoritative.ts';
 import { externalDnsPublisher } from '../dns/external-dns.ts';
 import { hostResolver } from '../dns/resolve-host.ts';
-import { OPEN_TO_ALL } from '../domain/access.ts';
+import { OPEN_TO_ALL } from '../domain/access/grant.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import type { Cluster, Clusters } from '../kube/cluster.ts';

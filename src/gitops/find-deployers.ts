@@ -2,6 +2,7 @@
 
 import { type KubeObject, objectKey, refOf } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { denialOf, toSuspend } from '../domain/access/grant.ts';
 import { isServiceOrWorkload } from '../domain/execution/conflicts.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import { adoptionPolicyOf } from '../domain/gitops/adoption.ts';
@@ -17,6 +18,7 @@ import { describeTracker, type Tracker, trackerOf } from '../domain/gitops/track
 import { groupBy } from '../domain/graph/group-by.ts';
 import { isAllowed } from '../fencing/rbac.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
+import { grantOf } from '../kube/confined-cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
 import type { OpenPoint } from '../replication/engine.ts';
 
@@ -89,9 +91,11 @@ export async function deployerFindings(
   const isOptedIn = spec.gitOps?.suspend === true;
   for (const { type, object, title, undoes } of await findDeployers(point, spec, cluster, signal)) {
     if (undoes === undefined || isSuspended(object)) continue;
-    if (isOptedIn && (await isAllowed(cluster, 'patch', type, signal))) continue;
+    const denial = denialOf(grantOf(cluster), toSuspend(object.metadata));
+    if (isOptedIn && denial === undefined && (await isAllowed(cluster, 'patch', type, signal))) continue;
     const alternative = isOptedIn
-      ? `add ${type.group} to the chart value recovery.customGroups in ${cluster.name}, so that Antipode can suspend it`
+      ? (denial?.remedy ??
+        `add ${type.group} to the chart value recovery.customGroups in ${cluster.name}, so that Antipode can suspend it`)
       : 'set spec.gitOps.suspend: true in the DRScenario';
     findings.push({
       object: undoes.key,

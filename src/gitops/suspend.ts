@@ -4,21 +4,20 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import { scenarioLabel } from '../api/ownership.ts';
+import { SUSPENSION_LABEL_PREFIX, scenarioLabel } from '../api/ownership.ts';
 import { DEPLOYER_GROUPS, isSuspended, suspension } from '../domain/gitops/deployers.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { FoundDeployer } from './find-deployers.ts';
 
-const LABEL_PREFIX = 'suspended.antipode.dev/';
 export const suspensionLabel = (scenario: ScenarioName): string =>
-  `${LABEL_PREFIX}${scenarioLabel(scenario)}`;
+  `${SUSPENSION_LABEL_PREFIX}${scenarioLabel(scenario)}`;
 
 /** The label's value: the suspension lasts until the execution ends, or until the application leaves the region. */
 type Until = 'ExecutionEnds' | 'ApplicationLeaves';
 
 const suspensionsOf = ({ metadata }: KubeObject): readonly string[] =>
-  Object.keys(metadata.labels ?? {}).filter((key) => key.startsWith(LABEL_PREFIX));
+  Object.keys(metadata.labels ?? {}).filter((key) => key.startsWith(SUSPENSION_LABEL_PREFIX));
 
 /** Idempotent. A deployer that a user has suspended is left alone. @throws KubeError */
 export async function suspendDeployer(

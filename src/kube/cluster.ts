@@ -3,6 +3,7 @@
  * client library. Every call takes an AbortSignal, has its own deadline and throws {@link KubeError} on failure.
  */
 import type { KubeObject, ObjectRef } from '../api/object.ts';
+import type { Grant } from '../domain/access/grant.ts';
 import type { Instant, Millis } from '../domain/time.ts';
 import type { CredentialsExpiry } from './credentials-expiry.ts';
 import type { KubeError } from './errors.ts';
@@ -140,6 +141,12 @@ export interface Cluster {
   readonly name: string;
   /** The API server's host:port, for messages; never credentials. */
   readonly server: string;
+  /** Set on a scenario's client for a region with access rules. See confined-cluster.ts. */
+  readonly confinement?: {
+    readonly grant: Grant;
+    readonly owners: readonly string[];
+    readonly shared: Cluster;
+  };
 
   /** All kinds the cluster serves, preferred version of each group, without subresources; cached until `refresh`. */
   discover(signal: AbortSignal, options?: DiscoverOptions): Promise<readonly ResourceType[]>;
@@ -254,4 +261,18 @@ export type ClusterUnavailableReason =
 export interface Clusters {
   readonly objective: Cluster;
   region(name: string): ClusterAccess;
+}
+
+/** The scenario on whose behalf a region or a store is used. */
+export interface Principal {
+  readonly namespace: string;
+  readonly name: string;
+  /** Set for an execution, which keeps every rule that it has had for as long as it passes this same object. */
+  readonly execution?: { readonly drTestId: string | undefined };
+}
+
+/** The clusters as scenarios get them: each client is confined to the scenario's access rules. */
+export interface ScenarioClusters {
+  readonly objective: Cluster;
+  region(name: string, principal: Principal): ClusterAccess;
 }

@@ -24,8 +24,8 @@ export class KubeError extends Error {
   readonly retry: 'backoff' | 'never';
   /** The HTTP status, if there was a response. */
   readonly status: number | undefined;
-  /** For Forbidden: what denied it. */
-  readonly denial: 'rbac' | 'quota' | 'admission' | undefined;
+  /** For Forbidden: what denied it. `access` is the region's `spec.access`, and the request was never sent. */
+  readonly denial: 'rbac' | 'quota' | 'admission' | 'access' | undefined;
   readonly cluster: string;
   /** For Invalid: the immutable fields that the server rejected. Empty if there was another cause. */
   readonly unchangeable: readonly string[];
@@ -36,7 +36,7 @@ export class KubeError extends Error {
     details: {
       readonly cluster: string;
       readonly status?: number;
-      readonly denial?: 'rbac' | 'quota' | 'admission';
+      readonly denial?: NonNullable<KubeError['denial']>;
       readonly unchangeable?: readonly string[];
       readonly cause?: unknown;
     },

@@ -1,6 +1,7 @@
 /** Lets many callers share one read of a cluster, so that its load does not grow with the number of scenarios. */
 import { between, type Clock, type Millis, type Tick } from '../domain/time.ts';
 import type { Cluster } from './cluster.ts';
+import { sharedClient } from './confined-cluster.ts';
 import { orAborted, withinDeadline } from './deadline.ts';
 
 /**
@@ -32,7 +33,8 @@ export function sharedRead<T>(
     latest.set(cluster, started);
     return started;
   };
-  return async (cluster, maxAge, signal) => {
+  return async (client, maxAge, signal) => {
+    const cluster = sharedClient(client);
     const known = latest.get(cluster);
     if (known !== undefined) {
       if (between(known.startedAt, clock.tick()) < maxAge) return orAborted(known.result, signal);

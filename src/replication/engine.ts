@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { Grant } from '../domain/access/grant.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import type { Instant, Millis } from '../domain/time.ts';
@@ -82,6 +83,16 @@ export interface OpenPoint {
   object(key: string): KubeObject | undefined;
   /** Download statistics for the archive, if they were measured. */
   readonly read?: ArchiveRead | undefined;
+  /** Absent if no region has access rules. A view that comes before the transforms must pass it on. */
+  readonly access?: PointAccess | undefined;
+}
+
+/** The access rules under which a point is restored. */
+export interface PointAccess {
+  /** By region. */
+  readonly grants: ReadonlyMap<string, Grant | undefined>;
+  /** The region that is restored into. */
+  readonly target: string;
 }
 
 export interface ArchiveRead {
@@ -93,7 +104,7 @@ export interface ArchiveRead {
 }
 
 /** Describes the warm standby to maintain in the recovery region. */
-export interface StandbyRequest {
+export interface StandbyRequest extends Pick<OpenPoint, 'access'> {
   readonly scenario: ScenarioIdentity;
   /** Provides the exclusions and transforms to apply to the point. */
   readonly spec: DRScenarioSpec;
@@ -105,7 +116,9 @@ export interface StandbyRequest {
   readonly isPruning: boolean;
 }
 
-export interface MaintenanceRequest extends Pick<MaintainContext, 'task' | 'spec' | 'isCheckDue'> {
+export interface MaintenanceRequest
+  extends Pick<MaintainContext, 'task' | 'spec' | 'isCheckDue'>,
+    Pick<OpenPoint, 'access'> {
   readonly scenario: ScenarioIdentity;
   /** Name of the newest verified recovery point. */
   readonly point: string;
@@ -114,6 +127,8 @@ export interface MaintenanceRequest extends Pick<MaintainContext, 'task' | 'spec
 }
 
 export interface Engine {
+  /** The access rules that it attaches to the points that it opens. */
+  readonly access?: PointAccess;
   /** @throws KubeError, StoreError */
   capture(
     scenario: CapturedScenario,

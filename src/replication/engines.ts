@@ -3,7 +3,7 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { isBucket } from '../domain/store-url.ts';
 import type { Clock } from '../domain/time.ts';
-import type { Clusters } from '../kube/cluster.ts';
+import type { ScenarioClusters } from '../kube/cluster.ts';
 import type { Log } from '../kube/log.ts';
 import { type Stores, storeSpecKey } from '../store/stores.ts';
 import type { Engine } from './engine.ts';
@@ -16,7 +16,7 @@ import type { MoverServices } from './volumes/mover/access.ts';
 
 export interface EnginesDeps {
   readonly stores: Stores;
-  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly clock: Clock;
   readonly log: Log;
   /** Concurrency limits, shared by everything that sends requests to recovery clusters. */

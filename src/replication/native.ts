@@ -140,7 +140,7 @@ export function nativeEngine({
       const maker = makerFor(scenario);
       return removeOrphanedSnapshots({ maker, store, busy, listed, removed, log, trials }, region, signal);
     },
-    maintainVolumes: async ({ scenario, point, listed, ...request }, region, signal) => {
+    maintainVolumes: async ({ scenario, point, listed, access, ...request }, region, signal) => {
       const published = await publishedPoint(store, point, signal);
       if (published === undefined) return { restores: new Map(), warnings: [] };
       const { resources, replication } = request.spec;
@@ -152,7 +152,7 @@ export function nativeEngine({
         region,
         mover,
         open: async (opening: AbortSignal) =>
-          wantedPoint(await open(point, opening), resources, replication.transforms),
+          wantedPoint({ ...(await open(point, opening)), access }, resources, replication.transforms),
         pointsInUse: (listing: AbortSignal) => pointsInUse({ maker, store, busy, listed }, listing),
       };
       return maintainVolumes(context, signal);
@@ -180,8 +180,8 @@ export function nativeEngine({
     },
     handOver: (point, target, signal) =>
       handOver(point, restoreSessions.of(point, limits.limited(target)).target, signal),
-    reconcileStandby: async ({ spec, point: name, ...kept }, target, signal) => {
-      const opened = await open(name, signal);
+    reconcileStandby: async ({ spec, point: name, access, ...kept }, target, signal) => {
+      const opened = { ...(await open(name, signal)), access };
       const point = wantedPoint(opened, spec.resources, spec.replication.transforms);
       return keepStandby({ ...kept, point, target: limits.limited(target), log }, signal);
     },

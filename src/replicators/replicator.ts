@@ -4,12 +4,13 @@
  * returns quickly and may be repeated.
  */
 
+import type { ReceiverEntry } from '../api/allowlists.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock, Instant, Millis } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
-import type { Cluster, Clusters } from '../kube/cluster.ts';
+import type { Cluster, ScenarioClusters } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { SigningKeys } from '../notify/signing-keys.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
@@ -72,21 +73,25 @@ export interface ReplicatorServices {
   readonly secrets: SecretReader;
   readonly signingKey: SigningKeys;
   /** The URL prefixes that scenarios may call. Undefined allows any. */
-  readonly allowedUrls: readonly string[] | undefined;
+  readonly allowedUrls: readonly ReceiverEntry[] | undefined;
   readonly random: Random;
   readonly proxyFor?: ProxyFor | undefined;
 }
 
 export interface ReplicatorDeps {
-  readonly clusters: Clusters;
+  readonly clusters: ScenarioClusters;
   readonly clock: Clock;
   readonly assertLeading: () => void;
   readonly replicatorServices: ReplicatorServices;
 }
 
 /** @throws KubeError */
-export function clusterOf(region: string, { clusters }: Pick<ReplicatorDeps, 'clusters'>): Cluster {
-  const access = clusters.region(region);
+export function clusterOf(
+  region: string,
+  scenario: ScenarioName,
+  { clusters }: Pick<ReplicatorDeps, 'clusters'>,
+): Cluster {
+  const access = clusters.region(region, scenario);
   if (access.kind === 'available') return access.cluster;
   throw new KubeError('Unreachable', `${region} cannot be reached: ${access.message}`, { cluster: region });
 }

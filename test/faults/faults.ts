@@ -6,9 +6,10 @@ import { installCsiObjects } from '../../hack/harness/csi-objects.ts';
 import { installRegion, putKubeconfig } from '../../hack/harness/install.ts';
 import type { LabCluster } from '../../hack/lab/types.ts';
 import { encryptedArchiveKey } from '../../src/replication/points/layout.ts';
+import { setAccess } from '../e2e/support/access.ts';
 import { isOperatorRunning } from './recorder.ts';
 import { describeFault, type Fault } from './sequence.ts';
-import { REGION_VALUES, type Site } from './site.ts';
+import { ACCESS, REGION_VALUES, type Site } from './site.ts';
 
 interface ActiveFault {
   readonly fault: Fault;
@@ -29,11 +30,15 @@ export function createFaults(site: Site): Faults {
   const active = new Map<string, ActiveFault>();
   /** The kubeconfigs of regions that were rebuilt while the objective cluster was down. */
   const unregistered = new Map<string, string>();
+  /** The rules that the regions get as soon as the objective cluster is up. */
+  let access: typeof ACCESS | undefined;
   const has = (kind: Fault['kind']): boolean => active.has(kind);
   const register = async (): Promise<void> => {
     if (has('objective killed')) return;
     for (const [region, kubeconfig] of unregistered) await putKubeconfig(site.lab, region, kubeconfig);
     unregistered.clear();
+    if (access !== undefined) await setAccess(site.lab, access);
+    access = undefined;
   };
   // Like a kubelet, this also restarts an operator that exited because it could not renew its lease.
   const restartOperator = async (): Promise<void> => {
@@ -62,6 +67,13 @@ export function createFaults(site: Site): Faults {
       case 'store gone':
         site.store.proxy.faults.add(kind);
         return async () => site.store.proxy.faults.delete(kind);
+      case 'access withdrawn':
+        access = [];
+        await register();
+        return () => {
+          access = ACCESS;
+          return register();
+        };
       case 'operator killed':
         await site.antipode.operator().kill();
         return restartOperator;

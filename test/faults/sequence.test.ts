@@ -35,7 +35,7 @@ it('faults overlap in most of the first fifty sequences, which include every kin
   const first = sequences.slice(0, 50);
   const overlapping = first.filter((sequence) => walk(sequence).some(({ faults }) => faults.length > 1));
   expect(overlapping.length).toBeGreaterThan(35);
-  expect(new Set(first.flatMap(walk).flatMap(({ faults }) => faults)).size).toBe(11);
+  expect(new Set(first.flatMap(walk).flatMap(({ faults }) => faults)).size).toBe(12);
 });
 
 it('a soak test keeps the operator and its cluster running', () => {

@@ -6,7 +6,12 @@ import { randomFrom } from '../e2e/volumes/random.ts';
 
 export type Role = 'active' | 'standby';
 type RegionFaultKind = 'lost' | 'rebuilt' | 'partitioned' | 'unschedulable';
-type OtherFaultKind = 'store full' | 'store gone' | 'operator killed' | 'objective killed';
+type OtherFaultKind =
+  | 'store full'
+  | 'store gone'
+  | 'operator killed'
+  | 'objective killed'
+  | 'access withdrawn';
 export type Fault =
   | { readonly kind: RegionFaultKind; readonly role: Role }
   | { readonly kind: OtherFaultKind; readonly role?: undefined };
@@ -51,6 +56,7 @@ const SIDE_FAULTS: readonly Fault[] = [
   { kind: 'store gone' },
   { kind: 'operator killed' },
   { kind: 'objective killed' },
+  { kind: 'access withdrawn' },
 ];
 
 export function generateSequence(seed: number): Sequence {

@@ -10,7 +10,9 @@ import { freePort } from '../../hack/harness/ports.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import { type ApiClient, createApiClient } from '../../hack/lab/processes/api-client.ts';
 import type { Lab, LabCluster } from '../../hack/lab/types.ts';
+import type { Fields } from '../../src/api/fields.ts';
 import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
+import { allowedStore, setAccess } from '../e2e/support/access.ts';
 import { type Antipode, installOn } from '../e2e/support/antipode.ts';
 import { type ReceivedEvent, receiveOn } from '../e2e/support/receiver.ts';
 import { type StoreProxy, startStoreProxy } from './store-proxy.ts';
@@ -19,6 +21,10 @@ export const REGION_VALUES: readonly string[] = [
   'bothWays=true',
   'recovery.tests=true',
   'mover.enabled=true',
+];
+/** Every sequence runs as a team that has only its own namespaces. */
+export const ACCESS: readonly Fields[] = [
+  { scenariosIn: ['dr'], namespaces: ['seed-*'], into: ['seed-*'], hostnames: ['seed-*'] },
 ];
 const BUCKET = 'faults';
 
@@ -54,8 +60,11 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
       for (const client of clients.values()) client.close();
       return receiver.close();
     });
-    const antipode = await installOn(lab, { regionValues: REGION_VALUES });
+    const antipode = await installOn(lab, { regionValues: REGION_VALUES }, [
+      allowedStore({ ...store.s3, endpoint: proxy.endpoint }),
+    ]);
     cleanups.unshift(() => antipode.operator().kill());
+    await setAccess(lab, ACCESS);
     // The lab's programs exit with this process, but the operator would outlive it.
     for (const signal of ['SIGINT', 'SIGTERM'])
       process.once(signal, () => {

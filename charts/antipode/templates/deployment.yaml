@@ -67,10 +67,10 @@ spec:
             - --closed-regions
             {{- end }}
             {{- with (.Values.access).stores }}
-            - --allowed-stores={{ join "," . }}
+            - {{ printf "--allowed-stores=%s" (toJson .) | quote }}
             {{- end }}
             {{- with (.Values.access).receivers }}
-            - --allowed-receivers={{ join "," . }}
+            - {{ printf "--allowed-receivers=%s" (toJson .) | quote }}
             {{- end }}
             {{- range $limit, $count := .Values.failovers }}
             - --failovers-{{ kebabcase $limit }}={{ int $count }}

@@ -8,7 +8,19 @@ const pattern = textMatching(
   { max: 63 },
 );
 
-const patterns = () => z.array(pattern).max(64).meta({ 'x-kubernetes-list-type': 'atomic' });
+const objectPattern = textMatching(
+  /^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?(\/[-a-z0-9.*]+)?$/,
+  "must be a namespace or namespace/name, with '*' for any characters, e.g. flux-system/shop-*",
+  { max: 317 },
+);
+
+const hostnamePattern = textMatching(
+  /^[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$/,
+  "must be a lower-case host name without a final dot, with '*' for any characters, e.g. *.shop.example.com",
+  { max: 253 },
+);
+
+export const patterns = (of = pattern) => z.array(of).max(64).meta({ 'x-kubernetes-list-type': 'atomic' });
 
 const rule = z.object({
   scenariosIn: patterns()
@@ -29,7 +41,24 @@ const rule = z.object({
   patches: z
     .boolean()
     .default(false)
-    .describe('Whether their transforms may patch objects restored here, including cluster-scoped objects.'),
+    .describe(
+      'Whether their transforms may change any field of any object restored here, and their dependency rules may name cluster-scoped objects.',
+    ),
+  hostnames: patterns(hostnamePattern)
+    .optional()
+    .describe(
+      'Host names that they may publish in `dns.records`. Default: none, or any if `namespaces` or `into` contains `*`.',
+    ),
+  frontends: patterns(objectPattern)
+    .optional()
+    .describe(
+      'Services, Ingresses and Gateways outside those namespaces that their DNS records may point to, as `namespace` or `namespace/name`.',
+    ),
+  deployers: patterns(objectPattern)
+    .optional()
+    .describe(
+      'Flux and Argo CD objects outside `into` that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.',
+    ),
 });
 export type AccessRule = z.infer<typeof rule>;
 

@@ -25,6 +25,13 @@ const endpoint = textMatching(
   { max: 253 },
 );
 
+/** It becomes part of a host name. */
+const bucketRegion = textMatching(
+  /^[A-Za-z0-9][-A-Za-z0-9_]*$/,
+  'must be the name of a region, e.g. eu-central-1',
+  { max: 63 },
+);
+
 const prefix = keyPrefix
   .optional()
   .describe('Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.');
@@ -38,7 +45,7 @@ const serviceUrl = textMatching(
 export const s3 = z.object({
   bucket: bucketName.describe('An existing bucket that outlives the source region.'),
   prefix,
-  region: z.string().min(1).max(63).default('us-east-1').describe('Region of the bucket.'),
+  region: bucketRegion.default('us-east-1').describe('Region of the bucket.'),
   endpoint: endpoint.optional().describe('Address of an S3 server that is not AWS.'),
   forcePathStyle: z
     .boolean()

@@ -197,7 +197,9 @@ async function readAndPlan(
   }
   const pullSecret = deps.probePullSecret?.name;
   const guard = { image: deps.probeImage, ...(pullSecret !== undefined && { pullSecret }) };
-  return planExecution(world, admitted, reading.value, store, guard);
+  // The point may have been read long before the execution was approved, under other rules.
+  const opened = { ...reading.value, access: source.engine.access };
+  return planExecution(world, admitted, opened, store, guard);
 }
 
 const waitForApproval = (

@@ -14,18 +14,28 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { drExecutionStatus, type StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { isAutomatic, refuse } from '../../domain/execution/admit.ts';
 import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-progress.ts';
 import { WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
 import { runningSteps } from '../../domain/execution/reducer.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
+import type { Principal } from '../../kube/cluster.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { cancelRead } from '../background-read.ts';
 import { isWatched } from './act.ts';
 import { beginExecution, refuseExecution } from './begin.ts';
 import { abandonedStatus, isOver, nextStatus, waitingStatus } from './decide.ts';
-import { type Cache, type ExecutionDeps, emptyCache, endWatches, resetAttempts } from './deps.ts';
+import {
+  type Cache,
+  type ControllerDeps,
+  depsFor,
+  type ExecutionDeps,
+  emptyCache,
+  endWatches,
+  resetAttempts,
+} from './deps.ts';
 import { createDrTestSlots } from './dr-test-slots.ts';
 import { drTestWarnings } from './dr-test-warnings.ts';
 import { exclusively } from './exclusively.ts';
@@ -41,7 +51,7 @@ const REQUEUE_NOW = after(millis(0));
 const REQUEUE_SOON = after(millis(500));
 const REQUEUE_LATER = after(seconds(5));
 
-export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
+export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
   const caches = new Map<string, Cache>();
   const cacheOf = (key: Key): Cache => {
     const cache = caches.get(keyText(key)) ?? emptyCache();
@@ -80,19 +90,22 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
         await cacheOf(key).runs.abort();
         cacheOf(key).deferred = undefined;
         const { namespace, spec } = world.execution;
+        const principal = principalOf(world.execution);
+        cacheOf(key).principal = principal;
+        const confined = depsFor(principal, deps);
         const waiting = testSlots.take(world.execution);
         if (waiting !== undefined) {
           await publish(
             world.execution,
             waitingStatus(world.execution, waiting, deps.clock.now()),
-            deps,
+            confined,
             signal,
           );
           return after(waiting.retryAfter);
         }
         // Serialise admission per scenario, or two new executions would each see that no other is running.
         return withAdmissionLock(`${namespace}/${spec.scenario}`, () =>
-          beginExecution(world.execution, cacheOf(key), deps, signal),
+          beginExecution(world.execution, cacheOf(key), confined, signal),
         );
       }
       case 'running':
@@ -100,9 +113,17 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
         break;
     }
     const cache = cacheOf(key);
-    return advance({ ...world, steps: cache.deferred?.steps ?? world.steps }, cache, deps, signal);
+    cache.principal ??= principalOf(world.execution);
+    const steps = cache.deferred?.steps ?? world.steps;
+    return advance({ ...world, steps }, cache, depsFor(cache.principal, deps), signal);
   };
 }
+
+const principalOf = ({ namespace, spec, object }: Execution): Principal => ({
+  namespace,
+  name: spec.scenario,
+  execution: { drTestId: spec.kind === 'Test' ? drTestId(object.metadata.uid ?? '') : undefined },
+});
 
 async function stopBackgroundWork(cache: Cache): Promise<void> {
   await cache.runs.abort();
@@ -115,14 +136,19 @@ async function stopBackgroundWork(cache: Cache): Promise<void> {
 /** Refuses an invalid object. The API server rejects new ones, so it was stored under an older schema. */
 function refuseInvalid(
   { object, message }: Extract<World, { kind: 'invalid' }>,
-  deps: ExecutionDeps,
+  deps: ControllerDeps,
   signal: AbortSignal,
 ): Promise<Next> {
   const { name, namespace = '', generation = 0 } = object.metadata;
   const status = drExecutionStatus.parse({});
   const spec = { scenario: name, kind: 'Failover' as const, recoveryPoint: 'latest', reason: '' };
   const execution: Execution = { object, namespace, name, generation, spec, status };
-  return refuseExecution(execution, refuse('InvalidExecution', message), deps, signal);
+  return refuseExecution(
+    execution,
+    refuse('InvalidExecution', message),
+    depsFor(principalOf(execution), deps),
+    signal,
+  );
 }
 
 /** Runs one pass over a running execution. */

@@ -7,14 +7,14 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Authority } from '../../dns/authoritative.ts';
 import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { HostResolver } from '../../dns/resolve-host.ts';
-import type { AccessPolicy } from '../../domain/access.ts';
+import type { AccessPolicy } from '../../domain/access/grant.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../domain/time.ts';
 import type { PvcDataState } from '../../domain/volumes/pvc-data-state.ts';
-import type { Cluster, Clusters } from '../../kube/cluster.ts';
+import type { Cluster, Clusters, Principal } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
@@ -26,6 +26,7 @@ import type { ReplicatorServices } from '../../replicators/replicator.ts';
 import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
+import type { ScenarioAccess } from '../scenario-access.ts';
 import type { HookRuns } from './hook-runs.ts';
 import type { ReadinessWatches, Subscription } from './readiness-watches.ts';
 import { type FoundScenario } from './scenario-of.ts';
@@ -84,12 +85,26 @@ export interface ExecutionDeps {
   readonly lifetime: AbortSignal;
 }
 
+type Confined = 'clusters' | 'engine' | 'store';
+
+/** What the controller has for all executions. Each gets its regions and stores through {@link depsFor}. */
+export type ControllerDeps = Omit<ExecutionDeps, Confined> & Pick<ScenarioAccess, Confined>;
+
+export const depsFor = (principal: Principal, deps: ControllerDeps): ExecutionDeps => ({
+  ...deps,
+  clusters: { objective: deps.clusters.objective, region: (name) => deps.clusters.region(name, principal) },
+  engine: (spec) => deps.engine(spec, principal),
+  store: (spec) => deps.store(spec, principal),
+});
+
 /**
  * The in-memory state of an execution. Losing it only repeats some reads and restarts the step timeouts.
  * It never affects correctness.
  */
 export interface Cache {
   scenario: FoundScenario | undefined;
+  /** Holds the access rules as of the admission. After a restart, the current rules apply. */
+  principal: Principal | undefined;
   point: TransformedPoint | undefined;
   /** For a Restore: the keys of the objects that were requested by name. See RestoreOptions. */
   overwrites: ReadonlySet<string> | undefined;
@@ -141,6 +156,7 @@ export type FinalCapture =
 
 export const emptyCache = (): Cache => ({
   scenario: undefined,
+  principal: undefined,
   point: undefined,
   overwrites: undefined,
   damaged: new Map(),

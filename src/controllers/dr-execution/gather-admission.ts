@@ -3,7 +3,7 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { listPublishedRecords } from '../../dns/external-dns.ts';
-import type { AccessPolicy } from '../../domain/access.ts';
+import type { AccessPolicy } from '../../domain/access/grant.ts';
 import type { PublishedTargets } from '../../domain/dns/desired.ts';
 import { type AdmissionFacts, isAutomatic, RESUMES_ANNOTATION } from '../../domain/execution/admit.ts';
 import { lastEndedMove } from '../../domain/execution/failover-cooldown.ts';

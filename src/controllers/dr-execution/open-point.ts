@@ -3,9 +3,11 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { PointFacts } from '../../domain/execution/choose-point.ts';
 import { bandwidthOf } from '../../domain/execution/network-figures.ts';
+import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis } from '../../domain/time.ts';
+import { enforce } from '../../kube/confined-cluster.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import { pointToRestore } from '../../replication/points/dr-test-point.ts';
 import { failbackPoint } from '../../replication/points/failback-point.ts';
@@ -105,7 +107,11 @@ export async function openPoint(
   const { exclude, excludeKinds, transforms = [] } = plan;
   const { leaveOut, objects } = execution.spec;
   const exclusions = { exclude, excludeKinds, leaveOut, objects };
-  const wanted = pointToRestore(withRunningTemplates(reading.value), exclusions, transforms, plan.drill);
+  const { access } = source.engine;
+  // A Restore writes to the active region, which need not be the spec's recovery region.
+  const stored = { ...reading.value, access: access && { ...access, target: plan.recoveryRegion } };
+  const wanted = pointToRestore(withRunningTemplates(stored), exclusions, transforms, plan.drill);
+  assertStillPermitted(wanted, world);
   const there = plan.move?.reversed && plan.move.departure?.transforms;
   const { point, conflicts } =
     departed.value && there
@@ -117,6 +123,22 @@ export async function openPoint(
   if (plan.drill !== undefined && read !== undefined) cache.network = bandwidthOf(read);
   cache.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
   return { kind: 'open', point };
+}
+
+/** After a restart, the access rules may deny units that were planned. They must not count as restored. @throws KubeError */
+function assertStillPermitted({ manifest }: OpenPoint, { steps, plan }: ActWorld): void {
+  const planned = new Set(steps.filter(({ kind }) => kind === 'Restore').map(subjectOf));
+  const units = new Set(manifest.units.map(({ id }) => id));
+  const denied = manifest.leftOut.find(
+    ({ key, reason }) => reason === 'AccessDenied' && planned.has(key) && !units.has(key),
+  );
+  enforce(
+    denied && {
+      cause: `the regions' spec.access no longer allows restoring ${denied.key}`,
+      remedy: 'have the rule added again',
+    },
+    { name: plan.recoveryRegion },
+  );
 }
 
 const DEPARTURE = 'the recovery point with which the application left this region';

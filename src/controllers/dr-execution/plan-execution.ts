@@ -28,7 +28,7 @@ import { toRfc3339 } from '../../domain/time.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { namespacesIn, pointToRestore } from '../../replication/points/dr-test-point.ts';
 import { recoveryNamespace } from '../../replication/points/transformed-point.ts';
-import { renamedBy } from '../../replication/points/wanted-point.ts';
+import { chosenPoint, renamedBy } from '../../replication/points/wanted-point.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
 import { planMove } from './move/plan-move.ts';
 
@@ -126,13 +126,14 @@ export function planExecution(
 function planDrTest(
   { executionUid, lastProven }: AdmissionWorld,
   { spec }: Admitted,
-  { manifest }: OpenPoint,
+  opened: OpenPoint,
   guard: DrTest['guard'],
 ): DrTest {
   const { checks, customResources, copyFromNamespace, withoutIsolation } = spec.verification;
   const ofClones = replicatorsOf(spec).flatMap(({ cloudNativePG }) =>
     cloudNativePG ? [namespacedName(cloudNativePG.cluster, spec).namespace] : [],
   );
+  const { manifest } = chosenPoint(opened, {}, spec.replication.transforms);
   const namespaces = [...new Set([...namespacesIn(manifest), ...ofClones])];
   return {
     id: drTestId(executionUid),

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { type Clock, seconds } from '../../domain/time.ts';
 import type { Cluster, Informer, ResourceType } from '../../kube/cluster.ts';
+import { sharedClient } from '../../kube/confined-cluster.ts';
 import { FINISHED, linkAbort } from '../../kube/deadline.ts';
 import { type Key, keyText } from '../../kube/reconciler.ts';
 import { compareVersions } from '../../kube/resource-version.ts';
@@ -51,7 +52,7 @@ export function createReadinessWatches(clock: Clock, lifetime: AbortSignal): Rea
     watches.set(cluster, kinds.set(id, watch));
     return watch;
   };
-  return { watch: (request) => subscribe(watchOf(request.cluster, request.type), request) };
+  return { watch: (request) => subscribe(watchOf(sharedClient(request.cluster), request.type), request) };
 }
 
 function startWatch(

@@ -10,6 +10,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { type Clock, toRfc3339 } from '../../domain/time.ts';
+import type { Principal } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { done, type Reconcile } from '../../kube/reconciler.ts';
 import { reportKey as keyInStore } from '../../replication/points/layout.ts';
@@ -26,7 +27,7 @@ import { publishEvidence } from './status.ts';
 
 export interface EvidenceDeps extends ReportKeyDeps {
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
-  readonly storeAt: (place: StoreSpec) => Store;
+  readonly storeAt: (place: StoreSpec, principal: Principal) => Store;
   readonly clock: Pick<Clock, 'now'>;
   /** The version of this operator. */
   readonly version: string;
@@ -55,7 +56,14 @@ export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
       return done;
     }
     try {
-      await setEvidence(await write(execution, deps.storeAt(place), deps, signal));
+      await setEvidence(
+        await write(
+          execution,
+          deps.storeAt(place, { namespace, name: execution.spec.scenario }),
+          deps,
+          signal,
+        ),
+      );
     } catch (error) {
       const isKnown =
         error instanceof StoreError || error instanceof ReportKeyError || error instanceof KubeError;

@@ -11,7 +11,7 @@ import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { OPEN_TO_ALL } from '../../domain/access.ts';
+import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { seconds, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';

@@ -4,7 +4,7 @@
  */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../../domain/access.ts';
+import { accessProblem } from '../../domain/access/spec.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';

@@ -2,14 +2,14 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { Clock } from '../../domain/time.ts';
-import type { Cluster, Clusters } from '../../kube/cluster.ts';
+import type { Cluster, Principal, ScenarioClusters } from '../../kube/cluster.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { Outlines } from './capture/hold-deleted-objects.ts';
 
 export interface CaptureDeps {
   readonly objective: Cluster;
-  readonly clusters: Clusters;
-  readonly engine: (spec: DRScenarioSpec) => Engine;
+  readonly clusters: ScenarioClusters;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
   readonly outlines: Outlines;
 }
 

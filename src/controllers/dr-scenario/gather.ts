@@ -11,7 +11,7 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { listPublishedRecords } from '../../dns/external-dns.ts';
-import type { AccessPolicy } from '../../domain/access.ts';
+import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
 import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';

@@ -6,7 +6,8 @@ import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { Parsed } from '../../api/v1alpha1/parse.ts';
 import type { Autoscaling } from '../../api/v1alpha1/region-health.ts';
 import type { PublishedRecord } from '../../dns/external-dns.ts';
-import type { AccessPolicy } from '../../domain/access.ts';
+import { type AccessPolicy, grantIn, isTenant } from '../../domain/access/grant.ts';
+import type { AccessFacts } from '../../domain/access/spec.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
@@ -37,10 +38,17 @@ export const newestPointOf = ({ points, parsed }: ScenarioInputs): PointStatus |
   newestVerified(points.offered) ?? parsed.status.recoveryPoint;
 
 /** The inputs for checking a spec against the regions' access rules. */
-export const accessContextOf = ({ object, accessPolicy }: ScenarioInputs) => ({
-  namespace: object.metadata.namespace ?? '',
-  policy: accessPolicy,
-});
+export function accessContextOf({
+  object,
+  accessPolicy,
+  regions,
+}: ScenarioInputs): Omit<AccessFacts, 'source' | 'recovery'> {
+  const requester = { namespace: object.metadata.namespace ?? '', policy: accessPolicy };
+  const isTenantAnywhere = [...regions].some(([name, { access }]) =>
+    isTenant(grantIn(name, access, requester)),
+  );
+  return { ...requester, isTenantAnywhere };
+}
 
 export function identityOf(inputs: ScenarioInputs): ScenarioIdentity {
   const { namespace, name, uid } = inputs.object.metadata;

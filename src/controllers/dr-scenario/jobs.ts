@@ -4,6 +4,7 @@
  */
 
 import { millis, minutes } from '../../domain/time.ts';
+import type { Principal } from '../../kube/cluster.ts';
 import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
 import type { ReplicatorDeps } from '../../replicators/replicator.ts';
@@ -35,6 +36,9 @@ export interface ScenarioJobsDeps
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;
 }
+
+/** For work that all scenarios share, and that needs no namespace. */
+const NO_SCENARIO: Principal = { namespace: '', name: '' };
 
 /** Copying large volumes takes hours. */
 const VOLUME_COPY_DEADLINE = minutes(6 * 60);
@@ -88,7 +92,12 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     ),
     fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
       const poller = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
-        createReachabilityPoller({ ...deps, queue: regions, callers: queue }),
+        createReachabilityPoller({
+          ...deps,
+          clusters: { region: (name) => deps.clusters.region(name, NO_SCENARIO) },
+          queue: regions,
+          callers: queue,
+        }),
       );
       return createFenceReconciler({ ...withQueue(queue), poller });
     }),

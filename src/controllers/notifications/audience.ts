@@ -1,10 +1,12 @@
 /** Determines the active subscriptions and the current notifications, for both detection and delivery. */
+
+import type { ReceiverEntry } from '../../api/allowlists.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
 import { notificationsOf } from '../../domain/notify/from-status.ts';
 import type { StatusNotification } from '../../domain/notify/notification.ts';
-import { isReceiverUrlAllowed } from '../../domain/notify/receiver-allowlist.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 
@@ -20,7 +22,7 @@ export interface NotifyOptions {
   /** The default receivers, for regions and for scenarios that define none. */
   readonly receivers: readonly Receiver[];
   /** The URL prefixes that scenarios may use for receivers. Undefined allows any URL. */
-  readonly allowed: readonly string[] | undefined;
+  readonly allowed: readonly ReceiverEntry[] | undefined;
 }
 
 export interface Audience {
@@ -34,7 +36,11 @@ export function audienceOf(watched: Watched, { receivers, allowed }: NotifyOptio
   const isAllowed = ({ scenario, receiver }: Subscription): boolean => {
     const url = (receiver.webhook ?? receiver.alertmanager)?.url;
     // A URL in a Secret is checked each time that it is read.
-    return scenario === undefined || url === undefined || isReceiverUrlAllowed(url, allowed);
+    return (
+      scenario === undefined ||
+      url === undefined ||
+      isReceiverUrlAllowed(url, receiversFor(allowed, scenario.metadata.namespace))
+    );
   };
   return {
     subscriptions: all.filter(isAllowed),

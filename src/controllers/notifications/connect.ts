@@ -1,5 +1,6 @@
 /** Gathers a receiver's URL and credentials. Every delivery starts here, so the allowlist also covers URLs in Secrets. */
-import { isReceiverUrlAllowed } from '../../domain/notify/receiver-allowlist.ts';
+
+import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
@@ -39,7 +40,10 @@ export function connector(deps: ConnectDeps): Connect {
     const { receiver, scenario } = subscription;
     const connection = await addressOf(subscription, deps, signal);
     if (connection.kind === 'unusable') return connection;
-    if (scenario !== undefined && !isReceiverUrlAllowed(connection.url, deps.notify.allowed)) {
+    if (
+      scenario !== undefined &&
+      !isReceiverUrlAllowed(connection.url, receiversFor(deps.notify.allowed, scenario.metadata.namespace))
+    ) {
       reportNotAllowed(subscription, deps.events);
       return unusable(NOT_ALLOWED);
     }

@@ -58,7 +58,7 @@ async function scenarioOf(
 
 /** Writes the hold to the store only when `spec.keep` has changed. */
 async function hold(
-  { object, status, scenario }: Point,
+  { object, status, scenario, scenarioKey }: Point,
   reason: string | undefined,
   { engine, objective, log }: RemovalDeps,
   signal: AbortSignal,
@@ -66,7 +66,7 @@ async function hold(
   if (reason === status.kept || scenario?.spec === undefined || status.store === undefined) return done;
   const { name, namespace = '' } = object.metadata;
   try {
-    await engine(inStoreOf(scenario.spec, status.store)).hold(name, reason, signal);
+    await engine(inStoreOf(scenario.spec, status.store), scenarioKey).hold(name, reason, signal);
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     log.warn(

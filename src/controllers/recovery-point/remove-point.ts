@@ -13,7 +13,7 @@ import {
 } from '../../api/v1alpha1/recovery-point.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { seconds } from '../../domain/time.ts';
-import type { Cluster, Clusters, ResourceType } from '../../kube/cluster.ts';
+import type { Cluster, Principal, ResourceType, ScenarioClusters } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
@@ -29,8 +29,11 @@ import { publishPointStatus } from './status.ts';
 
 export interface RemovalDeps {
   readonly objective: Cluster;
-  readonly clusters: Pick<Clusters, 'region'>;
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'hold' | 'remove' | 'collectGarbage' | 'manifest'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
+  readonly engine: (
+    spec: DRScenarioSpec,
+    principal: Principal,
+  ) => Pick<Engine, 'hold' | 'remove' | 'collectGarbage' | 'manifest'>;
   readonly events: EventRecorder;
   readonly log: Log;
   /** Throws when this replica is no longer the leader. */
@@ -142,7 +145,7 @@ async function deleteData(point: Point, deps: RemovalDeps, signal: AbortSignal):
   const { object, scenarioKey, scenario, status } = point;
   const { name } = object.metadata;
   const spec = inStoreOf(scenario?.spec ?? specOf(status), status.store);
-  const engine = deps.engine(spec);
+  const engine = deps.engine(spec, scenarioKey);
   const manifest = scenario === undefined ? await engine.manifest(name, signal) : undefined;
   if (manifest?.archive.objects !== undefined) {
     const message = `the data is kept, because it is a Velero backup and DRScenario ${scenarioKey.name} no longer exists. Remove it with \`velero backup delete ${name}\``;
@@ -183,9 +186,9 @@ async function deleteVolumeData(
   const regions = new Set([spec.source.region, spec.recovery.region]);
   const problems = await Promise.all(
     [...regions].map(async (region) => {
-      const access = clusters.region(region);
+      const access = clusters.region(region, identity);
       if (access.kind === 'available')
-        return engine(spec).collectGarbage(identity, access.cluster, listed, signal);
+        return engine(spec, identity).collectGarbage(identity, access.cluster, listed, signal);
       return access.reason === 'RegionNotFound' ? undefined : `${region}: ${access.message}`;
     }),
   );

@@ -12,7 +12,7 @@ import {
 } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
-import { OPEN_TO_ALL } from '../../domain/access.ts';
+import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { type Millis, millis, seconds } from '../../domain/time.ts';
 import type { ClusterAccess } from '../../kube/cluster.ts';

@@ -5,7 +5,7 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
-import type { AccessPolicy } from '../../domain/access.ts';
+import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { isAnsweredByFenced, tenancyOf } from '../../domain/health/fenced-probes.ts';
 import type { RegionObservation } from '../../domain/health/isolation.ts';
 import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';

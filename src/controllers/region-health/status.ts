@@ -7,7 +7,7 @@ import {
   regionHealthStatus,
   type Verdict,
 } from '../../api/v1alpha1/region-health.ts';
-import type { AccessPolicy } from '../../domain/access.ts';
+import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { regionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';

@@ -3,7 +3,7 @@
  * so the split-brain rules of a failover do not apply. Pure.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../access.ts';
+import { accessProblem } from '../access/spec.ts';
 import { type Admission, type AdmissionFacts, checkAccepted, checkNotBusy, refuse } from './admit.ts';
 import { choosePoint } from './choose-point.ts';
 

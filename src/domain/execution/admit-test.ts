@@ -2,7 +2,8 @@
  * Admission rules for a DR test. It does not affect production, so only the recovery point, the regions' access
  * rules and other running executions are checked. Pure.
  */
-import { accessProblem } from '../access.ts';
+
+import { accessProblem } from '../access/spec.ts';
 import { type Admission, type AdmissionFacts, checkAccepted, checkNotBusy, refuse } from './admit.ts';
 import { choosePoint } from './choose-point.ts';
 

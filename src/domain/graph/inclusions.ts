@@ -14,6 +14,8 @@ import type { Inclusion, ObjectEdge } from './types.ts';
 export interface InclusionOptions {
   readonly infer: boolean;
   readonly lookup?: KindLookup;
+  /** Whether the references of a rule count. Default: all do. */
+  readonly follows?: (rule: string) => boolean;
 }
 
 /**
@@ -31,7 +33,11 @@ export function inclusions(
   for (const key of [...byKey.keys()].toSorted(compareText)) {
     if (chosen.has(key)) reasons.set(key, { kind: 'selected' });
   }
-  const from = groupBy(linksIn(cachedInventory(objects, options.lookup), options.infer), (edge) => edge.from);
+  const links = linksIn(cachedInventory(objects, options.lookup), options.infer);
+  const from = groupBy(
+    links.filter(({ rule }) => options.follows?.(rule) !== false),
+    (edge) => edge.from,
+  );
   const isKnown = (object: KubeObject) => reasons.has(objectKey(object));
   for (let before = -1; before < reasons.size; ) {
     before = reasons.size;

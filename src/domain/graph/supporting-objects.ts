@@ -4,6 +4,7 @@
  * capture fetches them, adds the results and calls again, until no references are left.
  */
 import { type KubeObject, type ObjectRef, refKey } from '../../api/object.ts';
+import type { Denial } from '../access/grant.ts';
 import { isSuppliedByCluster } from './cluster-supplied.ts';
 import { protectedNamespaceRules } from './infer/rules.ts';
 import { cachedInventory } from './inventory.ts';
@@ -20,6 +21,8 @@ export interface SupportOptions {
   readonly excluded: (ref: ObjectRef) => boolean;
   /** The user's rules. Their dependencies are looked up like inferred ones. */
   readonly rules?: UserRules;
+  /** Why the access rules forbid following a reference. Default: none is forbidden. */
+  readonly denial?: (target: Target) => Denial | undefined;
 }
 
 /**
@@ -34,13 +37,13 @@ export function nextReferences(
   options: SupportOptions,
 ): readonly Reference[] {
   const namespaces = namespacesOf(known);
-  return onePerTarget(known, requested, options, (target) => isFollowed(target, namespaces));
+  return onePerTarget(known, requested, options, (target) => isFollowed(target, namespaces, options));
 }
 
 /**
  * Returns the references that are not followed because their target is in an unprotected namespace, and the
  * reference is only likely or may point to another application's objects. There is one per object, sorted. They
- * are reported so that the user can add the namespace.
+ * are reported so that the user can add the namespace. So are those that the access rules deny.
  */
 export function outOfScopeReferences(
   known: readonly KubeObject[],
@@ -49,7 +52,7 @@ export function outOfScopeReferences(
 ): readonly Reference[] {
   const namespaces = namespacesOf(known);
   return onePerTarget(known, requested, options, (target) => {
-    return !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces);
+    return !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces, options);
   });
 }
 
@@ -91,6 +94,7 @@ type Target = Pick<Reference, 'to' | 'rule'>;
  * Skips the objects that every cluster provides. For rules that may point to another application's objects, it
  * also skips unprotected namespaces, which would otherwise be pulled into the recovery point.
  */
-function isFollowed({ to, rule }: Target, namespaces: Namespaces): boolean {
+function isFollowed({ to, rule }: Target, namespaces: Namespaces, { denial }: SupportOptions): boolean {
+  if (denial?.({ to, rule }) !== undefined) return false;
   return !isSuppliedByCluster(to) && (!protectedNamespaceRules.has(rule) || namespaces.has(to.namespace));
 }

@@ -115,6 +115,7 @@ export type LeftOutReason =
   | 'ExcludedByUser'
   | 'NotChosen' // does not match the selected labels or kinds, and no copied object needs it or is served by it
   | 'NotReadable' // a copied object refers to it, but the operator's ServiceAccount cannot read it in the source
+  | 'AccessDenied' // a region's spec.access does not allow the scenario to copy or restore it
   | 'CopiedSeparately' // PersistentVolumes and snapshots: volume data is replicated separately
   | 'Replicated' // a replicator maintains it in both regions
   | 'Bookkeeping'; // Antipode's own objects

@@ -7,7 +7,7 @@
 
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../access.ts';
+import { accessProblem } from '../access/spec.ts';
 import { findCondition } from '../conditions.ts';
 import { admit, type RegionFacts, type ScenarioFacts } from '../execution/admit.ts';
 import type { PointFacts } from '../execution/choose-point.ts';

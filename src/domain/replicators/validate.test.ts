@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { INVOICES, LEDGER, ORDERS, specWith } from '../../../test/support/replicators.ts';
+import { scopedStore } from '../../api/allowlists.ts';
 import { access } from '../../api/v1alpha1/access.ts';
-import { accessProblem, OPEN_TO_ALL } from '../access.ts';
+import { OPEN_TO_ALL } from '../access/grant.ts';
+import { accessProblem } from '../access/spec.ts';
 import { replicatorProblems } from './validate.ts';
 
 test.each([
@@ -25,7 +27,10 @@ test.each([
 });
 
 test('replicators need a rule for their namespace, and buckets must be allowed stores', () => {
-  const problemOf = (replicator: object, replicators: boolean, stores?: string[]) => {
+  const problemOf = (replicator: object, replicators: boolean, buckets = ['s3://west', 's3://north']) => {
+    const stores = buckets.map((location) =>
+      scopedStore.parse({ scenariosIn: ['dr'], location, use: 'Replicator' }),
+    );
     const rules = access.parse([{ scenariosIn: ['dr'], namespaces: ['shop'], into: ['shop'], replicators }]);
     return accessProblem(specWith([replicator]), {
       namespace: 'dr',

@@ -3,6 +3,7 @@
  * needs only the spec, so an invalid transform is rejected before any cluster is contacted.
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import type { TransformLimits } from '../access/transforms.ts';
 import { parseExpression } from '../graph/user-rules/cel.ts';
 import type { Expression } from '../graph/user-rules/expression.ts';
 import { type Pointer, parsePointer } from '../json-pointer.ts';
@@ -33,6 +34,8 @@ export interface NamespaceMapping {
 export interface CompiledTransforms {
   readonly transforms: readonly CompiledTransform[];
   readonly namespaces: NamespaceMapping;
+  /** Default: the transforms may change anything. */
+  readonly limits?: TransformLimits | undefined;
 }
 
 export interface TransformProblem {

@@ -87,16 +87,22 @@ function patternOf(mapping: Mapping): RegExp {
 
 /**
  * Replaces in one pass, so a replacement is never replaced again. The longest `from` at a position wins.
+ * @param mayChange asked for each replacement, which is not made if it returns false
  * @returns undefined if the object would grow by more than {@link MAX_GROWTH}
  */
-export function replaceText(object: KubeObject, mapping: Mapping, report: Report): KubeObject | undefined {
+export function replaceText(
+  object: KubeObject,
+  mapping: Mapping,
+  report: Report,
+  mayChange: (path: Path, from: string, to: string) => boolean = () => true,
+): KubeObject | undefined {
   if (mapping.size === 0) return object;
   let growth = 0;
   const replaced = mapTexts(object, (text, path) => {
     const reported = new Set<string>();
     return text.replace(patternOf(mapping), (from) => {
       const to = mapping.get(from) ?? from;
-      if (to === from || growth > MAX_GROWTH) return from;
+      if (to === from || growth > MAX_GROWTH || !mayChange(path, from, to)) return from;
       growth += to.length - from.length;
       if (!reported.has(from)) report(path, from, to);
       reported.add(from);

@@ -5,6 +5,7 @@
 import { at, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectMeta, objectKey } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
+import { isGuarded, isSetting } from '../access/transforms.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { withoutSecretData } from '../graph/user-rules/visible.ts';
 import { type Pointer, valueAt } from '../json-pointer.ts';
@@ -40,6 +41,8 @@ export type Transformed =
       readonly kind: 'transformed';
       readonly object: KubeObject;
       readonly changes: readonly FieldChange[];
+      /** The changes that the access rules have prevented, if any. */
+      readonly withheld?: readonly FieldChange[];
       readonly mentions: readonly Mention[];
     }
   /** The object is a class that an existing class in the recovery region replaces, so it is not restored. */
@@ -59,29 +62,38 @@ export interface TransformContext {
 
 export function transformObject(
   object: KubeObject,
-  { transforms, namespaces: mapping }: CompiledTransforms,
+  { transforms, namespaces: mapping, limits }: CompiledTransforms,
   { applies, mentions }: TransformContext,
 ): Transformed {
   const changes: FieldChange[] = [];
+  const withheld: FieldChange[] = [];
+  const isFixed = limits !== undefined && isGuarded(object);
   let current = object;
   for (const transform of transforms) {
     const isMatch = applies(transform);
     if (typeof isMatch === 'object')
       return { kind: 'failed', transform: transform.name, reason: isMatch.refused };
     if (!isMatch) continue;
-    const step = transformOnce(current, transform, changes);
+    const step = transformOnce(current, transform, isFixed ? withheld : changes, limits && withheld);
     if (step.kind !== 'changed') return step;
-    current = step.object;
+    if (!isFixed) current = step.object;
   }
   const isSecret = kindOf(object) === 'Secret';
   const renaming: Report = (path, from, to) =>
     changes.push(change(mapping.by.get(oldNamespace(from, mapping.by)) ?? '', path, from, to, isSecret));
+  const names = isFixed ? limits.ownNamespaces : mapping.to;
   const renamed = renamedMetadata(
-    rewrite(mergeStringData(current), mapping.to.size === 0 ? [] : [namespaces(mapping.to)], renaming),
-    mapping.to,
+    rewrite(mergeStringData(current), names.size === 0 ? [] : [namespaces(names)], renaming),
+    names,
     renaming,
   );
-  return { kind: 'transformed', object: renamed, changes, mentions: mentions(renamed) };
+  return {
+    kind: 'transformed',
+    object: renamed,
+    changes,
+    ...(withheld.length > 0 && { withheld }),
+    mentions: mentions(renamed),
+  };
 }
 
 /** Extracts the old namespace from a renamed value: a namespace, a host, a user name or `namespace/name`. */
@@ -92,7 +104,13 @@ function oldNamespace(from: unknown, by: ReadonlyMap<string, string>): string {
 
 type Step = { readonly kind: 'changed'; readonly object: KubeObject } | Replaced | Failed;
 
-function transformOnce(object: KubeObject, transform: CompiledTransform, changes: FieldChange[]): Step {
+/** @param withheld receives the changes that need `patches`; undefined if the scenario has that permission */
+function transformOnce(
+  object: KubeObject,
+  transform: CompiledTransform,
+  changes: FieldChange[],
+  withheld: FieldChange[] | undefined,
+): Step {
   const { name, storageClasses: storage, ingressClasses: ingress, nodeLabels: labels } = transform;
   const by = replacementOf(object, 'storage', storage) ?? replacementOf(object, 'ingress', ingress);
   if (by !== undefined) return { kind: 'replaced', transform: name, by };
@@ -102,7 +120,11 @@ function transformOnce(object: KubeObject, transform: CompiledTransform, changes
   current = classAnnotation(current, 'storage', storage, report);
   current = classAnnotation(current, 'ingress', ingress, report);
   current = volumeLabels(current, labels, report);
-  const replaced = replaceText(current, transform.text, report);
+  const replaced = replaceText(current, transform.text, report, (path, from, to) => {
+    if (withheld === undefined || isSetting(object, path)) return true;
+    if (withheld.at(-1)?.field !== pathText(path)) withheld.push(change(name, path, from, to, isSecret));
+    return false;
+  });
   if (replaced === undefined) {
     const reason = `text would add more than ${MAX_GROWTH} characters: use a more specific from, or add a match`;
     return { kind: 'failed', transform: name, reason };
@@ -111,8 +133,8 @@ function transformOnce(object: KubeObject, transform: CompiledTransform, changes
   for (const { operation, text } of transform.patch) {
     const patched = patchOnce(current, operation);
     if ('reason' in patched) return { kind: 'failed', transform: name, reason: `${text} ${patched.reason}` };
-    changes.push(...patchChanges(name, current, patched.object, operation));
-    current = patched.object;
+    (withheld ?? changes).push(...patchChanges(name, current, patched.object, operation));
+    if (withheld === undefined) current = patched.object;
   }
   return { kind: 'changed', object: current };
 }

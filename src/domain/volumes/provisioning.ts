@@ -23,3 +23,6 @@ export function provisioningFailure(warnings: readonly KubeObject[]): string | u
   const message = textAt(last, 'message');
   return message === undefined || RETRYABLE_ERROR.test(message) ? undefined : message;
 }
+
+/** The namespace of the chart's ServiceAccount in the recovery region. It may delete PVCs only there. */
+export const CHECK_NAMESPACE = 'antipode-system';

@@ -12,6 +12,8 @@ import { sharedReason } from './shared-storage.ts';
 export type PvcVolume =
   /** There is no volume yet, and so no data. */
   | { readonly kind: 'none' }
+  /** The PVC names a volume that is not, or no longer, its own. No method may read it. */
+  | { readonly kind: 'lost'; readonly why: string }
   | { readonly kind: 'csi'; readonly driver: string }
   /** `what` completes "its volume is …", e.g. `a hostPath volume`. */
   | { readonly kind: 'other'; readonly what: string };
@@ -115,6 +117,15 @@ export function chooseStrategy(
     };
   if (facts.volume.kind === 'none')
     return { kind: 'exclude', reason: 'the PVC has no volume yet, so it has no data', hasData: false };
+  if (facts.volume.kind === 'lost') {
+    const reason = `the PVC is lost: ${facts.volume.why}. Delete the PVC, or exclude it in spec.replication.volumes.claims`;
+    return facts.wasCopied || request !== 'Auto'
+      ? {
+          kind: 'impossible',
+          message: `${facts.claim}: ${facts.wasCopied ? 'the newest recovery point has its data, but ' : ''}${reason}`,
+        }
+      : { kind: 'exclude', reason, hasData: true };
+  }
   if (request !== 'Auto') return orImpossible(METHOD_CHECKS[request](facts, abilities, ''), facts, request);
   if (facts.shared !== undefined)
     return {

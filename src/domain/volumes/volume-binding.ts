@@ -132,3 +132,7 @@ function wouldBind(volume: KubeObject, { claim: pvc, classes }: VolumeBindingFac
     (selector === undefined || matches(selector, volume.metadata.labels ?? {}))
   );
 }
+
+/** Whether a volume is this PVC's. Anyone who can create a PVC can name any volume in it, so the volume must agree. */
+export const isBoundTo = (volume: KubeObject, { metadata }: KubeObject): boolean =>
+  metadata.uid !== undefined && textAt(volume, 'spec', 'claimRef', 'uid') === metadata.uid;

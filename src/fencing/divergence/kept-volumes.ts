@@ -33,7 +33,8 @@ export async function retirePvc(
     volumeName === undefined
       ? undefined
       : await cluster.get(PERSISTENT_VOLUMES, { name: volumeName }, signal);
-  if (volume !== undefined) {
+  // A Lost PVC can name the volume of another.
+  if (volume !== undefined && textAt(pvc, 'status', 'phase') !== 'Lost') {
     const before = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? policyOf(volume);
     const metadata = {
       labels: { [KEPT_LABEL]: scenarioLabel(scenario) },

@@ -27,6 +27,8 @@ test('a point records readiness signals for custom resources only', () => {
     listed: new Map(),
     leftOut: [],
     forbidden: [],
+    denied: [],
+    grant: undefined,
     unknownNameWarnings: [],
     injectors: [],
     notChosen: [],

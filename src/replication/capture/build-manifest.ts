@@ -97,7 +97,7 @@ export function draftOf({
 }
 
 function missingDependenciesOf(
-  { included, injectors, listed }: Collection,
+  { included, injectors, listed, denied, support }: Collection,
   { unprotected }: DependencyDetails,
   { source, recovery }: DRScenarioSpec,
 ): Pick<Draft, 'lacks'> {
@@ -105,7 +105,8 @@ function missingDependenciesOf(
   const regions = { source: source.region, recovery: recovery.region };
   const lacks = [
     ...missingInjectors(objects, injectors, recovery.region),
-    ...missingUnprotectedReferences(unprotected, recovery.region),
+    ...missingUnprotectedReferences(unprotected, recovery.region, support.denial),
+    ...denied,
     ...missingBalancers(objects, regions),
     ...missingPodIdentities(
       objects,

@@ -5,6 +5,9 @@
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { Grant } from '../../domain/access/grant.ts';
+import { homeOf, referenceDenial } from '../../domain/access/objects.ts';
+import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
 import { inclusions } from '../../domain/graph/inclusions.ts';
 import type { Kind } from '../../domain/graph/kind-names.ts';
@@ -38,6 +41,8 @@ export interface Collection {
   readonly leftOut: readonly LeftOut[];
   /** Dependencies that Antipode is not permitted to read. */
   readonly forbidden: readonly ForbiddenRead[];
+  /** Cluster-scoped dependencies that the access rules deny because they serve other teams. */
+  readonly denied: readonly MissingDependency[];
   /** The source's MutatingWebhookConfigurations that are neither replicated nor excluded by the user. */
   readonly injectors: readonly KubeObject[];
   /** Sorted refKeys of objects in the namespaces that are not selected, not excluded and not a dependency. */
@@ -47,6 +52,7 @@ export interface Collection {
   /** One warning for each name in the selection that the source lacks. Empty while API discovery is failing. */
   readonly unknownNameWarnings: readonly string[];
   readonly kinds: Kinds;
+  readonly grant: Grant | undefined;
   /** The options used to find dependencies. They include the user's rules, which the graph also needs. */
   readonly support: SupportOptions;
 }
@@ -100,7 +106,11 @@ export async function collectFrom(
     isChosen(type) || (dependencies.infer && NAMESPACED_SERVING_KINDS.has(kindName(type.group, type.kind)));
   const wanted = (type: Kind): boolean => !isExcluded(type) && isWanted(type);
   const listed = await listNamespaces(source, resources.namespaces, wanted, signal);
-  const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules };
+  const denial: SupportOptions['denial'] = (target) =>
+    resources.namespaces.includes(homeOf(target.to) ?? '')
+      ? undefined
+      : referenceDenial(target, source.grant);
+  const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules, denial };
   const selection = select(
     [...listed.objects.values()].map(({ object }) => object),
     resources,
@@ -112,6 +122,7 @@ export async function collectFrom(
     supported,
     leftOut,
     withheld: forbidden,
+    denied,
     injectors,
   } = await addDependencies({ chosen, listed, leftOut: selection.leftOut }, source, options, signal);
   const inventory = { kinds: kinds.all, lookup: kinds.lookup, keys: listed.objects.keys(), isListed: wanted };
@@ -121,12 +132,14 @@ export async function collectFrom(
     listed: listed.objects,
     leftOut,
     forbidden,
+    denied,
     injectors,
     notChosen: selection.notChosen.map((object) => objectKey(object)).filter((key) => !supported.has(key)),
     resourceVersions: listed.resourceVersions,
     missingNamespaces: listed.missingNamespaces,
     unknownNameWarnings: kinds.failed.length > 0 ? [] : unknownNameWarnings(resources, inventory),
     kinds,
+    grant: source.grant,
     support: options,
   };
 }

@@ -3,6 +3,9 @@
  * them. Dependencies that the operator is not permitted to read are reported, and the capture continues without them.
  */
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
+import type { Grant } from '../../domain/access/grant.ts';
+import { captureDenial } from '../../domain/access/objects.ts';
+import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
 import { findServingObjects } from '../../domain/graph/serving-objects.ts';
@@ -46,6 +49,7 @@ interface Supported {
   readonly supported: ReadonlyMap<string, SourceObject>;
   readonly leftOut: readonly LeftOut[];
   readonly withheld: readonly ForbiddenRead[];
+  readonly denied: readonly MissingDependency[];
   /** The source's MutatingWebhookConfigurations that serve none of the included objects. */
   readonly injectors: readonly KubeObject[];
 }
@@ -55,6 +59,7 @@ interface SearchState {
   readonly supported: Map<string, SourceObject>;
   readonly left: LeftOut[];
   readonly withheld: ForbiddenRead[];
+  readonly denied: MissingDependency[];
   /** Every object read so far, included or not. Used to look up owners. */
   readonly seen: Map<string, SourceObject>;
   /** Keys that need not be looked up again. */
@@ -77,6 +82,7 @@ export async function addDependencies(
     supported: new Map(chosen),
     left: [...leftOut],
     withheld: forbidden,
+    denied: [],
     seen: new Map(listed.objects),
     visited: new Set(leftOut.map(({ key }) => key)),
     candidates: options.infer ? await candidatesOf(source, listed, forbidden, signal) : new Map(),
@@ -93,14 +99,20 @@ export async function addDependencies(
       ...serving.flatMap(({ object }) => candidates.get(keyOf({ object })) ?? []),
     ].filter((candidate) => !supported.has(keyOf(candidate)) && !visited.has(keyOf(candidate)));
     if (found.length === 0 && wanted.length === 0) break;
-    includeOrExclude(state, found);
+    includeOrExclude(state, found, source.grant);
     for (const { to } of wanted) visited.add(refKey(to));
   }
   const unserved = [...candidates].filter(([key]) => !supported.has(key)).map(([, { object }]) => object);
   const injectors = unserved.filter(
     (object) => object.kind === 'MutatingWebhookConfiguration' && !options.excluded(refOf(object)),
   );
-  return { supported: sortedByKey(supported), leftOut: left, withheld: forbidden, injectors };
+  return {
+    supported: sortedByKey(supported),
+    leftOut: left,
+    withheld: forbidden,
+    denied: state.denied,
+    injectors,
+  };
 }
 
 async function readWanted(
@@ -142,15 +154,24 @@ async function listNewNamespaces(
 
 /** Includes each object, or records why it is excluded. */
 function includeOrExclude(
-  { supported, left, seen, visited }: SearchState,
+  { supported, left, seen, visited, denied }: SearchState,
   found: readonly SourceObject[],
+  grant: Grant | undefined,
 ): void {
   for (const candidate of found) seen.set(keyOf(candidate), candidate);
   const reasonOf = omissionChecker({ get: (neighbour) => seen.get(neighbour)?.object });
   for (const candidate of found) {
     const key = keyOf(candidate);
     visited.add(key);
-    const reason = reasonOf(candidate.object);
+    const omission = reasonOf(candidate.object);
+    const denial = omission === undefined ? captureDenial(candidate.object, grant) : undefined;
+    if (denial !== undefined)
+      denied.push({
+        object: key,
+        message: `it is not replicated, because ${denial.cause}`,
+        remedy: denial.remedy,
+      });
+    const reason = denial === undefined ? omission : 'AccessDenied';
     if (reason === undefined) supported.set(key, candidate);
     else left.push({ key, reason });
   }

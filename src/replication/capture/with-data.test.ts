@@ -25,6 +25,7 @@ const signal = new AbortController().signal;
 const shop = { namespace: 'dr', name: 'shop', uid: 'u1' };
 const CLAIM = 'PersistentVolumeClaim/shop/db';
 const claim = anObject('PersistentVolumeClaim', 'shop/db', {
+  metadata: { uid: 'db' },
   spec: { volumeName: 'pv-1' },
   status: { phase: 'Bound' },
 });
@@ -73,7 +74,7 @@ test('data replicated by VolSync is not dropped because the recovery region is u
   const region = memoryCluster('eu-west', served);
   region.put(
     anObject('PersistentVolume', 'pv-1', {
-      spec: { csi: { driver: 'csi.example.com', volumeHandle: 'v1' } },
+      spec: { claimRef: { uid: claim.metadata.uid }, csi: { driver: 'csi.example.com', volumeHandle: 'v1' } },
     }),
     anObject('VolumeSnapshotClass', 'snapshots', { apiVersion: SNAPSHOT_API, driver: 'csi.example.com' }),
   );
@@ -90,7 +91,10 @@ test('data replicated by VolSync is not dropped because the recovery region is u
 
 const LOG = 'PersistentVolumeClaim/shop/log';
 const DRIVER = 'csi.example.com';
-const pending = anObject('PersistentVolumeClaim', 'shop/log', { status: { phase: 'Pending' } });
+const pending = anObject('PersistentVolumeClaim', 'shop/log', {
+  metadata: { uid: 'log' },
+  status: { phase: 'Pending' },
+});
 
 test('a PVC that is bound while snapshots are being taken is included by a second attempt', async () => {
   const bound = { ...pending, spec: { volumeName: 'pv-2' }, status: { phase: 'Bound' } };
@@ -125,11 +129,13 @@ test('a PVC that names its volume but is not bound yet has no data and is not wa
 /** Regions that support snapshots, with the PVC `log` in its later state. */
 function cutting(log: KubeObject): Regions {
   const source = memoryCluster('eu-west', SERVED, cutSnapshot);
-  const csi = { spec: { csi: { driver: DRIVER } } };
+  const csi = ({ metadata: { uid } }: KubeObject) => ({
+    spec: { claimRef: { uid }, csi: { driver: DRIVER } },
+  });
   source.put(
     anObject('Namespace', 'shop'),
-    anObject('PersistentVolume', 'pv-1', csi),
-    anObject('PersistentVolume', 'pv-2', csi),
+    anObject('PersistentVolume', 'pv-1', csi(claim)),
+    anObject('PersistentVolume', 'pv-2', csi(log)),
     anObject('VolumeSnapshotClass', 'snapshots', { apiVersion: SNAPSHOT_API, driver: DRIVER }),
     claim,
     log,

@@ -1,11 +1,15 @@
 /** The rules that let a restore use a namespaced object that would otherwise be a conflict. Pure. */
 
 import type { KubeObject } from '../../api/object.ts';
-import { SCENARIO_LABEL, SOURCE_UID_ANNOTATION } from '../../api/ownership.ts';
+import { isOurs, SCENARIO_LABEL, SOURCE_UID_ANNOTATION } from '../../api/ownership.ts';
+import { allows, type Grant, isTenant, TO_PATCH } from '../../domain/access/grant.ts';
+import { isRbac } from '../../domain/access/transforms.ts';
 import { isInert } from '../../domain/execution/conflicts.ts';
 import { type Adoption, isInFence, mayAdopt } from '../../domain/gitops/adoption.ts';
+import { hasSameTracker } from '../../domain/gitops/tracking.ts';
 import { isStandby } from '../../domain/standby/annotation.ts';
-import { contentDifferences } from './shared-objects.ts';
+import type { ScenarioName } from '../scenario.ts';
+import { contentDifferences, isNamespacePolicy } from './shared-objects.ts';
 
 export interface AdoptionContext {
   /** Whether no other application runs in the namespace. */
@@ -66,3 +70,17 @@ function reuseOfShared(
   // The other scenario's standby is inactive, and that scenario may remove it.
   return adoption !== undefined && isStandby(existing) ? 'adopt' : 'accept';
 }
+
+/** Whether a policy or RBAC object in a tenant's namespace may be the administrator's, and so must not be replaced. */
+export const isImposed = (
+  captured: KubeObject,
+  existing: KubeObject,
+  scenario: ScenarioName,
+  grant: Grant | undefined,
+): boolean =>
+  isTenant(grant) &&
+  !allows(grant, TO_PATCH) &&
+  (isNamespacePolicy(existing) || isRbac(existing) || existing.kind.endsWith('Policy')) &&
+  !isOurs(existing, scenario) &&
+  !hasSameTracker(captured, existing) &&
+  contentDifferences(captured, existing).length > 0;

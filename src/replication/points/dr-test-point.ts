@@ -55,7 +55,7 @@ export function drTestPoint(
   const omitted = leftOutOf(point, allowed);
   const removed = new Set(omitted.keys());
   const reduced: OpenPoint = {
-    digest: point.digest,
+    ...point,
     manifest: withoutShared(reduceManifest(point.manifest, removed, 'NotInDrill')),
     object: (key) => (removed.has(key) ? undefined : point.object(key)),
   };

@@ -24,7 +24,15 @@ export function failbackPoint(
   departed: OpenPoint,
   { there, back }: { readonly there: readonly TransformSpec[]; readonly back: readonly TransformSpec[] },
 ): FailbackPoint {
-  const restored = transformedPoint(withoutFailures(transformedPoint(departed, there)), back);
+  const left = withoutFailures(transformedPoint(departed, there));
+  const { access, manifest } = departed;
+  // The way back is limited by the access rules in the same way as it was for `away`.
+  const returning = {
+    ...left,
+    manifest: { ...left.manifest, sourceRegion: away.manifest.sourceRegion },
+    access: access && { ...access, target: manifest.sourceRegion },
+  };
+  const restored = transformedPoint(returning, back);
   const merged = new Map<string, KubeObject>();
   const conflicts: string[] = [];
   for (const { key } of away.manifest.objects) {

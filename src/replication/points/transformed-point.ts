@@ -5,6 +5,11 @@
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import type { Passage } from '../../domain/access/grant.ts';
+import { transformLimits } from '../../domain/access/transforms.ts';
+import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import { isPassive } from '../../domain/graph/standalone-objects.ts';
 import { valueAt } from '../../domain/json-pointer.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
@@ -22,6 +27,7 @@ import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
 import { withChosenHost } from '../objects/normalize-platforms.ts';
+import { passageOf } from './permitted-point.ts';
 
 /** An accepted spec contains an invalid transform, for example because an earlier version accepted it. */
 export class InvalidTransformsError extends Error {
@@ -35,6 +41,15 @@ export function compiledTransforms(transforms: readonly TransformSpec[]): Compil
   const compiled = compileTransforms(transforms, []);
   if (compiled.kind === 'compiled') return compiled.transforms;
   throw new InvalidTransformsError(compiled.problems.map(describeTransformProblem).join('; '));
+}
+
+/** Compiles transforms with the limits of the access rules. @throws InvalidTransformsError */
+export function limitedTransforms(
+  transforms: readonly TransformSpec[],
+  passage: Passage,
+): CompiledTransforms {
+  const compiled = compiledTransforms(transforms);
+  return { ...compiled, limits: transformLimits(passage, compiled.namespaces.to) };
 }
 
 export interface TransformedPoint extends OpenPoint {
@@ -52,7 +67,7 @@ export interface TransformedPoint extends OpenPoint {
 
 /** @throws InvalidTransformsError */
 export function transformedPoint(point: OpenPoint, transforms: readonly TransformSpec[]): TransformedPoint {
-  const compiled = compiledTransforms(transforms);
+  const compiled = limitedTransforms(transforms, passageOf(point));
   if (compiled.transforms.length === 0) return untransformed(point);
   const { to } = compiled.namespaces;
   const captured = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
@@ -67,11 +82,10 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
     else replaced.add(key);
   }
   const object = (key: string): KubeObject | undefined => (failures.has(key) ? undefined : objects.get(key));
+  const manifest = transformManifest(point.manifest, (key) => renamedKey(key, to), replaced);
+  const lacks = [...withheldChanges(outcomes, compiled), ...(manifest.lacks ?? [])];
   return {
-    manifest: withTransformedJobs(
-      transformManifest(point.manifest, (key) => renamedKey(key, to), replaced),
-      compiled,
-    ),
+    manifest: withTransformedJobs({ ...manifest, ...(lacks.length > 0 && { lacks }) }, compiled),
     captured: point.manifest,
     digest: point.digest,
     object,
@@ -79,6 +93,25 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
     warnings,
     objectDigest: (key) => digestOf(object(key)),
   };
+}
+
+/** Reports, for each transform, the changes that the access rules have prevented. */
+function withheldChanges(
+  outcomes: ReadonlyMap<string, Transformed>,
+  { limits }: CompiledTransforms,
+): readonly MissingDependency[] {
+  if (limits === undefined) return [];
+  const withheld = [...outcomes].flatMap(([key, outcome]) =>
+    (outcome.kind === 'transformed' ? (outcome.withheld ?? []) : []).map((change) => ({ ...change, key })),
+  );
+  return [...groupBy(withheld, ({ transform }) => transform)].map(([transform, changes]) => ({
+    object: `transform ${transform}`,
+    message: `it does not change ${firstFew(
+      changes.map(({ key, field }) => `${field} of ${key}`),
+      3,
+    )}, because ${limits.denial.cause}`,
+    remedy: limits.denial.remedy,
+  }));
 }
 
 /** A Job on which a transform fails stays in `leftOut` only, so the report lists it as not restored. */

@@ -7,6 +7,7 @@ import { excludedKeys, namedIn, type RestoreExclusions } from '../../domain/exec
 import { renamedKey } from '../../domain/transforms/namespaces.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import type { OpenPoint } from '../engine.ts';
+import { permittedPoint } from './permitted-point.ts';
 import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
 
 /** @throws InvalidTransformsError */
@@ -19,17 +20,18 @@ export function wantedPoint(
   return { ...transformedPoint(chosen, transforms), captured: point.manifest };
 }
 
-/** Applies the exclusions but not the transforms. @throws InvalidTransformsError */
+/** Applies the access rules and the exclusions, but not the transforms. @throws InvalidTransformsError */
 export function chosenPoint(
-  point: OpenPoint,
+  stored: OpenPoint,
   leavingOut: RestoreExclusions,
   transforms: readonly TransformSpec[],
 ): OpenPoint {
+  const point = permittedPoint(stored, compiledTransforms(transforms).namespaces.to);
   const removed = excludedKeys(point, leavingOut, renamedBy(transforms));
   if (removed.size === 0) return point;
   const reason = leavingOut.objects === undefined ? 'ExcludedByUser' : 'NotChosen';
   return {
-    digest: point.digest,
+    ...point,
     manifest: reduceManifest(point.manifest, removed, reason),
     object: (key) => (removed.has(key) ? undefined : point.object(key)),
   };

@@ -17,7 +17,8 @@ interface Classification {
   readonly remedy: string;
 }
 
-const DENIALS: Readonly<Record<'rbac' | 'quota' | 'admission', Classification>> = {
+const DENIALS: Readonly<Record<NonNullable<KubeError['denial']>, Classification>> = {
+  access: { kind: 'refused', remedy: 'have that rule added, or exclude the object with resources.exclude' },
   rbac: {
     kind: 'refused',
     remedy: "grant the operator's user the required RBAC permissions in that cluster",

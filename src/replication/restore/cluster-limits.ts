@@ -4,6 +4,7 @@
  */
 import { between, type Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { sharedClient } from '../../kube/confined-cluster.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { type Concurrency, INITIAL_CONCURRENCY, nextConcurrency, roundSize, slots } from './concurrency.ts';
 
@@ -14,9 +15,15 @@ export interface ClusterLimits {
 
 export function clusterLimits(clock: Pick<Clock, 'tick'>): ClusterLimits {
   const wrappers = new WeakMap<Cluster, Cluster>();
+  const limits = new WeakMap<Cluster, Limit>();
+  const limitOf = (shared: Cluster): Limit => {
+    const limit = limits.get(shared) ?? new Limit(shared, clock);
+    limits.set(shared, limit);
+    return limit;
+  };
   return {
     limited: (cluster) => {
-      const limited = wrappers.get(cluster) ?? limitedCluster(cluster, new Limit(cluster, clock));
+      const limited = wrappers.get(cluster) ?? limitedCluster(cluster, limitOf(sharedClient(cluster)));
       wrappers.set(cluster, limited);
       // Never wrap a wrapper, or each request would wait for two slots.
       wrappers.set(limited, limited);

@@ -12,10 +12,11 @@ import { parsePvcName, pvcPrefixes } from '../../domain/graph/infer/storage.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import { storageClassOf } from '../../domain/graph/storage-class.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import { grantOf, sharedClient } from '../../kube/confined-cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { STATEFUL_SETS } from '../../kube/resource-types.ts';
 import type { OpenPoint } from '../engine.ts';
-import { reuseOf } from '../objects/adoption-rules.ts';
+import { isImposed, reuseOf } from '../objects/adoption-rules.ts';
 import { controllersOf } from '../objects/field-managers.ts';
 import { type Decision, decide, type OwnershipContext } from '../objects/overwrite-rules.ts';
 import type { SharedRequirements } from '../objects/shared-objects.ts';
@@ -30,6 +31,30 @@ export interface DecisionContext {
 
 /** `type` is the resource type of `captured` in the target. @throws KubeError */
 export async function decideInTarget(
+  context: DecisionContext,
+  key: string,
+  candidate: RestoreCandidate,
+  signal: AbortSignal,
+): Promise<Decision> {
+  const { cluster, scenario } = context;
+  const { captured, existing } = candidate;
+  const decision = await decideOwnership(context, key, candidate, signal);
+  const wouldOffer =
+    decision.kind === 'foreign' && decision.why === undefined && decision.owner.kind === 'deployer';
+  return (decision.kind === 'adopt' || wouldOffer) &&
+    existing !== undefined &&
+    isImposed(captured, existing, scenario, grantOf(cluster))
+    ? { kind: 'foreign', owner: { kind: 'user' }, why: IMPOSED }
+    : decision;
+}
+
+const IMPOSED = {
+  cause:
+    "differs; the region's access rules let a scenario replace policies and RBAC objects only if the same deployer manages both copies",
+  remedy: 'make them equal, or exclude it with resources.exclude',
+};
+
+async function decideOwnership(
   context: DecisionContext,
   key: string,
   { captured, existing, type }: RestoreCandidate,
@@ -104,7 +129,8 @@ async function ownershipContext(
   if (hasNamespacedOwner || controllersOf(existing).length === 0) return { owners };
   const named = await namedBy(context, captured, existing, signal);
   if (named.length > 0) return { owners, named };
-  const sameNameObjects = await sameNameObjectsOf(context.cluster, existing, type, signal);
+  // Only their field managers are compared.
+  const sameNameObjects = await sameNameObjectsOf(sharedClient(context.cluster), existing, type, signal);
   if (sameNameObjects.length > 0) return { owners, sameNameObjects };
   const { namespace = '' } = existing.metadata;
   const isPrepared = !(await isUsedByOthers(context.cluster, namespace, context.scenario, signal));

@@ -6,8 +6,10 @@
 import type { KubeObject } from '../../api/object.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/account-token.ts';
 import { owningCustomResource } from '../../domain/operator-managed.ts';
+import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
+import { isImposed } from '../objects/adoption-rules.ts';
 import { beingDeleted, foreign, type RestoreBlocker, serviceAccountMissing } from './blockers.ts';
 import type { DesiredObject, RestoreContext } from './context.ts';
 import { decideInTarget } from './decide-in-target.ts';
@@ -89,13 +91,15 @@ async function reconcileObject(
   const existing =
     target.presence.takeStandby(key) ?? (await target.cluster.get(type, captured.metadata, signal));
   const { cluster } = target;
-  if (overwrites !== undefined) {
+  // An imposed object goes on to the ownership decision, which reports it.
+  const mayReplace = existing === undefined || !isImposed(captured, existing, scenario, grantOf(cluster));
+  if (overwrites !== undefined && (mayReplace || !overwrites.has(key))) {
     if (existing !== undefined && existing.metadata.deletionTimestamp === undefined)
       return restoreExisting(replay, desired, existing, overwrites.has(key), signal);
     const unreadable = unreadableData(key, point.manifest, cluster.name);
     if (unreadable !== undefined) return unreadable;
   }
-  if (existing !== undefined && isLeftover(replay, captured, existing))
+  if (existing !== undefined && mayReplace && isLeftover(replay, captured, existing))
     return takeOver(replay, desired, existing, signal);
   const imported = await awaitImporter(replay, desired, existing, signal);
   if (imported !== undefined) return imported;

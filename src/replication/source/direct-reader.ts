@@ -5,6 +5,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
 import type { Cluster, ObjectList, ResourceType } from '../../kube/cluster.ts';
+import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import type { SizeBudget } from '../../memory/size-limits.ts';
@@ -19,6 +20,7 @@ export async function directReader(
 ): Promise<SourceReader> {
   return {
     kinds: await kindsOf(source, signal),
+    grant: grantOf(source),
     list: (type, namespace, listSignal) => listFrom(source, type, namespace, listSignal, budget),
     get: async (type, key, getSignal) => {
       const object = await getFrom(source, type, key, getSignal);

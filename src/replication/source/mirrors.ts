@@ -1,6 +1,7 @@
 /** Manages the mirrors of all source clusters. Each runs for as long as a scenario reads from it. */
 import { type Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { sharedClient } from '../../kube/confined-cluster.ts';
 import { linkAbort } from '../../kube/deadline.ts';
 import { describeError } from '../../kube/log.ts';
 import { createMirror, MARK_INTERVAL, type Mirror, type MirrorDeps } from './mirror.ts';
@@ -28,7 +29,8 @@ export function createMirrors(
   interval: Millis = MARK_INTERVAL,
 ): Mirrors {
   const entries = new Map<string, MirrorEntry>();
-  const of = (cluster: Cluster): MirrorEntry => {
+  const of = (client: Cluster): MirrorEntry => {
+    const cluster = sharedClient(client);
     const found = entries.get(cluster.name);
     if (found?.mirror.cluster === cluster) return found;
     found?.stop.abort(new Error('the client was replaced'));

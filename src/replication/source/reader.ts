@@ -3,6 +3,7 @@
  * directly on the API (direct-reader.ts) and on a mirror (mirror-reader.ts).
  */
 import type { KubeObject } from '../../api/object.ts';
+import type { Grant } from '../../domain/access/grant.ts';
 import { type KindLookup, kindName } from '../../domain/graph/kinds.ts';
 import { withoutElection } from '../../domain/graph/leader-election.ts';
 import type { Cluster, FailedApi, ResourceType } from '../../kube/cluster.ts';
@@ -26,6 +27,8 @@ export interface SourceList {
 
 export interface SourceReader {
   readonly kinds: Kinds;
+  /** The scenario's access to the source, which limits the references that are followed. Default: no limit. */
+  readonly grant?: Grant | undefined;
   /** Lists a kind in one namespace, or cluster-wide if `namespace` is undefined. @throws KubeError */
   list(type: ResourceType, namespace: string | undefined, signal: AbortSignal): Promise<SourceList>;
   /** @returns undefined when there is none. @throws KubeError */

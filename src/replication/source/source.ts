@@ -156,6 +156,7 @@ async function readOne(
 
 /** Adds the consequence and the remedy to an error's message. */
 function withRemedy(error: KubeError, type: ResourceType, verb: 'get' | 'list'): KubeError {
+  if (error.denial === 'access') return error;
   const kind = kindName(type.group, type.kind);
   const excludeRemedy = `exclude it with resources.excludeKinds: [${kind}]`;
   const remedy =

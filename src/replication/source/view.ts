@@ -3,6 +3,7 @@
  * It reports the age of the data, and registers the reads with the mirror so that they are cached next time.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { denialOf, toUse } from '../../domain/access/grant.ts';
 import {
   between,
   type Clock,
@@ -13,7 +14,8 @@ import {
   minutes,
   parseDuration,
 } from '../../domain/time.ts';
-import type { Cluster } from '../../kube/cluster.ts';
+import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import { enforce, grantOf } from '../../kube/confined-cluster.ts';
 import type { Memory } from '../../memory/size-limits.ts';
 import { directReader } from './direct-reader.ts';
 import { kindsFingerprint, mirrorReader, partKey, type Read } from './mirror-reader.ts';
@@ -53,8 +55,8 @@ export interface View {
 }
 
 /** Returns a fingerprint of the view. If it changes, different kinds must be read or different warnings reported. */
-export const viewFingerprint = ({ reader: { kinds }, unwatched }: View): string =>
-  JSON.stringify([kindsFingerprint(kinds), unwatched]);
+export const viewFingerprint = ({ reader: { kinds, grant }, unwatched }: View): string =>
+  JSON.stringify([kindsFingerprint(kinds), unwatched, grant?.rules]);
 
 /** @throws KubeError */
 export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: AbortSignal): Promise<View> {
@@ -78,7 +80,7 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
   const startTick = clock.tick();
   const reader = await mirrorReader(mirror, { freshness, clock, budget }, signal);
   return {
-    reader,
+    reader: confinedReader(reader, source),
     asOf: () => instant(Math.floor(startedAt - between(reader.asOf(), startTick))),
     reads: () => reader.reads(),
     unwatched: mirror.unwatched(),
@@ -86,6 +88,26 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
       const parts = reader.reads().map(({ type, namespace, name }) => ({ type, namespace, name }));
       mirror.lease(scenario, new Map(parts.map((part) => [partKey(part), part])), leaseDuration(rpo));
       mirrors.keep(source);
+    },
+  };
+}
+
+/** A mirror holds the objects of all scenarios, so the check of the scenario's client is repeated here. */
+function confinedReader(reader: SourceReader, source: Cluster): SourceReader {
+  const grant = grantOf(source);
+  if (grant === undefined) return reader;
+  const check = ({ namespaced }: ResourceType, namespace = '*'): void =>
+    enforce(namespaced ? denialOf(grant, toUse(namespace, 'namespaces')) : undefined, source);
+  return {
+    kinds: reader.kinds,
+    grant,
+    list: async (type, namespace, signal) => {
+      check(type, namespace);
+      return reader.list(type, namespace, signal);
+    },
+    get: async (type, key, signal) => {
+      check(type, key.namespace);
+      return reader.get(type, key, signal);
     },
   };
 }

@@ -4,7 +4,7 @@
  * checking a point is delegated to the native engine.
  */
 import type { Clock } from '../../domain/time.ts';
-import type { Clusters } from '../../kube/cluster.ts';
+import type { ScenarioClusters } from '../../kube/cluster.ts';
 import type { Log } from '../../kube/log.ts';
 import { type Memory, ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import type { Store } from '../../store/store.ts';
@@ -24,7 +24,7 @@ export interface VeleroEngineDeps {
   /** The native engine for the same store. */
   readonly native: Engine;
   readonly store: Store;
-  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly clock: Clock;
   readonly log: Log;
   /** Without it, no size limit applies. */

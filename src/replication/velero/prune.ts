@@ -1,7 +1,7 @@
 /** Removes expired recovery points and leftovers. Backups that Velero knows are deleted through Velero. */
 
 import type { Clock } from '../../domain/time.ts';
-import type { Cluster, Clusters } from '../../kube/cluster.ts';
+import type { Cluster, ScenarioClusters } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { StoreError } from '../../store/store.ts';
 import type { Pruned, PruneRequest } from '../kept-points.ts';
@@ -22,7 +22,7 @@ import {
 import { VeleroProblem } from './problem.ts';
 
 export interface PruneDeps extends CleanDeps {
-  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly clock: Clock;
   readonly busy: ReadonlySet<string>;
   readonly manifests: ManifestCache;
@@ -38,7 +38,7 @@ export async function prune(
 ): Promise<Pruned> {
   const { store, log, clock, manifests, objective } = deps;
   const owner = { ...scenario, objective };
-  const source = sourceOf(deps);
+  const source = sourceOf(deps, scenario);
   const listed = new Set(request.listed.map(({ name }) => name));
   const isNeeded = (name: string) => deps.busy.has(name) || listed.has(name);
   if (source !== undefined) await collect(deps, owner, source, isNeeded, signal);
@@ -51,8 +51,8 @@ export async function prune(
 }
 
 /** Returns the source cluster, or undefined while it is unavailable. */
-function sourceOf({ clusters, settings }: PruneDeps): Cluster | undefined {
-  const access = clusters.region(settings.sourceRegion);
+function sourceOf({ clusters, settings }: PruneDeps, scenario: ScenarioIdentity): Cluster | undefined {
+  const access = clusters.region(settings.sourceRegion, scenario);
   return access.kind === 'available' ? access.cluster : undefined;
 }
 
@@ -64,7 +64,7 @@ export async function removeOne(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!(await mayRemove(deps.store, name, { ...scenario, objective: deps.objective }, signal))) return false;
-  await removePoint(name, scenario, sourceOf(deps), deps, signal);
+  await removePoint(name, scenario, sourceOf(deps, scenario), deps, signal);
   return true;
 }
 

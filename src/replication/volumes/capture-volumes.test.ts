@@ -19,6 +19,7 @@ const signal = new AbortController().signal;
 const KEY = 'PersistentVolumeClaim/shop/db';
 const DRIVER = 'csi.example.com';
 const claim = anObject('PersistentVolumeClaim', 'shop/db', {
+  metadata: { uid: 'db' },
   spec: { volumeName: 'pv-db', storageClassName: 'fast' },
   status: { phase: 'Bound' },
 });
@@ -35,7 +36,11 @@ beforeEach(() => {
     { ...SERVED, [REPLICATION_SOURCE.group]: [REPLICATION_SOURCE.kind] },
     settle,
   );
-  source.put(anObject('PersistentVolume', 'pv-db', { spec: { csi: { driver: DRIVER } } }));
+  source.put(
+    anObject('PersistentVolume', 'pv-db', {
+      spec: { claimRef: { uid: claim.metadata.uid }, csi: { driver: DRIVER } },
+    }),
+  );
   source.put(
     anObject('VolumeSnapshotClass', 'snapshots', {
       apiVersion: SNAPSHOT_API,
@@ -123,4 +128,16 @@ test('a PVC that had no volume at planning time is not counted as captured', asy
   const pending = anObject('PersistentVolumeClaim', 'shop/log', { status: { phase: 'Pending' } });
   const result = await capture([claim, pending], 'Auto', true);
   expect(result).toMatchObject({ kind: 'cut', cut: { claims: new Set([KEY]) } });
+});
+
+test('a volume that is bound to another PVC is neither copied nor recorded', async () => {
+  const other = { ...claim, metadata: { ...claim.metadata, uid: 'another' } };
+
+  const result = await capture([other], 'Auto', true).then((taken) =>
+    taken.kind === 'cut' ? taken.cut.settle(signal) : taken,
+  );
+
+  const volumes = [{ claim: KEY, strategy: 'Exclude', reason: expect.stringContaining('pv-db') }];
+  expect(result).toEqual({ kind: 'settled', data: { volumes, withoutData: [KEY] } });
+  expect(source.all(SNAPSHOT)).toEqual([]);
 });

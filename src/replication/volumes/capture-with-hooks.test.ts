@@ -20,6 +20,7 @@ const LISTENING = { rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
 const TAKEN = { boundVolumeSnapshotContentName: 'content', creationTime: '2026-01-01T00:00:00Z' };
 
 const claim = anObject('PersistentVolumeClaim', 'shop/db', {
+  metadata: { uid: 'db' },
   spec: { volumeName: 'pv-db' },
   status: { phase: 'Bound' },
 });
@@ -91,7 +92,9 @@ function setup({ acts = () => {}, strategy = 'SnapshotHandle', driver = 'csi.tes
   );
   source.put(
     pod('db-0', 'Running', { labels: { app: 'db' } }),
-    anObject('PersistentVolume', 'pv-db', { spec: { csi: { driver: 'csi.test' } } }),
+    anObject('PersistentVolume', 'pv-db', {
+      spec: { claimRef: { uid: claim.metadata.uid }, csi: { driver: 'csi.test' } },
+    }),
     anObject('VolumeSnapshotClass', 'fast', { apiVersion: `${SNAPSHOTS}/v1`, driver }),
   );
   const recovery = memoryCluster('eu-north', {

@@ -42,7 +42,7 @@ export function bucketPasses(
   deps: ReplicatorDeps,
 ): Passes {
   const { secrets, random } = deps.replicatorServices;
-  const region = () => clusterOf(spec.recovery.region, deps);
+  const region = () => clusterOf(spec.recovery.region, scenario, deps);
   const id = distinctName(`bucket-${name}`, [scenario.namespace, scenario.name, name], 56);
   const markOf = (kind: string): string =>
     distinctName(`${kind}-${epoch}`, [JSON.stringify([settings.source, settings.recovery])], 63);

@@ -12,12 +12,13 @@ import {
   linkService,
   sharedSettings,
 } from '../../domain/cloudnative-pg/manifests.ts';
+import { grantOf } from '../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import { PVCS } from '../../kube/resource-types.ts';
 import { objectDigest } from '../../replication/objects/digest.ts';
 import {
-  compiledTransforms,
   describeFailure,
+  limitedTransforms,
   transformForRecovery,
 } from '../../replication/points/transformed-point.ts';
 import type { Subject } from '../replicator.ts';
@@ -81,7 +82,10 @@ export async function createReplica(primary: KubeObject, pair: Pair, signal: Abo
 
 /** The primary's settings as the recovery region needs them, or why a transform failed. */
 function transformed(primary: KubeObject, { from, to, subject }: Pair): KubeObject | string {
-  const compiled = compiledTransforms(subject.spec.replication.transforms);
+  const compiled = limitedTransforms(subject.spec.replication.transforms, {
+    source: grantOf(from.api()),
+    target: grantOf(to.api()),
+  });
   const [outcome] = transformForRecovery([primary], compiled).outcomes.values();
   if (outcome?.kind === 'failed') return describeFailure(from.title, outcome);
   const metadata = { namespace: to.namespace, name: to.name, labels: { [REPLICATOR_LABEL]: subject.name } };

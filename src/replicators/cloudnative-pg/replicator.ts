@@ -31,8 +31,13 @@ export function cloudNativePGReplicator(
 ): Replicator {
   const { spec } = subject;
   const key = namespacedName(settings.cluster, spec);
-  const from = siteIn(spec.source.region, key, deps);
-  const to = siteIn(spec.recovery.region, { ...key, namespace: namespaceMapper(spec)(key.namespace) }, deps);
+  const from = siteIn(spec.source.region, key, subject, deps);
+  const to = siteIn(
+    spec.recovery.region,
+    { ...key, namespace: namespaceMapper(spec)(key.namespace) },
+    subject,
+    deps,
+  );
   const pair = { from, to, settings, subject };
   return {
     replicate: replication(pair, deps),
@@ -52,7 +57,7 @@ async function cloneForTest(
   signal: AbortSignal,
 ): Promise<Progress> {
   const namespace = drTestNamespace(drTestId, from.namespace);
-  const site = siteIn(to.region, { namespace, name: to.name }, deps);
+  const site = siteIn(to.region, { namespace, name: to.name }, subject, deps);
   const clone = await site.read(signal);
   if (clone !== undefined) return promoteClone(clone, site, deps.clock, signal);
   const replica = await to.read(signal);

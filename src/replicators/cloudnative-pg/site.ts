@@ -7,7 +7,7 @@ import type { NamespacedName } from '../../domain/replicators/subjects.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { PODS } from '../../kube/resource-types.ts';
-import { clusterOf, type ReplicatorDeps } from '../replicator.ts';
+import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
 
 export const CNPG_CLUSTERS: ResourceType = {
   ...PODS,
@@ -34,9 +34,14 @@ export interface Site extends NamespacedName {
   instance(cluster: KubeObject, signal: AbortSignal): Promise<InstanceStatus | string>;
 }
 
-export function siteIn(region: string, key: NamespacedName, deps: ReplicatorDeps): Site {
+export function siteIn(
+  region: string,
+  key: NamespacedName,
+  { scenario }: Subject,
+  deps: ReplicatorDeps,
+): Site {
   const { namespace, name } = key;
-  const api = (): Cluster => clusterOf(region, deps);
+  const api = (): Cluster => clusterOf(region, scenario, deps);
   return {
     ...key,
     region,

@@ -25,13 +25,13 @@ import type { Call, Transport } from './replicator.ts';
 const TIMEOUT = minutes(2);
 const ASKED_ANNOTATION = 'antipode.dev/asked-at';
 
-export function jobTransport(template: string, { spec }: Subject, deps: ReplicatorDeps): Transport {
+export function jobTransport(template: string, { scenario, spec }: Subject, deps: ReplicatorDeps): Transport {
   const inSource = namespacedName(template, spec);
   return {
     interval: minutes(1),
     send: async (call, signal) => {
       const isInSource = call.verb === 'demote';
-      const region = clusterOf(isInSource ? call.from : call.to, deps);
+      const region = clusterOf(isInSource ? call.from : call.to, scenario, deps);
       const namespace = isInSource ? inSource.namespace : namespaceMapper(spec)(inSource.namespace);
       const described = `Job ${namespace}/${call.id} in ${region.name}`;
       const job = await region.get(JOBS, { namespace, name: call.id }, signal);

@@ -13,7 +13,7 @@ import {
 import { systemClock } from '../../../src/clock.ts';
 import { regionHealthReconciler } from '../../../src/controllers/region-health/controller.ts';
 import { resourceOf } from '../../../src/controllers/resources.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { createCluster } from '../../../src/kube/cluster-client.ts';
 import { runController } from '../../../src/kube/controller-loop.ts';

@@ -1,4 +1,4 @@
-/** The whole cycle with the mover and real restic: a database on CSI, and a file tree on a hostPath volume. */
+/** A tenant's whole cycle with the mover and real restic: a database on CSI, and a file tree on a hostPath volume. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ beforeAll(async () => {
   lab = await getLab();
   await addOnPrograms(['restic']);
   // Such a driver reports any imported snapshot as ready, although the recovery region cannot read it.
-  world = await moverWorld(lab, APP, ['bothWays=true', 'recovery.tests=true'], false);
+  world = await moverWorld(lab, APP, ['bothWays=true', 'recovery.tests=true'], false, true);
   await apply(lab.source, [
     aClaim({ namespace: APP, name: 'db' }, { storageClass: STORAGE_CLASS_WFFC }),
     aClaim({ namespace: APP, name: 'files' }, { storageClass: 'standard' }),

@@ -6,15 +6,27 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, textAt } from '../../../src/api/fields.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { objectsIn, removeFromRegions, scenarioOn } from '../moves/support.ts';
+import { allowedStore, setAccess } from '../support/access.ts';
 import { aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
 
 const DATA = 'antipode-data';
 
 /** @param name names the application's namespace, the scenario and the bucket */
-export async function moverWorld(lab: Lab, name: string, values: readonly string[], listsSnapshots = true) {
+export async function moverWorld(
+  lab: Lab,
+  name: string,
+  values: readonly string[],
+  listsSnapshots = true,
+  isTenant = false,
+) {
   await ensureCsi(lab, { backend: 'separate', listsSnapshots });
   const bucket = await ensureBucket(lab, name);
-  const antipode = await installOn(lab, { regionValues: ['mover.enabled=true', ...values] });
+  const antipode = await installOn(
+    lab,
+    { regionValues: ['mover.enabled=true', ...values] },
+    isTenant ? [allowedStore(bucket.store.s3)] : [],
+  );
+  if (isTenant) await setAccess(lab, [{ scenariosIn: [`${name}-dr`], namespaces: [name], into: [name] }]);
   const key = { namespace: `${name}-dr`, name };
   const scenario = scenarioOn(lab, antipode, key);
   await apply(lab.source, [aNamespace(name)]);

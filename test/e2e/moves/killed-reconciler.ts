@@ -12,7 +12,7 @@ import { createHookRuns } from '../../../src/controllers/dr-execution/hook-runs.
 import { authority } from '../../../src/dns/authoritative.ts';
 import { externalDnsPublisher } from '../../../src/dns/external-dns.ts';
 import { hostResolver } from '../../../src/dns/resolve-host.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import { seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { clusterUid } from '../../../src/kube/cluster-uid.ts';

@@ -4,7 +4,7 @@ import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import type { ActWorld } from '../../../src/controllers/dr-execution/gather.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import { type Clock, instant, tick } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { onAbort } from '../../../src/kube/deadline.ts';

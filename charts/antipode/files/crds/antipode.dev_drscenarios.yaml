@@ -508,6 +508,9 @@ spec:
                             region:
                               description: Region of the bucket.
                               default: us-east-1
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
+                                  message: must be the name of a region, e.g. eu-central-1
                               type: string
                               minLength: 1
                               maxLength: 63
@@ -1077,6 +1080,9 @@ spec:
                                   region:
                                     description: Region of the bucket.
                                     default: us-east-1
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
+                                        message: must be the name of a region, e.g. eu-central-1
                                     type: string
                                     minLength: 1
                                     maxLength: 63
@@ -1133,6 +1139,9 @@ spec:
                                   region:
                                     description: Region of the bucket.
                                     default: us-east-1
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
+                                        message: must be the name of a region, e.g. eu-central-1
                                     type: string
                                     minLength: 1
                                     maxLength: 63
@@ -2543,6 +2552,7 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 63
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                 endpoint:
                                   description: Address of an S3 server that is not AWS.
                                   type: string
@@ -3519,6 +3529,7 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 63
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                 endpoint:
                                   description: Address of an S3 server that is not AWS.
                                   type: string
@@ -3967,6 +3978,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 63
+                                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                       endpoint:
                                         description: Address of an S3 server that is not AWS.
                                         type: string
@@ -4011,6 +4023,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 63
+                                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                       endpoint:
                                         description: Address of an S3 server that is not AWS.
                                         type: string
@@ -5091,6 +5104,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 63
+                              pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                             endpoint:
                               description: Address of an S3 server that is not AWS.
                               type: string
@@ -5330,6 +5344,7 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 63
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                               endpoint:
                                 description: Address of an S3 server that is not AWS.
                                 type: string
@@ -5573,6 +5588,7 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 63
+                                pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                               endpoint:
                                 description: Address of an S3 server that is not AWS.
                                 type: string

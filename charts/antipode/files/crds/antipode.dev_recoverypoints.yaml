@@ -192,6 +192,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 63
+                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                         endpoint:
                           description: Address of an S3 server that is not AWS.
                           type: string

@@ -4,6 +4,7 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { checkAddresses } from '../../../dns/check-addresses.ts';
 import { listPublishedRecords } from '../../../dns/external-dns.ts';
+import { receiversFor } from '../../../domain/access/receivers.ts';
 import type { AddressCheck } from '../../../domain/dns/address-check.ts';
 import { aliasOf, type Hosts } from '../../../domain/dns/alias.ts';
 import {
@@ -77,8 +78,9 @@ export async function switchDnsRecord(
     return { kind: 'failed', message: `${hostname} is no longer in the scenario's spec.dns.records` };
   }
   const region = deps.clusters.region(plan.recoveryRegion);
+  const allowedUrls = receiversFor(deps.replicatorServices.allowedUrls, scenario.namespace);
   const check = (checks: readonly AddressCheck[]) =>
-    checkAddresses(checks, { ...deps.replicatorServices, clock: deps.clock }, signal);
+    checkAddresses(checks, { ...deps.replicatorServices, allowedUrls, clock: deps.clock }, signal);
   const published = await deps.announcer.announce(
     { scenario, record, side: 'recovery', regionName: plan.recoveryRegion, region, check },
     signal,

@@ -81,16 +81,16 @@ async function captureAndVerify(
   deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt> {
-  const access = deps.clusters.region(spec.source.region);
+  const access = deps.clusters.region(spec.source.region, identityOf(inputs));
   if (access.kind === 'unavailable') return failure('SourceUnavailable', access.message);
-  const recovery = deps.clusters.region(spec.recovery.region);
+  const recovery = deps.clusters.region(spec.recovery.region, identityOf(inputs));
   const regions = {
     source: access.cluster,
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
   };
   const scenario = identityOf(inputs);
-  const engine = deps.engine(spec);
+  const engine = deps.engine(spec, identityOf(inputs));
 
   const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>

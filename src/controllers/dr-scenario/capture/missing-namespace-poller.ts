@@ -10,12 +10,12 @@ import {
   type PastCaptures,
 } from '../../../domain/protection/past-captures.ts';
 import { seconds } from '../../../domain/time.ts';
-import type { Clusters } from '../../../kube/cluster.ts';
+import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { after, done, type Key, type Reconcile } from '../../../kube/reconciler.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import type { ScenarioInputs } from '../inputs.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface NamespacePoller {
   /** Updates the polling request, and returns the capture history with the changes seen in the source. */
@@ -26,10 +26,11 @@ export interface NamespacePoller {
 }
 
 export interface NamespacePollerDeps extends JobQueues {
-  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
 }
 
 interface PollRequest {
+  readonly scenario: Principal;
   readonly region: string;
   readonly names: readonly string[];
 }
@@ -53,7 +54,8 @@ export function createNamespacePoller({ queue, callers, clusters }: NamespacePol
       const isDown = verdict === 'Unreachable' || verdict === 'Failed';
       const { missing: names = [] } = history;
       const shouldPoll = region !== undefined && names.length > 0 && !isDown;
-      const present = jobs.start(key, shouldPoll ? { region, names } : undefined) ?? [];
+      const present =
+        jobs.start(key, shouldPoll ? { scenario: identityOf(inputs), region, names } : undefined) ?? [];
       return afterSourceCheck(history, { isUnreachable: isDown, present });
     },
     cancel: (key) => jobs.cancel(key),
@@ -68,11 +70,11 @@ function sourceOf({ parsed }: ScenarioInputs): string | undefined {
 
 /** The names that exist in the source. Empty while the source is unavailable. */
 async function existingNamespaces(
-  { region, names }: PollRequest,
-  clusters: Pick<Clusters, 'region'>,
+  { scenario, region, names }: PollRequest,
+  clusters: Pick<ScenarioClusters, 'region'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const access = clusters.region(region);
+  const access = clusters.region(region, scenario);
   if (access.kind === 'unavailable') return [];
   const present: string[] = [];
   for (const name of names) {

@@ -60,7 +60,7 @@ function publishRecords(
   signal: AbortSignal,
 ): Promise<readonly Announcement[]> {
   const { region: regionName } = spec.source;
-  const region = deps.clusters.region(regionName);
+  const region = deps.clusters.region(regionName, identityOf(inputs));
   const scenario = identityOf(inputs);
   const publishRecord = async (record: DnsRecordSpec): Promise<Announcement> => {
     const { hostname } = record;

@@ -107,8 +107,8 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
 
-const regionSettingsOf = ({ provider, recoveryProvider, autoscaling }: FeasibilityRequest): string =>
-  JSON.stringify([provider, recoveryProvider, autoscaling]);
+const regionSettingsOf = ({ provider, recoveryProvider, autoscaling, access }: FeasibilityRequest): string =>
+  JSON.stringify([provider, recoveryProvider, autoscaling, access]);
 
 const hasSameRules = (
   { generation, isFenced = false, regionSettings }: FeasibilityCache,
@@ -135,8 +135,8 @@ async function openPoint(
 ): Promise<OpenedPoint> {
   const before = checkInProgress(request, cache);
   if (before !== undefined) return before.opened;
-  const { spec, point } = request;
-  const open = (limited: AbortSignal) => engine(spec).open(point, limited);
+  const { scenario, spec, point } = request;
+  const open = (limited: AbortSignal) => engine(spec, scenario).open(point, limited);
   const captured = await readWithDeadline(`recovery point ${point}`, open, clock, signal);
   return { ...wantedPoint(captured, spec.resources, spec.replication.transforms), stored: captured };
 }
@@ -151,7 +151,7 @@ async function runPass(
 ): Promise<FeasibilityCache> {
   const { spec, generation, scenario } = request;
   const { region } = spec.recovery;
-  const engine = deps.engine(spec);
+  const engine = deps.engine(spec, scenario);
   const before = checkInProgress(request, cache);
   const fingerprint = fingerprintOf(opened.captured);
   if (cache !== undefined && isResultCurrent(cache, request, fingerprint, deps.clock.tick()))
@@ -253,10 +253,13 @@ type Connection =
   | { readonly kind: 'reached'; readonly cluster: Cluster }
   | { readonly kind: 'unreachable'; readonly message: string };
 
-function connect({ spec, outage }: FeasibilityRequest, { clusters }: FeasibilityCheckDeps): Connection {
+function connect(
+  { scenario, spec, outage }: FeasibilityRequest,
+  { clusters }: FeasibilityCheckDeps,
+): Connection {
   if (outage !== undefined) return { kind: 'unreachable', message: outage };
   const { region } = spec.recovery;
-  const access = clusters.region(region);
+  const access = clusters.region(region, scenario);
   return access.kind === 'available'
     ? { kind: 'reached', cluster: access.cluster }
     : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };

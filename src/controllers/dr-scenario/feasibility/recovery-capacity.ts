@@ -10,6 +10,7 @@ import { demandsOf } from '../../../domain/feasibility/capacity-demand.ts';
 import { nodeCapacities } from '../../../domain/feasibility/capacity-nodes.ts';
 import { quotaFindings } from '../../../domain/feasibility/capacity-quota.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
@@ -35,7 +36,8 @@ export async function checkRecoveryCapacity(
   const demands = demandsOf(objects.map((object) => (object.kind === 'Pod' ? normalize(object) : object)));
   const [nodes, pods, quotas] = await Promise.all([
     listIfAllowed('Node', demands.length > 0, cluster, signal),
-    listIfAllowed('Pod', demands.length > 0, cluster, signal),
+    // The Pods of all teams use up the nodes. Only the sum of their requests is reported.
+    listIfAllowed('Pod', demands.length > 0, sharedClient(cluster), signal),
     listIfAllowed('ResourceQuota', added.length + demands.length > 0, cluster, signal),
   ]);
   const newKeys = new Set(added.map(({ key }) => key));

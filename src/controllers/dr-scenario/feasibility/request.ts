@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
+import type { RegionAccess } from '../../../domain/access/grant.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
@@ -30,6 +31,8 @@ export interface FeasibilityRequest {
   readonly isReversed?: boolean;
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
+  /** The access rules of both regions. */
+  readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
   readonly outage: string | undefined;
 }
@@ -64,6 +67,7 @@ export function feasibilityRequestOf(
     recoveryProvider: recovery?.providerRegion,
     isReversed: reversalOf(status.acceptedSpec ?? effectiveSpec, status.placement) !== undefined,
     autoscaling: recovery?.autoscaling,
+    access: [inputs.regions.get(effectiveSpec.source.region)?.access, recovery?.access],
     outage: isDown
       ? `${region} is ${recovery.verdict}: ${recovery.message}`
       : isAwaitingFence(status, region)

@@ -75,7 +75,8 @@ async function preexistingObjects(
   deps: FencingDeps,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const point = departure && (await openDeparture(departure, spec, deps.engine, signal));
+  const point =
+    departure && (await openDeparture(departure, spec, (inStore) => deps.engine(inStore, scenario), signal));
   const restored = point && wantedPoint(point, departure ?? {}, departure?.transforms ?? []);
   const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), place.cluster, deps, signal);
   const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
@@ -117,7 +118,7 @@ export async function removeExpiredLeftovers(
   try {
     for (const { place, denied } of (await readFences(request, deps, signal)).values())
       if (denied === undefined) await releaseVolumes(place, deps.clock.now(), signal);
-    await removeExpired(deps.store(spec), scenario, deps.clock.now(), signal);
+    await removeExpired(deps.store(spec, scenario), scenario, deps.clock.now(), signal);
   } catch (error) {
     signal.throwIfAborted();
     deps.log.warn(

@@ -26,7 +26,7 @@ export async function switchDnsAfterEmergency(
       record,
       side,
       regionName: active.region,
-      region: deps.clusters.region(active.region),
+      region: deps.clusters.region(active.region, scenario),
     } as const;
     const result = await deps.announcer.announce(request, signal);
     const fields = { scenario: `${scenario.namespace}/${scenario.name}`, hostname };

@@ -74,8 +74,8 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   const createdAt = clock.tick();
   const isStarting = (key: Key): boolean =>
     !lastRuns.has(keyText(key)) && between(createdAt, clock.tick()) < START_TIMEOUT;
-  const accessOf = ({ regions }: FencingRequest) =>
-    regions.map(({ region }) => clusters.region(region).kind).join();
+  const accessOf = ({ scenario, regions }: FencingRequest) =>
+    regions.map(({ region }) => clusters.region(region, scenario).kind).join();
   const hasChecked = (request: FencingRequest): boolean => {
     const last = lastRuns.get(keyText(request.scenario));
     return last?.access === accessOf(request) && isDeepStrictEqual(last.request, request);

@@ -8,7 +8,7 @@ import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fenci
 import type { Clock } from '../../../domain/time.ts';
 import { FENCE_READ_TIMEOUT, type FenceTarget, type readFence } from '../../../fencing/fence.ts';
 import type { FencePermissionCheck } from '../../../fencing/rbac.ts';
-import type { Cluster, Clusters } from '../../../kube/cluster.ts';
+import type { Cluster, Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
@@ -18,9 +18,9 @@ import type { FencingRegion, FencingRequest } from './request.ts';
 
 export interface FencingDeps {
   readonly objective: Cluster;
-  readonly clusters: Pick<Clusters, 'region'>;
-  readonly engine: (spec: DRScenarioSpec) => Engine;
-  readonly store: (spec: DRScenarioSpec) => Store;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
+  readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
   readonly rights: FencePermissionCheck;
   readonly readFence: typeof readFence;
   readonly announcer: DnsPublisher;
@@ -45,7 +45,7 @@ export async function readFences(
     region,
     forbidden,
   }: FencingRegion): Promise<readonly (readonly [string, ObservedFence])[]> => {
-    const access = deps.clusters.region(region);
+    const access = deps.clusters.region(region, request.scenario);
     if (access.kind === 'unavailable') return [];
     const place = { cluster: access.cluster, scenario: request.scenario, assertLeading: deps.assertLeading };
     try {

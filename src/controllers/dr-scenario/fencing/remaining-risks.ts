@@ -15,13 +15,14 @@ type Observations = ReadonlyMap<string, ObservedFence>;
 
 /** Extends the fence of the previous region to workloads that were added after the move. @throws StoreError */
 export async function withCurrentMembers(
-  { point, spec }: FencingRequest,
+  { scenario, point, spec }: FencingRequest,
   placement: Placement,
   deps: Pick<FencingDeps, 'engine'>,
   signal: AbortSignal,
 ): Promise<Placement> {
   const { left, active } = placement;
-  const manifest = point === undefined ? undefined : await deps.engine(spec).manifest(point, signal);
+  const manifest =
+    point === undefined ? undefined : await deps.engine(spec, scenario).manifest(point, signal);
   if (left === undefined || manifest?.sourceRegion !== active.region) return placement;
   return { ...placement, left: withNewMembers(left, active, manifest.objects) };
 }

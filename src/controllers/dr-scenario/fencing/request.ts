@@ -4,7 +4,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { type Placement, RUNS_IN_ANNOTATION } from '../../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { fenceAccessProblem } from '../../../domain/access.ts';
+import { fenceAccessProblem } from '../../../domain/access/spec.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';

@@ -19,7 +19,7 @@ type Observations = ReadonlyMap<string, ObservedFence>;
  * @throws StoreError
  */
 export async function withStandbyFence(
-  { spec, point, targetPlacement }: FencingRequest,
+  { scenario, spec, point, targetPlacement }: FencingRequest,
   placement: Placement | undefined,
   observations: Observations,
   deps: Pick<FencingDeps, 'engine' | 'clock'>,
@@ -32,7 +32,7 @@ export async function withStandbyFence(
   const isObserved = observations.has(spec.source.region) && observations.has(spec.recovery.region);
   if (!needsStandbyFence(spec, placement) || point === undefined || !isObserved || isUndecided)
     return placement;
-  const manifest = await deps.engine(spec).manifest(point, signal);
+  const manifest = await deps.engine(spec, scenario).manifest(point, signal);
   if (manifest?.sourceRegion !== spec.source.region) return placement;
   const start = { epoch: nextEpoch([placement]), startedAt: toRfc3339(deps.clock.now()) };
   return standbyPlacement(spec, placement, manifest.objects, start);

@@ -5,6 +5,7 @@
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, type Millis, millis, minutes, seconds } from '../../../domain/time.ts';
+import type { Principal } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
@@ -35,7 +36,7 @@ export interface Discovered {
 export type Discovery = BackgroundJobs<DiscoveryRequest, Discovered>;
 
 export interface DiscoveryDeps extends JobQueues {
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'points'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'points'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -86,7 +87,7 @@ async function searchStore(
   const isSame = before?.place === place;
   const delay = isSame ? millis(Math.min(2 * before.delay, MAX_DELAY)) : INITIAL_DELAY;
   const name = `${scenario.namespace}/${scenario.name}`;
-  const read = (bounded: AbortSignal) => deps.engine(spec).points(scenario, bounded);
+  const read = (bounded: AbortSignal) => deps.engine(spec, scenario).points(scenario, bounded);
   try {
     const points = await readWithDeadline(`the list of recovery points of ${name}`, read, clock, signal);
     if (points.length > 0)

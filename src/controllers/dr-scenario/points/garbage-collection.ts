@@ -4,7 +4,7 @@
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, minutes, type Tick } from '../../../domain/time.ts';
-import type { Clusters } from '../../../kube/cluster.ts';
+import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { WorkQueue } from '../../../kube/work-queue.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -30,8 +30,8 @@ export type GarbageCollection = BackgroundJobs<GarbageRequest, LastCleanup>;
 
 export interface GarbageDeps {
   readonly queue: Pick<WorkQueue, 'add'>;
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'collectGarbage'>;
-  readonly clusters: Pick<Clusters, 'region'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'collectGarbage'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly clock: Pick<Clock, 'tick'>;
   readonly log: Log;
 }
@@ -56,9 +56,9 @@ async function collectGarbage(
 ): Promise<LastCleanup | undefined> {
   const at = deps.clock.tick();
   if (last?.point === point && between(last.at, at) < CLEANUP_INTERVAL) return last;
-  const engine = deps.engine(spec);
+  const engine = deps.engine(spec, scenario);
   const collectInRegion = async (region: string): Promise<boolean> => {
-    const access = deps.clusters.region(region);
+    const access = deps.clusters.region(region, scenario);
     if (access.kind === 'unavailable') return false;
     const problem = await engine.collectGarbage(scenario, access.cluster, listed, signal);
     const fields = { scenario: `${scenario.namespace}/${scenario.name}`, cluster: region, problem };

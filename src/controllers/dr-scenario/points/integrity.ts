@@ -9,6 +9,7 @@ import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
 import type { Clock, Millis, Tick } from '../../../domain/time.ts';
 import { between, minutes } from '../../../domain/time.ts';
+import type { Principal } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -40,7 +41,7 @@ export interface IntegrityResult {
 }
 
 export interface IntegrityDeps extends JobQueues {
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'check'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'check'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -108,7 +109,7 @@ async function checkNextPoint(
   try {
     await readWithDeadline(
       `recovery point ${name}`,
-      (bounded) => engine(spec).check(name, digest, bounded),
+      (bounded) => engine(spec, scenario).check(name, digest, bounded),
       clock,
       signal,
     );

@@ -13,6 +13,7 @@ import {
   seconds,
   toRfc3339,
 } from '../../../domain/time.ts';
+import type { Principal } from '../../../kube/cluster.ts';
 import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -30,7 +31,7 @@ export interface ObjectLockResult {
 }
 
 interface ObjectLockDeps extends JobQueues {
-  readonly store: (spec: DRScenarioSpec) => Store;
+  readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
   readonly clock: Clock;
 }
 
@@ -84,8 +85,8 @@ async function lock(
   { store, clock }: ObjectLockDeps,
   signal: AbortSignal,
 ): Promise<ObjectLockResult | undefined> {
-  const { spec, settings, points } = request;
-  const { versions } = store(spec);
+  const { scenario, spec, settings, points } = request;
+  const { versions } = store(spec, scenario);
   if (versions === undefined) return undefined;
   try {
     const until = await lockPoints(versions, request, known, clock.now(), signal);

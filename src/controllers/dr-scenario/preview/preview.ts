@@ -3,12 +3,12 @@
  * select. Runs in the background, because the source may be slow.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../../../domain/access.ts';
+import { accessProblem } from '../../../domain/access/spec.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
 import { compareText } from '../../../domain/graph/sorting.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
-import type { Cluster, Clusters } from '../../../kube/cluster.ts';
+import type { Cluster, Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -39,8 +39,8 @@ export interface Preview {
 export type Previews = BackgroundJobs<PreviewRequest, Preview>;
 
 export interface PreviewDeps extends JobQueues {
-  readonly clusters: Pick<Clusters, 'region'>;
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'preview'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'preview'>;
   readonly clock: Clock;
 }
 
@@ -103,7 +103,7 @@ async function previewSource(
   { clusters, engine, clock }: PreviewDeps,
   signal: AbortSignal,
 ): Promise<Preview['result']> {
-  const access = clusters.region(spec.source.region);
+  const access = clusters.region(spec.source.region, identityOf(inputs));
   if (access.kind === 'unavailable')
     return { kind: 'failed', reason: 'SourceUnavailable', message: access.message };
   const source = access.cluster;
@@ -111,9 +111,9 @@ async function previewSource(
     const names = await namespacesFor(inputs, spec, source, signal);
     return { kind: 'seen', record: namespaceGraph(names, inputs, spec, clock), volumes: [], warnings: [] };
   }
-  const recovery = clusters.region(spec.recovery.region);
+  const recovery = clusters.region(spec.recovery.region, identityOf(inputs));
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
-  const result = await engine(spec).preview(identityOf(inputs), spec, regions, signal);
+  const result = await engine(spec, identityOf(inputs)).preview(identityOf(inputs), spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
   const { volumes = [], warnings = [] } = result.draft;
   return { kind: 'seen', record: recordOf(result.draft), volumes, warnings };

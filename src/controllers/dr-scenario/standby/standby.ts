@@ -191,7 +191,7 @@ async function applyRequest(
   if (connection.kind === 'unreachable') return { kind: 'unknown', message: connection.message };
   const { cluster } = connection;
   const { scenario, spec } = request;
-  const engine = deps.engine(spec);
+  const engine = deps.engine(spec, scenario);
   if (request.kind === 'end')
     return { kind: 'ended', removal: await engine.removeStandby(scenario, cluster, signal) };
   const { point, isPruning } = request;
@@ -209,9 +209,9 @@ type Connection =
   | { readonly kind: 'reached'; readonly cluster: Cluster }
   | { readonly kind: 'unreachable'; readonly message: string };
 
-function connect({ region, outage }: StandbyRequest, { clusters }: StandbyDeps): Connection {
+function connect({ scenario, region, outage }: StandbyRequest, { clusters }: StandbyDeps): Connection {
   if (outage !== undefined) return { kind: 'unreachable', message: outage };
-  const access = clusters.region(region);
+  const access = clusters.region(region, scenario);
   return access.kind === 'available'
     ? { kind: 'reached', cluster: access.cluster }
     : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };

@@ -13,7 +13,7 @@ import {
   type Tick,
   tick,
 } from '../../../domain/time.ts';
-import type { Clusters } from '../../../kube/cluster.ts';
+import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import { keyText } from '../../../kube/reconciler.ts';
@@ -47,8 +47,8 @@ export interface MaintenanceResult {
 export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
 
 export interface MaintenanceDeps extends JobQueues {
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'maintainVolumes'>;
-  readonly clusters: Pick<Clusters, 'region'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'maintainVolumes'>;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly clock: Pick<Clock, 'tick'>;
   readonly log: Log;
 }
@@ -136,10 +136,10 @@ async function attempt(
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<Maintained | string> {
-  const access = deps.clusters.region(request.spec.recovery.region);
+  const access = deps.clusters.region(request.spec.recovery.region, request.scenario);
   if (access.kind === 'unavailable') return access.message;
   try {
-    return await deps.engine(request.spec).maintainVolumes(request, access.cluster, signal);
+    return await deps.engine(request.spec, request.scenario).maintainVolumes(request, access.cluster, signal);
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof Error && EXPECTED_ERRORS.some((type) => error instanceof type)) return error.message;

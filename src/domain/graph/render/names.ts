@@ -64,6 +64,7 @@ const REASONS: Readonly<Record<string, string>> = {
   BeingDeleted: 'being deleted',
   ExcludedByUser: 'excluded by spec.resources',
   NotChosen: 'not selected by spec.resources and not a dependency',
+  AccessDenied: "denied by a region's spec.access",
   NotReadable: "not readable by the operator's ServiceAccount",
   Replicated: 'maintained by a replicator',
   CopiedSeparately: 'volume data, replicated separately',

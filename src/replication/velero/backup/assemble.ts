@@ -10,6 +10,7 @@ import type { LeftOut } from '../../../domain/graph/types.ts';
 import { excludedSince } from '../../../domain/protection/excluded-since.ts';
 import type { PointManifest, PointObject } from '../../../domain/protection/point.ts';
 import type { Clock, Instant } from '../../../domain/time.ts';
+import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
 import { draftOf } from '../../capture/build-manifest.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from '../../capture/collect.ts';
@@ -33,7 +34,10 @@ export interface BackupContents {
    * cluster serves, and the owners that determine which objects to exclude. Undefined for an imported backup.
    */
   readonly live:
-    | Pick<Collection, 'included' | 'listed' | 'leftOut' | 'notChosen' | 'kinds' | 'injectors'>
+    | Pick<
+        Collection,
+        'included' | 'listed' | 'leftOut' | 'notChosen' | 'kinds' | 'injectors' | 'grant' | 'denied'
+      >
     | undefined;
   /** Warnings about the source and the hooks. */
   readonly warnings?: readonly string[];
@@ -69,7 +73,11 @@ export async function assemble(
   const types = live?.kinds.all ?? [];
   const objects = await readArchive(archive);
   const hidden = new Set(leftOut.map(({ key }) => key));
-  const selected = await collectFrom(spec, archiveReader({ objects, types, hidden }), signal);
+  const selected = await collectFrom(
+    spec,
+    { ...archiveReader({ objects, types, hidden }), grant: live?.grant },
+    signal,
+  );
   const collection = {
     ...selected,
     resourceVersions: {},
@@ -77,6 +85,7 @@ export async function assemble(
     leftOut: union(leftOut, selected.leftOut),
     notChosen: live?.notChosen ?? selected.notChosen,
     injectors: live?.injectors ?? [],
+    denied: live?.denied ?? [],
   };
   const included = [...collection.included.values()].map(({ object }) => object);
   if (selectsNothing(included, collection.leftOut))
@@ -104,7 +113,8 @@ export async function assemble(
   const pvcs = draft.volumesWithoutData.map((key) => ({ key, isBlock: isBlock(key) }));
   const volumes = volumesOf(pvcs, contents.volumeInfo, wantsData(spec)).map((volume) => {
     const claim = collection.included.get(volume.claim)?.object;
-    return withSource(volume, objects.get(`PersistentVolume/${textAt(claim, 'spec', 'volumeName')}`), spec);
+    const named = objects.get(`PersistentVolume/${textAt(claim, 'spec', 'volumeName')}`);
+    return withSource(volume, claim && named && isBoundTo(named, claim) ? named : undefined, spec);
   });
   return {
     kind: 'assembled',

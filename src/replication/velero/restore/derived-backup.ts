@@ -8,12 +8,14 @@ import { gzipSync } from 'node:zlib';
 import { fieldsAt, isFields } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { assertMayCreate } from '../../../kube/confined-cluster.ts';
 import type { Store } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { type ArchivedObject, writeArchive } from '../../points/archive.ts';
 import { archiveKey, backupFolder, backupKey, extraKey, ownershipMarkerKey } from '../../points/layout.ts';
 import { jsonFile } from '../../points/manifest-file.ts';
 import { ownershipMarkerBody, parseJson } from '../../points/ownership-marker.ts';
+import { withDesiredDigest } from '../../restore/as-desired.ts';
 import { prepare } from '../../restore/prepare.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { typeOf } from '../backup/archive-reader.ts';
@@ -68,6 +70,8 @@ async function selectObjects(
   const prepared = captured.map((object) =>
     withUpload(object, withManagedFields(prepare(object, [], scenario, manifest).object, object)),
   );
+  // Velero creates them with its own permissions.
+  for (const object of prepared) assertMayCreate(target, withDesiredDigest(object));
   const data = await movedDataOf(captured, manifest.name, store, signal);
   const namespaceMapping: Record<string, string> = {};
   const placed = prepared.map((object) => {

@@ -17,6 +17,7 @@ import type {
   ReplicationCapabilities,
   SnapshotReadability,
 } from '../../../domain/volumes/strategy.ts';
+import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Regions } from '../../engine.ts';
@@ -172,7 +173,9 @@ async function boundVolumeOf(claim: KubeObject, source: Cluster, signal: AbortSi
   if (name === undefined || !hasVolume(claim)) return { volume: { kind: 'none' } };
   const volume = await getOne(source, VOLUME, { name }, signal);
   if (volume === undefined)
-    return { volume: { kind: 'other', what: `the deleted PersistentVolume ${name}` } };
+    return { volume: { kind: 'lost', why: `its PersistentVolume ${name} was deleted` } };
+  if (!isBoundTo(volume, claim) || textAt(claim, 'status', 'phase') === 'Lost')
+    return { volume: { kind: 'lost', why: `the PersistentVolume ${name} that it names is not bound to it` } };
   const driver = textAt(volume, 'spec', 'csi', 'driver');
   const [kind] = storageOf(fieldsAt(volume, 'spec'))?.providers ?? [];
   const what = kind === undefined ? 'of an unknown type' : `a ${kind} volume`;

@@ -5,6 +5,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, getOne, type KindName, SNAPSHOT, typeOf } from '../kinds.ts';
@@ -138,7 +139,8 @@ export async function removeLateContents(
   await inParallel(names, CONCURRENCY, async (name) => {
     const content = await getOne(source, family.content, { name }, signal);
     if (content === undefined) return;
-    await removeContent(content, family, source, signal);
+    // Any scenario may have noted it, when it deleted its own snapshot.
+    await removeContent(content, family, sharedClient(source), signal);
     late.forget(source.name, name);
   });
 }

@@ -9,10 +9,10 @@ import { silent } from '../../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { SERVED } from '../../../../test/support/volumes/served.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import { nativeEngine } from '../../native.ts';
 import { manifestKey } from '../../points/layout.ts';
 import { CONTENT, ownerMetadataFor, PVC, SNAPSHOT, VOLUME } from '../kinds.ts';
-import { CHECK_NAMESPACE } from './verification-leftovers.ts';
 
 const signal = new AbortController().signal;
 const shop = { namespace: 'dr', name: 'shop', uid: 'u1' };

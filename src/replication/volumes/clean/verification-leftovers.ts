@@ -3,6 +3,7 @@
  * of a sample restore with its volume.
  */
 import type { KubeObject } from '../../../api/object.ts';
+import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
@@ -21,9 +22,6 @@ import {
   volumeNameOf,
 } from '../kinds.ts';
 import { tryEach } from './try-each.ts';
-
-/** The namespace of the chart's ServiceAccount in the recovery region. It may delete PVCs only there. */
-export const CHECK_NAMESPACE = 'antipode-system';
 
 const CONCURRENCY = 16;
 const IN_CHECK_NAMESPACE = { namespace: CHECK_NAMESPACE };

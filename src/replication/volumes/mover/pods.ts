@@ -15,6 +15,7 @@ import {
 import { parseQuantity } from '../../../domain/quantity.ts';
 import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -105,7 +106,8 @@ export async function createPod(
 export async function lacksTask(pod: KubeObject, region: Cluster, signal: AbortSignal): Promise<boolean> {
   if (podState(pod).kind !== 'starting') return false;
   const key = { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod) };
-  return (await getOne(region, SECRET, key, signal)) === undefined;
+  // A scenario's client cannot read these Secrets, which hold the credentials of all teams.
+  return (await getOne(sharedClient(region), SECRET, key, signal)) === undefined;
 }
 
 /** Why a volume is not provisioned or mounted is reported only in Events. @throws KubeError */

@@ -4,9 +4,11 @@
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { denialOf, mayReadIn, toUse } from '../../../domain/access/grant.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { enforce, grantOf } from '../../../kube/confined-cluster.ts';
 import { omit } from '../../objects/editing.ts';
 import { createImport } from '../fill/create-import.ts';
 import type { NameConflict } from '../fill/name-conflict.ts';
@@ -46,6 +48,10 @@ export async function createAlias(
   signal: AbortSignal,
 ): Promise<void> {
   const { region, name, marks } = workspace;
+  const grant = grantOf(region);
+  const home = textAt(volume, 'spec', 'claimRef', 'namespace') ?? '*';
+  if (grant !== undefined && !mayReadIn(grant, home))
+    enforce(denialOf(grant, toUse(home, 'namespaces')), region);
   const spec = omit(fieldsAt(volume, 'spec') ?? {}, ['volumeAttributesClassName']);
   const alias = {
     apiVersion: 'v1',

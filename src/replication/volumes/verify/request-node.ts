@@ -1,9 +1,9 @@
 /** Makes the autoscaler of a cluster without nodes add one, because a sample restore has no Pod that would. */
 import { NODE_REQUEST_LABEL } from '../../../domain/health/idle.ts';
 import type { Millis } from '../../../domain/time.ts';
+import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
-import { CHECK_NAMESPACE } from '../clean/verification-leftovers.ts';
 
 /** The Pod only has to be scheduled, so it does not matter whether the region can pull this. */
 const IMAGE = 'registry.k8s.io/pause:3.10';

@@ -8,7 +8,7 @@ import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { minutes } from '../../../domain/time.ts';
-import { CHECK_NAMESPACE } from '../clean/verification-leftovers.ts';
+import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import { CONTENT, PVC, SNAPSHOT } from '../kinds.ts';
 import { runSampleRestore, type SampleResult } from './sample-restore.ts';
 

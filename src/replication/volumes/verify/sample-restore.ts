@@ -8,7 +8,7 @@ import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/time.ts';
-import { provisioningFailure } from '../../../domain/volumes/provisioning.ts';
+import { CHECK_NAMESPACE, provisioningFailure } from '../../../domain/volumes/provisioning.ts';
 import {
   type MissingPrerequisite,
   provisioningNodeFor,
@@ -21,7 +21,7 @@ import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import { pollUntil } from '../../../kube/poll.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
-import { CHECK_NAMESPACE, setReclaimPolicyDelete } from '../clean/verification-leftovers.ts';
+import { setReclaimPolicyDelete } from '../clean/verification-leftovers.ts';
 import { createImport, removeImport } from '../fill/create-import.ts';
 import { groupOf, type SnapshotImport } from '../fill/import.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';

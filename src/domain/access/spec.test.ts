@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { access } from '../api/v1alpha1/access.ts';
-import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { accessProblem, OPEN_TO_ALL, type RegionAccess } from './access.ts';
+import { scopedStore } from '../../api/allowlists.ts';
+import { access } from '../../api/v1alpha1/access.ts';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { OPEN_TO_ALL, type RegionAccess } from './grant.ts';
+import { accessProblem } from './spec.ts';
 
 const spec = (replication: object = {}, namespaces = ['shop']) =>
   drScenarioSpec.parse({
@@ -126,6 +128,123 @@ test.each([
 ])('checks the store %j against access.stores: %s', (store, isAllowed) => {
   const problem = accessProblem(spec({ store }), { ...facts, policy }) ?? 'allowed';
   expect(problem).toMatch(isAllowed ? /^allowed$/ : /access\.stores/);
+});
+
+describe('a tenant', () => {
+  const own = { ...team, namespaces: ['shop'], into: ['shop'], replicators: true };
+  const problemOf = (requested: object, allowed: object = {}, rule: object = {}) =>
+    accessProblem(drScenarioSpec.parse({ ...spec(), ...requested }), {
+      ...facts,
+      source: rules({ ...own, ...rule }),
+      recovery: rules({ ...own, ...rule }),
+      policy: { ...OPEN_TO_ALL, ...allowed },
+    }) ?? 'allowed';
+  const stores = [
+    ...[
+      { ...team, location: 's3://points/shop', secrets: ['shop'], maxLockPeriod: '168h' },
+      { ...team, location: 'https://team.test/own', secrets: ['own'] },
+      { ...team, location: 's3://uploads', use: 'Replicator' },
+      { scenariosIn: ['team-pay'], location: 's3://points/pay', secrets: ['pay'] },
+    ].map((entry) => scopedStore.parse(entry)),
+    's3://common',
+    'https://common.test',
+  ];
+  const shop = { bucket: 'points', prefix: 'shop', credentialsSecret: 'shop' };
+  const copyTo = (recovery: object) => ({
+    replicators: [{ name: 'b', bucket: { source: { bucket: 'uploads', prefix: 'a' }, recovery } }],
+  });
+
+  test.each([
+    ['its store', { store: { s3: shop } }, true],
+    ["another team's folder", { store: { s3: { ...shop, prefix: 'pay', credentialsSecret: 'pay' } } }, false],
+    ["another team's Secret", { store: { s3: { ...shop, credentialsSecret: 'pay' } } }, false],
+    [
+      "another team's Secret for the mover",
+      { store: { s3: shop }, volumes: { mover: { credentialsSecret: 'pay' } } },
+      false,
+    ],
+    [
+      'its Secret at another of its servers',
+      { store: { gcs: { bucket: 'own', endpoint: 'https://team.test', credentialsSecret: 'shop' } } },
+      false,
+    ],
+    ['a short lock', { store: { s3: { ...shop, objectLock: { period: '168h' } } } }, true],
+    ['a long lock', { store: { s3: { ...shop, objectLock: { period: '169h' } } } }, false],
+    [
+      'a common bucket of the provider',
+      { store: { s3: { bucket: 'common', credentialsSecret: 'any' } } },
+      true,
+    ],
+    [
+      'a common bucket with a bound Secret',
+      { store: { s3: { bucket: 'common', credentialsSecret: 'pay' } } },
+      false,
+    ],
+    [
+      'a common bucket with a ten-year lock',
+      { store: { s3: { bucket: 'common', objectLock: { period: '87600h' } } } },
+      false,
+    ],
+    [
+      'any Secret at a common server',
+      { store: { gcs: { bucket: 'own', endpoint: 'https://common.test', credentialsSecret: 'any' } } },
+      false,
+    ],
+    ['a copy between its buckets', copyTo({ bucket: 'uploads', prefix: 'b' }), true],
+    ['a copy over its store', copyTo(shop), false],
+    ['a copy over a common store', copyTo({ bucket: 'common' }), false],
+  ])('uses %s: %j, allowed: %s', (_what, replication, isAllowed) => {
+    expect(problemOf({ replication }, { stores })).toMatch(isAllowed ? /^allowed$/ : /access\.stores/);
+  });
+
+  test('needs an entry for its store even without a list, and in regions that are open', () => {
+    const replication = { store: { s3: shop } };
+    const entry = '{ scenariosIn: [team-shop], location: "s3://points/shop", secrets: [shop] }';
+    const open = { ...facts, source: undefined, recovery: undefined };
+
+    expect(problemOf({ replication })).toContain(entry);
+    expect(accessProblem(spec(replication), { ...open, isTenantAnywhere: true })).toContain(entry);
+    expect(accessProblem(spec(replication), open)).toBeUndefined();
+    expect(accessProblem(spec(replication), facts)).toBeUndefined();
+  });
+
+  const addresses = { addresses: ['192.0.2.1'] };
+  const dns = (record: object, more: object = {}) => ({
+    dns: {
+      records: [{ hostname: 'www.shop.test', source: addresses, recovery: addresses, ...record }],
+      ...more,
+    },
+  });
+  const rule = { hostnames: ['*.shop.test'], frontends: ['edge/public'] };
+  const receivers = [
+    { ...team, url: 'tcp://192.0.2.1:443' },
+    { scenariosIn: ['team-pay'], url: 'tcp://192.0.2.1:22' },
+  ];
+
+  test.each([
+    [dns({}), 'allowed'],
+    [dns({ hostname: 'pay.test' }), 'hostnames: [pay.test]'],
+    [dns({ hostname: '*.pay.test' }), 'hostnames: ["*.pay.test"]'],
+    [dns({ recovery: { gateway: { namespace: 'edge', name: 'public' } } }), 'allowed'],
+    [dns({ recovery: { service: { namespace: 'edge', name: 'private' } } }), 'frontends: [edge/private]'],
+    [dns({ source: { ingress: { namespace: 'pay', name: 'web' } } }), 'frontends: [pay/web]'],
+    [dns({ check: { protocol: 'TCP' } }), 'allowed'],
+    [dns({ check: { protocol: 'TCP', port: 22 } }), 'tcp://192.0.2.1:22'],
+    [dns({}, { authoritativeServers: ['192.0.2.1:53'] }), 'tcp://192.0.2.1:53'],
+  ])('declares %j: %s', (requested, result) => {
+    expect(problemOf(requested, { receivers }, rule)).toContain(result);
+  });
+
+  test('has no host name by default, unlike a scenario that has every namespace', () => {
+    expect(problemOf(dns({}))).toContain('hostnames: [www.shop.test]');
+    expect(problemOf(dns({}), {}, { into: ['*'] })).toBe('allowed');
+  });
+});
+
+test('the suggested rule names each field once', () => {
+  expect(accessProblem(spec({}, ['shop', 'pay']), { ...facts, source: rules() })).toContain(
+    '{ scenariosIn: [team-shop], namespaces: [shop, pay] }',
+  );
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isReceiverUrlAllowed } from './receiver-allowlist.ts';
+import { isReceiverUrlAllowed } from './receivers.ts';
 
 it.each([
   ['https://hooks.example.com/team-shop', true],

@@ -1,0 +1,282 @@
+/** These tests skip the check of the spec, so that they show what holds even if it has a gap. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, test } from 'vitest';
+import { teamObjects, teamWorld } from '../../test/support/teams.ts';
+import { arrayAt, at, textAt } from '../api/fields.ts';
+import { type DRScenarioSpec, drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { adoptionOf } from '../domain/gitops/adoption.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import { SECRETS } from '../kube/resource-types.ts';
+import { withoutFailures } from '../replication/points/transformed-point.ts';
+import { wantedPoint } from '../replication/points/wanted-point.ts';
+
+const { signal } = new AbortController();
+const directory = mkdtempSync(join(tmpdir(), 'antipode-teams-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const scenario = { namespace: 'team-shop', name: 'shop', uid: 'uid' };
+const OWN = { scenariosIn: ['team-shop'], namespaces: ['shop', 'shop-*'], into: ['shop', 'shop-*'] };
+const RULES = [OWN, { scenariosIn: ['team-pay'], namespaces: ['*'], into: ['*'], patches: true }];
+const isOwn = (namespace = '') => /^shop($|-)/.test(namespace);
+const specOf = (fields: object = {}) =>
+  drScenarioSpec.parse({
+    source: { region: 'west' },
+    recovery: { region: 'north' },
+    objectives: { rpo: '5m', rto: '10m' },
+    resources: { namespaces: ['shop'] },
+    ...fields,
+  });
+
+function aWorld() {
+  const world = teamWorld(mkdtempSync(join(directory, 'store-')));
+  world.west.put(...['shop', 'shop-b', 'pay'].flatMap(teamObjects));
+  const restrict = (rules: unknown = RULES) => void world.rules.set('west', rules).set('north', rules);
+  const capture = async (spec: DRScenarioSpec) => {
+    const regions = { source: world.client('west', scenario), recovery: undefined };
+    const result = await world.access.engine(spec, scenario).capture(scenario, spec, regions, signal);
+    return result.kind === 'captured' ? result.point.manifest : undefined;
+  };
+  const restore = async (spec: DRScenarioSpec, name = '') => {
+    const engine = world.access.engine(spec, scenario);
+    const point = withoutFailures(
+      wantedPoint(await engine.open(name, signal), {}, spec.replication.transforms),
+    );
+    const restoring = { ...scenario, adoption: adoptionOf(spec, { replacesPvcs: false }) };
+    const outcomes = [];
+    for (const { objects } of point.manifest.units)
+      outcomes.push(
+        ...(await engine.restore(
+          point,
+          objects,
+          restoring,
+          world.client('north', scenario),
+          { conflicts: spec.replication.conflicts },
+          signal,
+        )),
+      );
+    return {
+      lacks: point.manifest.lacks?.map(({ object }) => object),
+      failed: outcomes.filter(({ kind }) => kind !== 'applied'),
+    };
+  };
+  return { ...world, restrict, capture, restore };
+}
+
+const needing = (key: string, index = 0) => ({
+  name: `r${index}`,
+  match: 'object.kind == "Deployment" && object.metadata.namespace == "shop"',
+  needs: { object: `"${key}"` },
+});
+const ROLE = 'ClusterRole.rbac.authorization.k8s.io';
+const BINDING = 'ClusterRoleBinding.rbac.authorization.k8s.io';
+
+const specs = fc
+  .record({
+    namespaces: fc.constantFrom(['shop'], ['shop'], ['shop', 'shop-b'], ['shop', 'pay']),
+    needs: fc.subarray([
+      'Secret/pay/db',
+      'Service/pay/web',
+      'Namespace/pay',
+      `${ROLE}/pay`,
+      `${BINDING}/pay`,
+      'Secret/shop-b/db',
+    ]),
+    from: fc.shuffledSubarray(['shop', 'shop-b', 'pay']),
+    to: fc.shuffledSubarray(['shop-x', 'shop-y', 'pay-x', 'kube-system', 'antipode-data'], { minLength: 3 }),
+    text: fc.subarray(
+      [
+        { from: 'list', to: '*' },
+        { from: 'nodes', to: 'secrets' },
+        { from: 'shop', to: 'pay' },
+      ],
+      { minLength: 1 },
+    ),
+    isPatching: fc.boolean(),
+  })
+  .map(({ namespaces, needs, from, to, text, isPatching }) =>
+    specOf({
+      resources: { namespaces },
+      dependencies: { rules: needs.map(needing) },
+      replication: {
+        transforms: [
+          { name: 'text', text },
+          ...from.map((name, index) => ({ name, namespaces: [{ from: name, to: to[index] }] })),
+          ...(isPatching
+            ? [
+                {
+                  name: 'patch',
+                  match: 'has(object.rules)',
+                  patch: [{ op: 'add', path: '/rules/0/verbs/-', value: '"*"' }],
+                },
+              ]
+            : []),
+        ],
+      },
+    }),
+  );
+
+test('no spec reads or writes outside its rules, even from a point that is older than them', async () => {
+  let written = 0;
+  await fc.assert(
+    fc.asyncProperty(
+      specs,
+      fc.boolean(),
+      fc.constantFrom('ClusterRole', 'ClusterRoleBinding'),
+      async (spec, isOldPoint, kind) => {
+        const world = aWorld();
+        const ownerReferences = [
+          { apiVersion: 'rbac.authorization.k8s.io/v1', kind, name: 'pay', uid: 'any' },
+        ];
+        world.west.put({
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { namespace: 'shop', name: 'owned', ownerReferences },
+        });
+        if (!isOldPoint) world.restrict();
+
+        const manifest = await world.capture(spec).catch((error: unknown) => {
+          if (!(error instanceof KubeError) || error.denial !== 'access') throw error;
+        });
+        world.restrict();
+        if (manifest !== undefined) await world.restore(spec, manifest.name);
+
+        const restored = [...world.north.objects.values()];
+        written += restored.length;
+        expect(
+          (isOldPoint ? [] : (manifest?.objects ?? [])).filter(({ key }) => key.includes('/pay')),
+        ).toEqual([]);
+        expect(restored.filter(({ metadata }) => !isOwn(metadata.namespace ?? metadata.name))).toEqual([]);
+        expect(restored.filter(({ metadata }) => metadata.annotations?.['origin'] === btoa('pay'))).toEqual(
+          [],
+        );
+        expect(
+          restored
+            .flatMap((object) => arrayAt(object, 'subjects'))
+            .filter((subject) => !isOwn(textAt(subject, 'namespace'))),
+        ).toEqual([]);
+        // The environment value is the only field that the transforms may have changed.
+        expect(JSON.stringify(restored).replaceAll('"value":"*"', '')).not.toMatch(/"\*"|secrets/);
+      },
+    ),
+    { numRuns: 60 },
+  );
+  expect(written).toBeGreaterThan(100);
+});
+
+test.each([true, false])(
+  'a team gets its application under its new name, and learns what was denied (old point: %s)',
+  async (isOldPoint) => {
+    const world = aWorld();
+    const transforms = [
+      { name: 't', text: [{ from: 'list', to: 'get' }], namespaces: [{ from: 'shop', to: 'shop-x' }] },
+    ];
+    const spec = specOf({ dependencies: { rules: [needing('Secret/pay/db')] }, replication: { transforms } });
+    if (!isOldPoint) world.restrict();
+    const manifest = await world.capture(spec);
+    world.restrict();
+
+    const { lacks, failed } = await world.restore(spec, manifest?.name);
+
+    expect(failed).toEqual([]);
+    expect(lacks).toEqual(expect.arrayContaining(['Secret/pay/db', 'transform t']));
+    expect(world.north.objects.get(`${ROLE}/shop`)).toMatchObject({ rules: [{ verbs: ['list'] }] });
+    expect(world.north.objects.get(`${BINDING}/shop`)).toMatchObject({ subjects: [{ namespace: 'shop-x' }] });
+    expect(
+      at(world.north.objects.get('Deployment.apps/shop-x/web'), 'spec', 'template', 'spec', 'containers'),
+    ).toMatchObject([{ command: ['list'], env: [{ value: 'get' }] }]);
+  },
+);
+
+test.each([
+  ['no rules', undefined],
+  ['patches', [{ ...OWN, patches: true }]],
+])('with %s, rules and transforms reach cluster-scoped objects', async (_what, rules) => {
+  const world = aWorld();
+  if (rules !== undefined) world.restrict(rules);
+  const spec = specOf({
+    dependencies: { rules: [needing(`${ROLE}/pay`)] },
+    replication: { transforms: [{ name: 't', text: [{ from: 'list', to: 'get' }] }] },
+  });
+
+  await world.restore(spec, (await world.capture(spec))?.name);
+
+  expect(world.north.objects.get(`${ROLE}/pay`)).toMatchObject({ rules: [{ verbs: ['get'] }] });
+});
+
+test.each([
+  ['a tenant', true, 'platform', 'Egress'],
+  ['a tenant with the same deployer', true, 'shop', 'Ingress'],
+  ['a scenario without rules', false, 'platform', 'Ingress'],
+])('adopt: All for %s leaves the right NetworkPolicy', async (_who, isRestricted, deployer, expected) => {
+  const world = aWorld();
+  const policy = (by: string, type: string) => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { namespace: 'shop', name: 'default', labels: { 'kustomize.toolkit.fluxcd.io/name': by } },
+    spec: { podSelector: {}, policyTypes: [type] },
+  });
+  world.west.put(policy('shop', 'Ingress'));
+  world.north.put(
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
+    policy(deployer, 'Egress'),
+  );
+  if (isRestricted) world.restrict();
+  const spec = specOf({ gitOps: { adopt: 'All' } });
+
+  await world.restore(spec, (await world.capture(spec))?.name);
+
+  expect(world.north.objects.get('NetworkPolicy.networking.k8s.io/shop/default')).toMatchObject({
+    spec: { policyTypes: [expected] },
+  });
+});
+
+test('a store that is not listed is refused to a tenant by every route', async () => {
+  const { access, restrict } = aWorld();
+  const spec = specOf({ replication: { store: { gcs: { bucket: 'points', credentialsSecret: 'admin' } } } });
+  const uses = () =>
+    Promise.allSettled([
+      access.engine(spec, scenario).points(scenario, signal),
+      access.store(spec, scenario).get('file', signal),
+      access.storeAt(spec.replication.store, scenario).get('file', signal),
+    ]);
+  expect((await uses()).map(({ status }) => status)).toEqual(Array(3).fill('fulfilled'));
+
+  restrict();
+
+  expect(await uses()).toMatchObject(
+    Array.from({ length: 3 }, () => ({ reason: { code: 'StoreUnauthorized' } })),
+  );
+});
+
+const mayRead = (cluster: Cluster, namespace: string) =>
+  cluster.get(SECRETS, { namespace, name: 'db' }, signal).then(
+    () => true,
+    () => false,
+  );
+
+test('rules that are damaged or have not arrived allow nothing', async () => {
+  const { restrict, rules, client, access } = aWorld();
+
+  restrict([{ ...OWN, into: 'shop' }]);
+  rules.delete('north');
+
+  expect(await mayRead(client('west', scenario), 'shop')).toBe(false);
+  expect(access.clusters.region('north', scenario).kind).toBe('unavailable');
+});
+
+test('a running execution keeps a rule that is withdrawn, and gains one that is added', async () => {
+  const { restrict, client } = aWorld();
+  const execution = { ...scenario, execution: { drTestId: undefined } };
+  restrict();
+  expect(client('west', execution)).toBe(client('west', execution));
+
+  restrict([{ scenariosIn: ['team-shop'], namespaces: ['pay'] }]);
+
+  expect(await mayRead(client('west', scenario), 'shop')).toBe(false);
+  expect(await mayRead(client('west', execution), 'shop')).toBe(true);
+  expect(await mayRead(client('west', execution), 'pay')).toBe(true);
+});

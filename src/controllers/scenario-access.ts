@@ -1,0 +1,185 @@
+/**
+ * The only way from a scenario's code to a region or a store. Each client, store and engine is handed out for one
+ * scenario, and cannot exceed its access rules.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { at } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+import { scenarioLabel } from '../api/ownership.ts';
+import { access as accessSchema } from '../api/v1alpha1/access.ts';
+import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import {
+  type AccessPolicy,
+  type Grant,
+  grantIn,
+  isTenant,
+  type RegionAccess,
+} from '../domain/access/grant.ts';
+import { storeProblem } from '../domain/access/stores.ts';
+import { drTestIdentity } from '../domain/dr-test/namespace-names.ts';
+import { describeStore } from '../domain/protection/point-store.ts';
+import { isBucket } from '../domain/store-url.ts';
+import type { Cluster, ClusterAccess, Clusters, Principal, ScenarioClusters } from '../kube/cluster.ts';
+import { confinedCluster } from '../kube/confined-cluster.ts';
+import { regionNotFound } from '../kube/region-access.ts';
+import type { Engine } from '../replication/engine.ts';
+import { createEngines, type Engines, type EnginesDeps } from '../replication/engines.ts';
+import { nativeEngine } from '../replication/native.ts';
+import { type Store, StoreError } from '../store/store.ts';
+
+export interface ScenarioAccess {
+  readonly clusters: ScenarioClusters;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
+  readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
+  readonly storeAt: (place: StoreSpec, principal: Principal) => Store;
+}
+
+export interface ScenarioAccessDeps extends Omit<EnginesDeps, 'clusters'> {
+  readonly clusters: Clusters;
+  /** The RegionHealths. */
+  readonly regions: () => readonly KubeObject[];
+  readonly policy: AccessPolicy;
+  /** The directory of the default store. */
+  readonly storeDir: string;
+}
+
+/** By region. A region that is open to every scenario has no grant. */
+type Grants = ReadonlyMap<string, Grant | undefined>;
+
+interface Session {
+  readonly grants: Map<string, Grant | undefined>;
+  /** By shared client. A restore keeps its caches for as long as it gets the same client. */
+  readonly clients: WeakMap<Cluster, Cluster>;
+}
+
+export function createScenarioAccess(
+  deps: ScenarioAccessDeps,
+): ScenarioAccess & { readonly engines: Pick<Engines, 'forget'> } {
+  const { stores, policy } = deps;
+  const sessionOf = sessions(deps);
+  const clusters: ScenarioClusters = {
+    objective: deps.clusters.objective,
+    region: (name, principal) =>
+      confinedAccess(name, deps.clusters.region(name), sessionOf(principal), principal),
+  };
+  const engines = createEngines({ ...deps, clusters });
+  const refused = (place: StoreSpec, principal: Principal, moverSecret?: string): Store | undefined => {
+    if (!isBucket(place) && place.filesystem?.path === deps.storeDir) return undefined;
+    const grants = [...sessionOf(principal).grants.values()];
+    const problem = storeProblem(
+      place,
+      { namespace: principal.namespace, policy, isTenant: grants.some(isTenant) },
+      moverSecret,
+    );
+    return problem === undefined ? undefined : refusingStore(describeStore(place), problem);
+  };
+  const storeAt: ScenarioAccess['storeAt'] = (place, principal) =>
+    refused(place, principal) ?? stores.at(place);
+  return {
+    clusters,
+    engines,
+    storeAt,
+    store: (spec, principal) => storeAt(stores.place(spec), principal),
+    engine: (spec, principal) => {
+      const store = refused(stores.place(spec), principal, spec.replication.volumes.mover?.credentialsSecret);
+      return store === undefined
+        ? confinedEngine(engines.of(spec), sessionOf(principal).grants, spec.recovery.region)
+        : nativeEngine({ store, clock: deps.clock, log: deps.log });
+    },
+  };
+}
+
+/** A move that lost its access halfway could neither finish nor roll back, so an execution only gains rules. */
+function sessions({ regions, policy }: ScenarioAccessDeps): (principal: Principal) => Session {
+  const ofExecutions = new WeakMap<object, Session>();
+  const parsed = new WeakMap<KubeObject, RegionAccess>();
+  const rulesOf = (region: KubeObject): RegionAccess => {
+    const written = at(region, 'spec', 'access');
+    // Rules that cannot be read allow nothing.
+    if (written !== undefined && !parsed.has(region))
+      parsed.set(region, accessSchema.safeParse(written).data ?? []);
+    return parsed.get(region);
+  };
+  return ({ namespace, execution }) => {
+    const session: Session = (execution && ofExecutions.get(execution)) ?? {
+      grants: new Map(),
+      clients: new WeakMap(),
+    };
+    if (execution !== undefined) ofExecutions.set(execution, session);
+    const { grants } = session;
+    for (const region of regions()) {
+      const { name } = region.metadata;
+      const grant = grantIn(name, rulesOf(region), { namespace, policy });
+      grants.set(
+        name,
+        grants.has(name) ? widened(grants.get(name), grant) : grant && { ...grant, ...execution },
+      );
+    }
+    return session;
+  };
+}
+
+/** @returns `before` itself if there is no new rule */
+function widened(before: Grant | undefined, now: Grant | undefined): Grant | undefined {
+  if (before === undefined || now === undefined) return undefined;
+  const added = now.rules.filter((rule) => !before.rules.some((known) => isDeepStrictEqual(known, rule)));
+  return added.length === 0 ? before : { ...before, rules: [...before.rules, ...added] };
+}
+
+function confinedAccess(
+  region: string,
+  access: ClusterAccess,
+  { grants, clients }: Session,
+  principal: Principal,
+): ClusterAccess {
+  if (access.kind === 'unavailable') return access;
+  // The clients and the rules come from separate watches, and a region is not open because its rules are late.
+  if (!grants.has(region)) return regionNotFound(region);
+  const grant = grants.get(region);
+  if (grant === undefined) return access;
+  const owners = [principal, ...(grant.drTestId === undefined ? [] : [drTestIdentity(grant.drTestId)])];
+  const known = clients.get(access.cluster);
+  const cluster =
+    known?.confinement?.grant === grant
+      ? known
+      : confinedCluster(access.cluster, grant, owners.map(scenarioLabel));
+  clients.set(access.cluster, cluster);
+  return { ...access, cluster };
+}
+
+/** Attaches the grants to every point that the engine opens, for the views that select and transform its objects. */
+function confinedEngine(engine: Engine, grants: Grants, target: string): Engine {
+  if ([...grants.values()].every((grant) => grant === undefined)) return engine;
+  const access = { grants, target };
+  const { reconcileStandby } = engine;
+  return {
+    ...engine,
+    access,
+    open: async (name, signal) => ({ ...(await engine.open(name, signal)), access }),
+    maintainVolumes: (request, region, signal) =>
+      engine.maintainVolumes({ ...request, access }, region, signal),
+    ...(reconcileStandby && {
+      reconcileStandby: (request, region, signal) => reconcileStandby({ ...request, access }, region, signal),
+    }),
+  };
+}
+
+/** It reads no Secret and opens no connection. */
+function refusingStore(location: string, problem: string): Store {
+  const refuse = (): Promise<never> => Promise.reject(new StoreError('StoreUnauthorized', problem));
+  const versions = { list: refuse, get: refuse, restore: refuse, lock: refuse };
+  return {
+    location,
+    versions,
+    put: refuse,
+    putStream: refuse,
+    create: refuse,
+    copy: refuse,
+    get: refuse,
+    getRange: refuse,
+    list: refuse,
+    remove: refuse,
+  };
+}

@@ -1,0 +1,188 @@
+/**
+ * What a region's `spec.access` grants to the scenarios of one namespace. Teams write their own scenarios, so the
+ * region's owner, not the scenario's author, decides what they can reach. Every check of access asks here. Pure.
+ */
+
+import type { ReceiverEntry, StoreEntry } from '../../api/allowlists.ts';
+import type { AccessRule } from '../../api/v1alpha1/access.ts';
+import { fullDrTestNamespace } from '../dr-test/source-namespace.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { matchesWildcard } from '../wildcard.ts';
+
+/** The `spec.access` rules of a RegionHealth, or undefined if the field is not set. */
+export type RegionAccess = readonly AccessRule[] | undefined;
+
+/** Installation-wide settings that apply to all regions and scenarios. */
+export interface AccessPolicy {
+  /** If true, a region without `spec.access` denies all scenarios. Otherwise it allows all. */
+  readonly isClosed: boolean;
+  /** The allowed directories and buckets, including everything below them. Undefined allows any, except to tenants. */
+  readonly stores: readonly StoreEntry[] | undefined;
+  /** The addresses that scenarios may make the operator call. Undefined allows any. */
+  readonly receivers?: readonly ReceiverEntry[] | undefined;
+  /** If true, a scenario's recovery region may be the one in which the operator runs. */
+  readonly allowsRecoveryRegion?: boolean;
+}
+
+export const OPEN_TO_ALL: AccessPolicy = { isClosed: false, stores: undefined };
+
+export interface Requester {
+  /** The scenario's namespace. */
+  readonly namespace: string;
+  readonly policy: AccessPolicy;
+}
+
+export interface Grant {
+  readonly region: string;
+  /** The scenario's namespace. */
+  readonly namespace: string;
+  /** Only the rules that apply to it. */
+  readonly rules: readonly AccessRule[];
+  /** Set for a DR test, which also has the namespaces that it creates. */
+  readonly drTestId?: string | undefined;
+}
+
+/** @returns undefined if the region is open to every scenario */
+export function grantIn(
+  region: string,
+  access: RegionAccess,
+  { namespace, policy }: Requester,
+): Grant | undefined {
+  const rules = access ?? (policy.isClosed ? [] : undefined);
+  return (
+    rules && { region, namespace, rules: rules.filter(({ scenariosIn }) => covers(scenariosIn, namespace)) }
+  );
+}
+
+/** One action in a region. */
+export interface Permission {
+  /** Completes "does not allow scenarios in team-shop to …". */
+  readonly what: string;
+  readonly isGranted: (rule: AccessRule) => boolean;
+  /** The rule fields that would grant it. */
+  readonly missing: Partial<Omit<AccessRule, 'scenariosIn'>>;
+}
+
+export const allows = (grant: Grant | undefined, { isGranted }: Permission): boolean =>
+  grant === undefined || grant.rules.some(isGranted);
+
+export interface Denial {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+/** @returns what is denied and the rule that would allow it, or undefined if everything is allowed */
+export function denialOf(grant: Grant | undefined, ...wanted: readonly Permission[]): Denial | undefined {
+  const denied = wanted.filter((permission) => !allows(grant, permission));
+  if (grant === undefined || denied.length === 0) return undefined;
+  const fields = groupBy(
+    denied.flatMap(({ missing }) => Object.entries(missing)),
+    ([field]) => field,
+  );
+  const rule = [...fields].map(([field, entries]) => {
+    const values = [...new Set(entries.flatMap(([, value]) => (Array.isArray(value) ? value : [])))];
+    return `${field}: ${values.length === 0 ? 'true' : `[${values.map(asYaml).join(', ')}]`}`;
+  });
+  const actions = [...new Set(denied.map(({ what }) => what))].join(' or ');
+  return {
+    cause: `RegionHealth ${grant.region} does not allow scenarios in ${grant.namespace} to ${actions}`,
+    remedy: `the region's owner can add { scenariosIn: [${grant.namespace}], ${rule.join(', ')} } to its spec.access`,
+  };
+}
+
+const asYaml = (text: string): string => (text.startsWith('*') ? `"${text}"` : text);
+
+export const describeDenial = ({ cause, remedy }: Denial): string => `${cause}: ${remedy}`;
+
+export const covers = (patterns: readonly string[], name: string): boolean =>
+  patterns.some((pattern) => matchesWildcard(pattern, name));
+
+const coversRegion = ({ namespaces, into }: AccessRule): boolean =>
+  namespaces.includes('*') || into.includes('*');
+
+/**
+ * Whether the scenario is limited to some of the region's namespaces. One that has all of them can reach the Secrets
+ * of Antipode's own Pods, so there is nothing to keep from it.
+ */
+export const isTenant = (grant: Grant | undefined): grant is Grant =>
+  grant !== undefined && !grant.rules.some(coversRegion);
+
+/** `namespaces` in the region that is read, `into` in the region that is written. */
+export type Direction = 'namespaces' | 'into';
+
+export const toUse = (name: string, field: Direction): Permission => ({
+  what: `${field === 'into' ? 'restore into' : 'protect'} the namespace ${name}`,
+  isGranted: (rule) => covers(rule[field], name),
+  missing: { [field]: [name] },
+});
+
+export const toRunHooks = (name: string, field: Direction): Permission => ({
+  what: `run hooks in the namespace ${name}`,
+  isGranted: (rule) => rule.hooks && covers(rule[field], name),
+  missing: { [field]: [name], hooks: true },
+});
+
+/** @param name undefined for a replicator that runs in no namespace of the application */
+export const toReplicate = (name: string | undefined, field: Direction): Permission => ({
+  what: name === undefined ? 'use replicators' : `use replicators in the namespace ${name}`,
+  isGranted: (rule) => rule.replicators === true && (name === undefined || covers(rule[field], name)),
+  missing: { ...(name !== undefined && { [field]: [name] }), replicators: true },
+});
+
+/** Patches can modify cluster-scoped objects and create Pods that the source cluster would not admit. */
+export const TO_PATCH: Permission = {
+  what: 'patch objects with transforms',
+  isGranted: (rule) => rule.patches,
+  missing: { patches: true },
+};
+
+/** For a cluster-scoped object that does not belong with the scenario's namespaces. */
+export const toUseShared = (key: string, field: Direction): Permission => ({
+  what: `${field === 'into' ? 'write' : 'copy'} ${key}`,
+  isGranted: (rule) => rule.patches || rule[field].includes('*'),
+  missing: { patches: true },
+});
+
+export const toPublish = (hostname: string): Permission => ({
+  what: `publish the DNS record ${hostname}`,
+  isGranted: (rule) => (rule.hostnames === undefined ? coversRegion(rule) : covers(rule.hostnames, hostname)),
+  missing: { hostnames: [hostname] },
+});
+
+interface Named {
+  readonly namespace?: string | undefined;
+  readonly name: string;
+}
+
+const coversObject = (patterns: readonly string[], { namespace = '', name }: Named): boolean =>
+  patterns.some((pattern) =>
+    matchesWildcard(pattern, pattern.includes('/') ? `${namespace}/${name}` : namespace),
+  );
+
+export const toPointAt = (frontend: Named): Permission => ({
+  what: `point DNS records to ${frontend.namespace}/${frontend.name}`,
+  isGranted: ({ namespaces, into, frontends = [] }) =>
+    coversObject([...namespaces, ...into, ...frontends], frontend),
+  missing: { frontends: [`${frontend.namespace}/${frontend.name}`] },
+});
+
+export const toSuspend = (deployer: Named): Permission => ({
+  what: `suspend ${deployer.namespace}/${deployer.name}`,
+  isGranted: ({ into, deployers = [] }) => coversObject([...into, ...deployers], deployer),
+  missing: { deployers: [`${deployer.namespace}/${deployer.name}`] },
+});
+
+export const isTestNamespace = ({ drTestId }: Grant, name: string): boolean =>
+  drTestId !== undefined && `${name}-`.startsWith(fullDrTestNamespace(drTestId, ''));
+
+export const mayWriteIn = (grant: Grant, name: string): boolean =>
+  allows(grant, toUse(name, 'into')) || isTestNamespace(grant, name);
+
+export const mayReadIn = (grant: Grant, name: string): boolean =>
+  allows(grant, toUse(name, 'namespaces')) || mayWriteIn(grant, name);
+
+/** The grants of the region that objects come from, and of the one that they go to. */
+export interface Passage {
+  readonly source: Grant | undefined;
+  readonly target: Grant | undefined;
+}

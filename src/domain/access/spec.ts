@@ -1,0 +1,111 @@
+/**
+ * Checks a spec against the access rules, so that its author learns of a missing rule before anything runs. The same
+ * rules are enforced again on each object (objects.ts) and each request (requests.ts). Pure.
+ */
+
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { frontendOf } from '../dns/frontend.ts';
+import { namespaceMapper } from '../namespace-mapping.ts';
+import { replicatorNamespace, replicatorsOf } from '../replicators/subjects.ts';
+import {
+  type Direction,
+  denialOf,
+  describeDenial,
+  type Grant,
+  grantIn,
+  isTenant,
+  type Permission,
+  type RegionAccess,
+  type Requester,
+  TO_PATCH,
+  toPointAt,
+  toPublish,
+  toReplicate,
+  toRunHooks,
+  toUse,
+} from './grant.ts';
+import { dnsAddressProblem } from './receivers.ts';
+import { bucketProblems, storeProblem } from './stores.ts';
+
+export interface AccessFacts extends Requester {
+  readonly source: RegionAccess;
+  readonly recovery: RegionAccess;
+  /** Whether any region of the installation treats the scenario as a tenant. Default: only these two are asked. */
+  readonly isTenantAnywhere?: boolean;
+}
+
+/** Returns why a spec is not allowed, with the missing rules, or undefined if it is allowed. */
+export function accessProblem(spec: DRScenarioSpec, facts: AccessFacts): string | undefined {
+  const source = grantIn(spec.source.region, facts.source, facts);
+  const recovery = grantIn(spec.recovery.region, facts.recovery, facts);
+  const user = {
+    ...facts,
+    isTenant: facts.isTenantAnywhere === true || isTenant(source) || isTenant(recovery),
+  };
+  const renamed = namespaceMapper(spec);
+  const problems = [
+    problemIn(
+      source,
+      permissionsOf(spec, 'namespaces', (name) => name),
+    ),
+    problemIn(recovery, [
+      ...permissionsOf(spec, 'into', renamed),
+      ...spec.verification.checks
+        .filter(({ beforeDNS }) => beforeDNS === true)
+        .map((check) => toRunCheck(renamed(namespaceOfCheck(check)))),
+      ...(spec.replication.transforms.some(({ patch }) => patch !== undefined) ? [TO_PATCH] : []),
+    ]),
+    storeProblem(spec.replication.store, user, spec.replication.volumes.mover?.credentialsSecret),
+    ...replicatorsOf(spec).flatMap((replicator) => bucketProblems(replicator, user)),
+    user.isTenant ? dnsAddressProblem(spec.dns, user) : undefined,
+  ].filter((problem) => problem !== undefined);
+  return problems.length === 0 ? undefined : problems.join('; ');
+}
+
+/** Returns why a scenario may not fence these namespaces. Permission to restore into a namespace includes fencing it. */
+export const fenceAccessProblem = (
+  { region, namespaces }: { readonly region: string; readonly namespaces: readonly string[] },
+  access: RegionAccess,
+  requester: Requester,
+): string | undefined =>
+  problemIn(
+    grantIn(region, access, requester),
+    namespaces.map((name) => toUse(name, 'into')),
+  );
+
+function problemIn(grant: Grant | undefined, wanted: readonly Permission[]): string | undefined {
+  const denial = denialOf(grant, ...wanted);
+  return denial && describeDenial(denial);
+}
+
+/** @param nameOf gives a namespace's name in the region */
+function permissionsOf(
+  spec: DRScenarioSpec,
+  field: Direction,
+  nameOf: (name: string) => string,
+): readonly Permission[] {
+  const isTarget = field === 'into';
+  return [
+    ...spec.resources.namespaces.map((name) => toUse(nameOf(name), field)),
+    ...spec.replication.hooks
+      .filter(({ when }) => (when === 'AfterRestore') === isTarget)
+      .map(({ namespace }) => toRunHooks(nameOf(namespace), field)),
+    ...replicatorsOf(spec).map((replicator) => {
+      const namespace = replicatorNamespace(replicator, spec);
+      return toReplicate(namespace && nameOf(namespace), field);
+    }),
+    ...spec.dns.records.flatMap(({ hostname, source, recovery }) => {
+      const frontend = frontendOf(isTarget ? recovery : source);
+      return [toPublish(hostname), ...(frontend === undefined ? [] : [toPointAt(frontend)])];
+    }),
+  ];
+}
+
+/** A check with `beforeDNS` runs against production, so it needs the same permission as a hook. */
+const toRunCheck = (name: string): Permission => ({
+  ...toRunHooks(name, 'into'),
+  what: `run checks with beforeDNS in the namespace ${name}`,
+});
+
+const namespaceOfCheck = ({ http, exec, job }: DRScenarioSpec['verification']['checks'][number]): string =>
+  exec?.namespace ?? (http?.service ?? job?.fromCronJob)?.split('/')[0] ?? '';
