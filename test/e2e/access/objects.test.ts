@@ -11,7 +11,7 @@ import { ensureBucket, type LabBucket } from '../../../hack/harness/mover.ts';
 import { freePort } from '../../../hack/harness/ports.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt } from '../../../src/api/fields.ts';
-import { aWorkload, fieldOf, notesOf } from '../gitops/support.ts';
+import { applyAs, aWorkload, fieldOf, notesOf } from '../gitops/support.ts';
 import { getLab } from '../lab.ts';
 import { anApp, disableMover, pathOf } from '../mover/support.ts';
 import { removeFromRegions, scenarioOn } from '../moves/support.ts';
@@ -227,7 +227,6 @@ test('a deployer outside the rules is reported, and is not suspended', async () 
     aCrd('Application', 'argoproj.io'),
     aNamespace(PAY),
     aNamespace(name),
-    aWorkload(name, 'web', { metadata, replicas: 0 }),
     {
       apiVersion: 'argoproj.io/v1alpha1',
       kind: 'Application',
@@ -238,6 +237,7 @@ test('a deployer outside the rules is reported, and is not suspended', async () 
       },
     },
   ]);
+  await applyAs('argocd-controller', lab.recovery, [aWorkload(name, 'web', { metadata, replicas: 0 })]);
   await antipode.killAndRestart();
   const version = () =>
     fieldOf(lab.recovery, PAY, 'applications.argoproj.io/everyone', '.metadata.resourceVersion');
