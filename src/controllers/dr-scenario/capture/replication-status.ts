@@ -34,7 +34,8 @@ export function replicationStatus(
     case 'idle':
       break;
   }
-  if (plan.kind !== 'wait') return known;
+  // Server-side apply turns an object that loses its last field into null, and then rejects the whole status.
+  if (plan.kind !== 'wait') return Object.keys(known).length === 0 ? undefined : known;
   // The calculated time varies slightly between reconciles, which must not cause a write.
   const dueAt = instant(Math.round((now + plan.delay) / 1000) * 1000);
   const nextAt = plannedAt !== undefined && Math.abs(dueAt - plannedAt) <= seconds(1) ? plannedAt : dueAt;
