@@ -61,3 +61,13 @@ describe('the command line', () => {
     expect(parseOptions(['--help'])).toMatchObject({ kind: 'help' });
   });
 });
+
+it.each([
+  ['[{"scenariosIn":["a"],"location":"s3://b","secret":["c"]}]', '"secret"'],
+  ['["s3://a",{"scenariosIn":["a"],"location":"bucket"}]', '--allowed-stores[1].location'],
+  ['[{"scenariosIn"', 'JSON list'],
+])('rejects the list of stores %s and names the mistake', (list, named) => {
+  const parsed = parseOptions(['--namespace=a', '--identity=b', `--allowed-stores=${list}`]);
+
+  expect(parsed).toEqual({ kind: 'invalid', message: expect.stringContaining(named) });
+});

@@ -82,6 +82,7 @@ const specs = fc
       'Service/pay/web',
       'Namespace/pay',
       `${ROLE}/pay`,
+      `${ROLE}/shop/pay`,
       `${BINDING}/pay`,
       'Secret/shop-b/db',
     ]),

@@ -68,6 +68,7 @@ export function createScenarioAccess(
   const refused = (place: StoreSpec, principal: Principal, moverSecret?: string): Store | undefined => {
     if (!isBucket(place) && place.filesystem?.path === deps.storeDir) return undefined;
     const grants = [...sessionOf(principal).grants.values()];
+    if (grants.every((grant) => grant === undefined)) return undefined;
     const problem = storeProblem(
       place,
       { namespace: principal.namespace, policy, isTenant: grants.some(isTenant) },

@@ -40,6 +40,7 @@ export function aTeamRegion(name: string): MemoryCluster {
       discover,
       typeFor: async ({ kind }, signal) => (await discover(signal)).find((type) => type.kind === kind),
       raw: async () => 'ok',
+      get: (type, key, signal) => cluster.get(type, type.namespaced ? key : { name: key.name }, signal),
       list: async (type, options, signal) => {
         const { items, resourceVersion } = await cluster.list(type, options, signal);
         return { items: items.filter((object) => options.keep?.(object) !== false), resourceVersion };

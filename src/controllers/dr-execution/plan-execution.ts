@@ -12,13 +12,14 @@ import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import { type Admission, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import { describeUnverifiedPoint } from '../../domain/execution/choose-point.ts';
 import { dnsDependenciesOf } from '../../domain/execution/dns-dependencies.ts';
-import { unmatchedNames } from '../../domain/execution/exclusions.ts';
+import { namedIn, unmatchedNames } from '../../domain/execution/exclusions.ts';
 import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
 import { checkStep, planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { ranBefore } from '../../domain/execution/resume.ts';
 import { pendingStep } from '../../domain/execution/step-kinds.ts';
 import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts';
+import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { TOO_MANY_MEMBERS } from '../../domain/fencing/decisions.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isDataElsewhere, pointData } from '../../domain/protection/point-data.ts';
@@ -162,6 +163,14 @@ function refusalOf(
     return refuse('NoVerifiedRecoveryPoint', message);
   }
   const renamed = renamedBy(spec.replication.transforms);
+  const { manifest: permitted } = chosenPoint(opened, {}, spec.replication.transforms);
+  const denied = new Set(
+    permitted.leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? [key] : [])),
+  );
+  // An execution that may restore nothing, or not what it names, must not succeed.
+  const needed = permitted.objects.length === 0 ? [...denied] : namedIn(objects, opened, renamed);
+  const lacking = permitted.lacks?.find(({ object }) => denied.has(object) && needed.includes(object));
+  if (lacking !== undefined) return refuse('AccessDenied', describeMissingDependency(lacking));
   const [left] = unmatchedNames(leaveOut, opened, renamed);
   if (left !== undefined) {
     const message = `spec.leaveOut lists ${left}, which is not in recovery point ${name}: use the form Kind/namespace/name, as in the step IDs, or remove the entry`;

@@ -10,7 +10,7 @@ import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
 import { OWNER_RULE } from '../graph/infer/structure.ts';
 import { granteesOf } from '../graph/inventory.ts';
 import { definedKinds } from '../graph/kind-names.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { type KindLookup, kindOf } from '../graph/kinds.ts';
 import type { Reference } from '../graph/types.ts';
 import { userRuleName } from '../graph/user-rules/apply.ts';
 import { allows, type Denial, denialOf, type Grant, type Passage, toUse, toUseShared } from './grant.ts';
@@ -22,15 +22,22 @@ export const homeOf = ({ group, kind, namespace, name }: ObjectRef): string | un
 /** A team can point its own rules and owner references at any object, so they do not show that it uses one. */
 const isArbitrary = (rule: string): boolean => rule === OWNER_RULE || rule.startsWith(userRuleName(''));
 
-/** Returns why a capture may not follow a reference. */
+/** Returns why a capture may not follow a reference. @param selected the namespaces that it has already read */
 export function referenceDenial(
   { to, rule }: Pick<Reference, 'to' | 'rule'>,
   source: Grant | undefined,
+  selected: readonly string[],
+  lookup: KindLookup,
 ): Denial | undefined {
   if (source === undefined) return undefined;
   const home = homeOf(to);
-  if (home !== undefined) return denialOf(source, toUse(home, 'namespaces'));
-  return isArbitrary(rule) ? denialOf(source, toUseShared(refKey(to), 'namespaces')) : undefined;
+  // The API server ignores the namespace in a reference to a cluster-scoped kind.
+  const isMisplaced = to.namespace !== undefined && lookup(to.group, to.kind)?.namespaced === false;
+  if (home !== undefined && !isMisplaced)
+    return selected.includes(home) ? undefined : denialOf(source, toUse(home, 'namespaces'));
+  return isMisplaced || isArbitrary(rule)
+    ? denialOf(source, toUseShared(refKey(to), 'namespaces'))
+    : undefined;
 }
 
 /** Whether a cluster-scoped object is a binding of other teams only, or a webhook or API that others serve. */

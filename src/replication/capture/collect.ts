@@ -6,7 +6,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Grant } from '../../domain/access/grant.ts';
-import { homeOf, referenceDenial } from '../../domain/access/objects.ts';
+import { referenceDenial } from '../../domain/access/objects.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
 import { inclusions } from '../../domain/graph/inclusions.ts';
@@ -107,9 +107,7 @@ export async function collectFrom(
   const wanted = (type: Kind): boolean => !isExcluded(type) && isWanted(type);
   const listed = await listNamespaces(source, resources.namespaces, wanted, signal);
   const denial: SupportOptions['denial'] = (target) =>
-    resources.namespaces.includes(homeOf(target.to) ?? '')
-      ? undefined
-      : referenceDenial(target, source.grant);
+    referenceDenial(target, source.grant, resources.namespaces, kinds.lookup);
   const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules, denial };
   const selection = select(
     [...listed.objects.values()].map(({ object }) => object),

@@ -134,7 +134,12 @@ test.each([
     ),
   );
 
+  const named = await scenario.execute(`${name}-named`, { kind: 'Restore', objects: [`Secret/${PAY}/db`] });
   const { phase, report } = await scenario.execute(name, { kind: 'Failover' });
+
+  expect(conditionIn(named, 'Admitted')?.reason).toBe(
+    rulesAtCapture === null ? 'AccessDenied' : 'ObjectUnknown',
+  );
 
   expect(phase).toBe('Succeeded');
   expect(report?.warnings?.join('\n')).toContain(`Secret/${PAY}/db`);

@@ -40,3 +40,9 @@ test('the planned time does not follow rounding differences, but follows a new p
   expect([nextAt(59_400), nextAt(60_600)]).toEqual([planned.nextAt, planned.nextAt]);
   expect(nextAt(30_000)).toBe('2026-03-01T11:59:30.000Z');
 });
+
+test('a first capture that is cancelled leaves no empty object, which the API server would reject', () => {
+  const held = { ...decision, capture: { kind: 'held', reason: 'Suspended', message: '' } } as const;
+
+  expect(replicationStatus({ replication: planned }, held, undefined, { kind: 'idle' }, due)).toBeUndefined();
+});
