@@ -23,7 +23,7 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
   const { operation } = parsed.data;
   const scratch = pathOf('scratch');
   const restic = createRestic(parsed.data, scratch, context);
-  if (operation.kind === 'Prune') return prune(operation, restic, context.clock.now());
+  if (operation.kind === 'Forget' || operation.kind === 'Prune') return prune(operation, restic);
   const volume = pathOf('volume');
   if (operation.kind === 'Backup') return backUp(operation, { restic, volume, scratch });
   const seed = (): Promise<void> =>

@@ -15,7 +15,7 @@ export const TASK_FILE = 'task.json';
 /** restic does not restore the owner and mode of the top directory, so the recovery point stores them. */
 export const rootDirectory = z.object({ uid: z.int(), gid: z.int(), mode: z.int() });
 
-const snapshotId = z.string().regex(/^[0-9a-f]{64}$/);
+export const snapshotId = z.string().regex(/^[0-9a-f]{64}$/);
 
 /** Other credential files and fields are dropped: they can make a Google client run commands or call any URL. */
 export const serviceAccountKey = z.object({
@@ -80,6 +80,7 @@ const restore = z.object({
 });
 export type RestoreOperation = z.infer<typeof restore>;
 
+/** Sent by earlier operators. It does not say which snapshots existed when `keep` was read. */
 const prune = z.object({
   kind: z.literal('Prune'),
   /** Names of the recovery points whose snapshots stay. */
@@ -89,10 +90,23 @@ const prune = z.object({
 });
 export type PruneOperation = z.infer<typeof prune>;
 
+/** A kind of its own, so that an earlier image rejects it instead of ignoring `snapshots`. */
+const forget = z.object({
+  kind: z.literal('Forget'),
+  /** Only these may be deleted. They were listed before `keep` was read. */
+  snapshots: z.array(snapshotId),
+  /** Names of the recovery points whose snapshots stay. Only the Pod can read a snapshot's tags. */
+  keep: z.array(z.string()),
+  owner: z.string(),
+  /** When `keep` was read (epoch milliseconds). */
+  asOf: z.number(),
+});
+export type ForgetOperation = z.infer<typeof forget>;
+
 export const moverTask = z.object({
   version: z.literal(1),
   connection,
-  operation: z.discriminatedUnion('kind', [backup, restore, prune]),
+  operation: z.discriminatedUnion('kind', [backup, restore, prune, forget]),
   /** restic is stopped when it makes no progress for this long. */
   stallMillis: z.number(),
   bytesPerSecond: z.number().optional(),

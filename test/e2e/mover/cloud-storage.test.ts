@@ -97,7 +97,8 @@ async function expectCopied(
   expect(listTree(target)).toBe(listTree(source));
   const operatorStore = createStores('/', { ...deps, threads: 4 }).at(store);
   expect(await operatorStore.get(snapshotKey(REPOSITORY, copy.snapshot), signal)).toBeDefined();
-  expect(await run({ kind: 'Prune', keep: [], owner: 'u', endedHosts: [] }, target)).toMatchObject({
+  const forget = { kind: 'Forget', snapshots: [copy.snapshot], keep: [], owner: 'u', asOf: Date.now() };
+  expect(await run(forget, target)).toMatchObject({
     forgotten: 1,
   });
 }

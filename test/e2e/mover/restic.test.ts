@@ -35,7 +35,13 @@ const restoreOf = ({ snapshot, root }: Copy, more: object = {}) => ({
   hasSeed: false,
   ...more,
 });
-const pruneOf = (...keep: string[]) => ({ kind: 'Prune', keep, owner: 'u', endedHosts: [] });
+const pruneOf = (...keep: string[]) => ({
+  kind: 'Forget',
+  snapshots: fs.readdirSync(join(repository, 'snapshots')),
+  keep,
+  owner: 'u',
+  asOf: Date.now(),
+});
 
 async function backUp(more?: object): Promise<Copy> {
   const result = await start(backupOf(more), { volume: source }).result();
@@ -211,3 +217,17 @@ test('a Pod that is deleted releases its lock', async () => {
   expect(await mover.result()).toMatchObject({ kind: 'Failed' });
   expect(fs.readdirSync(join(repository, 'locks'))).toEqual([]);
 });
+
+test.for(['Forget', 'Prune'])(
+  'a %s task that runs late keeps the snapshots of newer points',
+  async (kind) => {
+    await backUp({ point: 'old' });
+    await backUp({ point: 'kept' });
+    const task = { ...pruneOf('kept'), kind, endedHosts: [] };
+    fs.writeFileSync(join(source, 'later'), randomBytes(100_000));
+    const later = await backUp({ point: 'later' });
+
+    expect(await start(task).result()).toEqual({ kind: 'Pruned', forgotten: 1, remaining: 2 });
+    await expectRestored(later);
+  },
+);

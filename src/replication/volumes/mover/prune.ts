@@ -1,13 +1,17 @@
 /** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
 import { explainFailure } from '../../../domain/mover/pod.ts';
-import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../domain/mover/repository.ts';
+import { REPOSITORY_MARKERS, repositoryPrefix, snapshotKey } from '../../../domain/mover/repository.ts';
+import { snapshotId } from '../../../domain/mover/task.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { type MaintainContext, orRefusal } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { bandwidthShare, runPod } from './pods.ts';
 import { withCleanup } from './remove.ts';
-import { endedPruneHosts, exclusively, pruneHost } from './repository-lock.ts';
+import { exclusively, pruneHost } from './repository-lock.ts';
+
+/** The task must fit into a Secret. A later run gets the rest. */
+const MAX_SNAPSHOTS = 10_000;
 
 /** @returns why some repositories were not pruned. @throws KubeError, StoreError */
 export async function pruneRepositories(
@@ -40,8 +44,12 @@ async function pruneOne(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { mover, region } = access;
-  const endedHosts = await endedPruneHosts(maker, repository, [region], signal);
-  // Read under the lock: a capture that starts later cannot add a snapshot before this has ended.
+  const folder = snapshotKey(repository, '');
+  const snapshots = (await mover.store.list(folder, signal))
+    .flatMap((key) => snapshotId.safeParse(key.slice(folder.length)).data ?? [])
+    .slice(0, MAX_SNAPSHOTS);
+  const asOf = mover.clock.now();
+  // Read after the listing, so that it has the point of every listed snapshot that is still needed.
   const keep = [...(await pointsInUse(signal))];
   const job = {
     pod: {
@@ -50,7 +58,7 @@ async function pruneOne(
       hostname: pruneHost(maker, region),
     },
     repository,
-    operation: { kind: 'Prune', keep, owner: maker.owner.uid, endedHosts } as const,
+    operation: { kind: 'Forget', snapshots, keep, owner: maker.owner.uid, asOf } as const,
     timeout: snapshotTimeoutOf(spec.replication.volumes),
     bytesPerSecond: bandwidthShare(access),
   };
