@@ -109,12 +109,18 @@ function willBeProvisioned({ claim: pvc, sourceVolume, classes, isExcluded }: Vo
 }
 
 function newUnlessBoundToOther(facts: VolumeBindingFacts): VolumeBinding {
-  const match = facts.volumes.find((volume) => wouldBind(volume, facts));
-  return match === undefined ? { kind: 'new' } : { kind: 'given-another', volume: match.metadata.name };
+  const volume = unusedVolumeFor(facts);
+  return volume === undefined ? { kind: 'new' } : { kind: 'given-another', volume };
 }
 
+type MatchFacts = Pick<VolumeBindingFacts, 'claim' | 'classes' | 'volumes'>;
+
+/** Names the existing volume that Kubernetes would bind to a new PVC instead of provisioning one. */
+export const unusedVolumeFor = (facts: MatchFacts): string | undefined =>
+  facts.volumes.find((volume) => wouldBind(volume, facts))?.metadata.name;
+
 /** Mirrors the volume controller and the scheduler (k8s.io/component-helpers, FindMatchingVolume). */
-function wouldBind(volume: KubeObject, { claim: pvc, classes }: VolumeBindingFacts): boolean {
+function wouldBind(volume: KubeObject, { claim: pvc, classes }: MatchFacts): boolean {
   const isReserved = isReservedFor(volume, pvc);
   if (volume.metadata.deletionTimestamp !== undefined) return false;
   if (claimRefOf(volume) !== undefined && !isReserved) return false;

@@ -12,6 +12,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf, NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
+import { whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { runPod, type Watching } from './pods.ts';
 import { withCleanup } from './remove.ts';
@@ -86,6 +87,8 @@ async function run(
   const marks = moverMarks(maker, 'backup', point, repository);
   if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
   else {
+    const obstacle = await whyNotCloneable(clone, { region, name, marks }, signal);
+    if (obstacle !== undefined) return obstacle;
     const occupied = await createClone(clone, { region, name, marks }, signal);
     if (occupied !== undefined) return `${occupied.cause}: ${occupied.remedy}`;
   }
@@ -100,7 +103,13 @@ async function run(
   const { guard, ...placement } = await placementOf(request, region, signal);
   const pod = { name, marks, volume: { claim: name, readOnly: true }, ...placement };
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
-  const watching = { reporting: { scenario: maker.owner, transfer }, guard };
+  const watching = {
+    reporting: { scenario: maker.owner, transfer },
+    guard:
+      clone === undefined
+        ? guard
+        : (guardSignal: AbortSignal) => whyNotTheClone({ region, name }, guardSignal),
+  };
   return runPod(access, { pod, repository, operation, timeout, bytesPerSecond }, watching, signal);
 }
 

@@ -37,13 +37,25 @@ export async function volumeOfClaim(
   return name === undefined ? undefined : getOne(region, VOLUME, { name }, signal);
 }
 
-/** Deletes a PVC of the mover, and its volume too if a class that retains volumes provisioned it. @throws KubeError */
+/** @throws KubeError */
+async function setReclaimPolicy(
+  volume: KubeObject,
+  policy: 'Delete' | 'Retain',
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  if (textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') !== policy)
+    await patchOne(region, volume, { spec: { persistentVolumeReclaimPolicy: policy } }, signal);
+}
+
+/** Deletes a PVC of the mover. Its volume is deleted too unless it may hold other data. @throws KubeError */
 export async function removeClaim(claim: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
   if (claim.metadata.deletionTimestamp !== undefined) return;
   const volume = await volumeOfClaim(claim, region, signal);
-  const isRetained = textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';
-  if (volume !== undefined && isRetained && isProvisionedFor(volume, claim))
-    await patchOne(region, volume, { spec: { persistentVolumeReclaimPolicy: 'Delete' } }, signal);
+  if (volume !== undefined) {
+    const isOwn = isProvisionedFor(volume, claim);
+    await setReclaimPolicy(volume, isOwn ? 'Delete' : 'Retain', region, signal);
+  }
   await removeOne(region, claim, signal);
 }
 

@@ -15,7 +15,7 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
-import { decideVolumeBinding } from '../../../domain/volumes/volume-binding.ts';
+import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { omit } from '../../objects/editing.ts';
@@ -79,10 +79,9 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
   };
   const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']);
   const staged = moverClaim(workspace, { ...spec, storageClassName: found.object.metadata.name });
-  const facts = { sourceVolume: undefined, isCopied: true, isShared: false, isExcluded: false };
-  const placement = decideVolumeBinding({ ...facts, claim: staged, classes, volumes });
-  if (placement.kind === 'given-another')
-    return `${region.name} would bind it to the unused PersistentVolume ${placement.volume} and overwrite that. Reserve ${placement.volume} with spec.claimRef, or delete it`;
+  const unused = unusedVolumeFor({ claim: staged, classes, volumes });
+  if (unused !== undefined)
+    return `${region.name} would bind it to the unused PersistentVolume ${unused} and overwrite that. Reserve ${unused} with spec.claimRef, or delete it`;
   return region.create(staged, signal);
 }
 

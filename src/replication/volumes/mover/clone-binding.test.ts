@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { SERVED } from '../../../../test/support/volumes/served.ts';
+import { VOLUME } from '../kinds.ts';
+import { whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
+import { removeClaim } from './remove.ts';
+
+const { signal } = new AbortController();
+const claim = anObject('PersistentVolumeClaim', 'antipode-data/clone', {
+  metadata: { creationTimestamp: '2026-01-02T00:00:00Z' },
+  spec: { storageClassName: 'fast', volumeName: 'spare' },
+});
+
+function withVolume(creationTimestamp: string, spec: object) {
+  const source = memoryCluster('eu-west', SERVED);
+  const metadata = { creationTimestamp, annotations: { 'pv.kubernetes.io/provisioned-by': 'disks' } };
+  source.put(
+    claim,
+    anObject('PersistentVolume', 'spare', { metadata, spec: { storageClassName: 'fast', ...spec } }),
+  );
+  return { ...source, region: source.cluster, name: 'clone', marks: { labels: {}, annotations: {} } };
+}
+
+test('no clone is created while an unused volume would be bound to it', async () => {
+  expect(await whyNotCloneable({ claim }, withVolume('', {}), signal)).toContain('spare');
+  expect(
+    await whyNotCloneable({ claim }, withVolume('', { claimRef: { name: 'other' } }), signal),
+  ).toBeUndefined();
+});
+
+test('an existing volume that a clone was bound to is neither accepted nor deleted', async () => {
+  const source = withVolume('2026-01-01T00:00:00Z', { persistentVolumeReclaimPolicy: 'Delete' });
+
+  expect(await whyNotTheClone(source, signal)).toContain('spare');
+  await removeClaim(claim, source.region, signal);
+  expect(source.all(VOLUME)).toMatchObject([{ spec: { persistentVolumeReclaimPolicy: 'Retain' } }]);
+});
+
+test('a volume that was provisioned for the clone is accepted, and deleted with it', async () => {
+  const source = withVolume('2026-01-02T00:00:00Z', { persistentVolumeReclaimPolicy: 'Retain' });
+
+  expect(await whyNotTheClone(source, signal)).toBeUndefined();
+  await removeClaim(claim, source.region, signal);
+  expect(source.all(VOLUME)).toMatchObject([{ spec: { persistentVolumeReclaimPolicy: 'Delete' } }]);
+});

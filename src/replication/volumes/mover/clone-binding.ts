@@ -1,0 +1,43 @@
+/** Kubernetes ignores `dataSource` when it binds a PVC, so a clone can get an unused volume with unrelated data. */
+import { fieldsAt } from '../../../api/fields.ts';
+import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
+import { omit } from '../../objects/editing.ts';
+import { getOne, listOf, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { isProvisionedFor, volumeOfClaim } from './remove.ts';
+import { type CloneSource, moverClaim, type Workspace } from './source-volumes.ts';
+
+/** @returns why the clone would not get a new volume, with the fix. @throws KubeError */
+export async function whyNotCloneable(
+  { claim }: Pick<CloneSource, 'claim'>,
+  workspace: Workspace,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { region } = workspace;
+  if (storageClassOf(claim)?.name === '')
+    return `it has no StorageClass, so ${region.name} cannot clone its snapshot. Choose another strategy for it in spec.replication.volumes.claims`;
+  const [classes, volumes] = await Promise.all([
+    listOf(region, STORAGE_CLASS, {}, signal),
+    listOf(region, VOLUME, {}, signal),
+  ]);
+  const clone = moverClaim(workspace, omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']));
+  const unused = unusedVolumeFor({ claim: clone, classes, volumes });
+  return (
+    unused &&
+    `${region.name} would bind the clone of its snapshot to the unused PersistentVolume ${unused}, which has other data. Reserve ${unused} with spec.claimRef, or delete it`
+  );
+}
+
+/** An unused volume may also appear after the check above. @returns why the copy must not count. @throws KubeError */
+export async function whyNotTheClone(
+  { region, name }: Pick<Workspace, 'region' | 'name'>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const clone = await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name }, signal);
+  if (clone === undefined) return 'the clone of its snapshot was deleted';
+  const volume = await volumeOfClaim(clone, region, signal);
+  return volume === undefined || isProvisionedFor(volume, clone)
+    ? undefined
+    : `the clone of its snapshot was bound to the existing PersistentVolume ${volume.metadata.name}`;
+}
