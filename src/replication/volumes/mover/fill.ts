@@ -13,6 +13,7 @@ import {
   createStagedClaim,
   FILLING_ANNOTATION,
   HOLDS_ANNOTATION,
+  refuseSharedFolder,
   type Staging,
   type StagingProgress,
   stagedClaims,
@@ -58,6 +59,8 @@ export async function fillStep(staging: Staging, signal: AbortSignal): Promise<F
     await removeMoverObjects(region, stagingSelector(staging), signal);
     return { kind: 'waiting', message: `a new volume is filled, because ${unsuitable}` };
   }
+  const refusal = volume && (await refuseSharedFolder(staged, volume, region, signal));
+  if (refusal !== undefined) return { kind: 'failed', message: refusal };
   if (volume !== undefined && staged.metadata.annotations?.[HOLDS_ANNOTATION] === restic.snapshot)
     return { kind: 'filled', staged, volume };
   return startFill(staged, staging, signal);

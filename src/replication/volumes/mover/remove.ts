@@ -1,6 +1,7 @@
 /** Removes the objects of the mover. It never deletes the data of a volume that the mover did not create. */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { folderOf, isProvisioned, overlappingVolumes } from '../../../domain/mover/folders.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -23,9 +24,9 @@ import type { Mover } from './access.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
 
 /** Whether a StorageClass provisioned the volume for this PVC, so that it holds no other data. */
-export const isProvisionedFor = ({ metadata }: KubeObject, claim: KubeObject): boolean =>
-  metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined &&
-  (metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? '');
+export const isProvisionedFor = (volume: KubeObject, claim: KubeObject): boolean =>
+  isProvisioned(volume) &&
+  (volume.metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? '');
 
 /** @throws KubeError */
 export async function volumeOfClaim(
@@ -37,8 +38,19 @@ export async function volumeOfClaim(
   return name === undefined ? undefined : getOne(region, VOLUME, { name }, signal);
 }
 
+/** The other volumes that use the folder of this one. @throws KubeError */
+export async function volumesInFolderOf(
+  volume: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  return folderOf(volume) === undefined
+    ? []
+    : overlappingVolumes(volume, await listOf(region, VOLUME, {}, signal));
+}
+
 /** @throws KubeError */
-async function setReclaimPolicy(
+export async function setReclaimPolicy(
   volume: KubeObject,
   policy: 'Delete' | 'Retain',
   region: Cluster,
@@ -53,7 +65,8 @@ export async function removeClaim(claim: KubeObject, region: Cluster, signal: Ab
   if (claim.metadata.deletionTimestamp !== undefined) return;
   const volume = await volumeOfClaim(claim, region, signal);
   if (volume !== undefined) {
-    const isOwn = isProvisionedFor(volume, claim);
+    const isOwn =
+      isProvisionedFor(volume, claim) && (await volumesInFolderOf(volume, region, signal)).length === 0;
     await setReclaimPolicy(volume, isOwn ? 'Delete' : 'Retain', region, signal);
   }
   await removeOne(region, claim, signal);

@@ -10,6 +10,7 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { folderNaming, folderOwner } from '../../../domain/mover/folders.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
@@ -22,7 +23,7 @@ import { omit } from '../../objects/editing.ts';
 import { listOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
-import { isProvisionedFor } from './remove.ts';
+import { isProvisionedFor, setReclaimPolicy, volumesInFolderOf } from './remove.ts';
 import { moverClaim } from './source-volumes.ts';
 import { workloadIn } from './workloads.ts';
 
@@ -73,9 +74,13 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
   ]);
   const found = storageClassFor(claim, classes, region.name);
   if (found.kind === 'missing') return found.message;
+  const { labels, annotations } = moverMarks(maker, 'staging', point.manifest.name, restic.repository);
   const workspace = {
     name: uniqueName(mover, moverId(maker, restic.repository)),
-    marks: moverMarks(maker, 'staging', point.manifest.name, restic.repository),
+    marks: {
+      labels: { ...folderNaming(claim.metadata.labels, found.object), ...labels },
+      annotations: { ...folderNaming(claim.metadata.annotations, found.object), ...annotations },
+    },
   };
   const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']);
   const staged = moverClaim(workspace, { ...spec, storageClassName: found.object.metadata.name });
@@ -113,4 +118,21 @@ export async function whyUnsuitable(
   return isMisplaced(volume, workloadIn(point, claim), nodes)
     ? `no node for the workload of ${objectKey(claim)} reaches its volume`
     : undefined;
+}
+
+/**
+ * Refuses a volume in another volume's folder, and retains it, so that deleting its PVC leaves the files there.
+ * It is not replaced, because the next one would get the same folder.
+ * @returns the cause and the fix. @throws KubeError
+ */
+export async function refuseSharedFolder(
+  staged: KubeObject,
+  volume: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const owner = folderOwner(volume, await volumesInFolderOf(volume, region, signal));
+  if (owner === undefined) return undefined;
+  await setReclaimPolicy(volume, 'Retain', region, signal);
+  return `in ${region.name}, its new volume shares a folder with PersistentVolume ${owner.metadata.name}, whose files it would overwrite. Use a StorageClass that puts the PVC's name in the path, then delete PVC ${MOVER_NAMESPACE}/${staged.metadata.name}`;
 }
