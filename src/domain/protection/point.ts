@@ -94,6 +94,8 @@ const resticCopy = z.object({
   fullReadAt: z.string(),
   /** Name of the VolumeSnapshot that was read. It stays until the next copy, so that the next one is incremental. */
   sourceSnapshot: z.string().optional(),
+  /** For a hostPath volume without node affinity: its UID, and the node that has its files. */
+  readOn: z.object({ volume: z.string(), node: z.string() }).optional(),
 });
 export type ResticCopy = z.infer<typeof resticCopy>;
 

@@ -1,9 +1,10 @@
 /** Copies one PVC into its repository with a mover Pod in the source region. */
-import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { explainFailure, type PodRequest } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
 import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
+import { isUnpinnedHostPath, nodeWithFiles } from '../../../domain/mover/source-node.ts';
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
@@ -34,6 +35,8 @@ export interface BackupRequest {
   readonly clone: CloneSource | undefined;
   /** Only files that changed since are read. Undefined: all are. */
   readonly parent: EarlierCopy | undefined;
+  /** The node on which this volume was last read, if that matters. */
+  readonly lastNode: string | undefined;
   readonly bytesPerSecond: number | undefined;
 }
 
@@ -49,12 +52,17 @@ export function backUp(
   signal: AbortSignal,
 ): Promise<ResticCopy | string> {
   const { mover, region, keyring } = access;
-  const { repository, parent } = request;
+  const { repository, parent, volume } = request;
   const selector = moverSelector(context.maker, 'backup', repository);
   return exclusively(mover, repository, signal, async () => {
+    const placement = await placementOf(request, region, signal);
+    if (typeof placement === 'string') return placement;
+    const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
     const startedAt = toRfc3339(mover.clock.now());
-    const result = await withCleanup(access, selector, signal, () => run(request, access, context, signal));
+    const result = await withCleanup(access, selector, signal, () =>
+      run(request, placement, access, context, signal),
+    );
     if (typeof result === 'string') return result;
     // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
     for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
@@ -71,12 +79,14 @@ export function backUp(
       bytes,
       bytesUploaded,
       fullReadAt,
+      ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
     };
   });
 }
 
 async function run(
   request: BackupRequest,
+  { guard, ...placement }: Placement,
   access: MoverAccess,
   { maker, point, timeout, regions }: CopyContext,
   signal: AbortSignal,
@@ -100,7 +110,6 @@ async function run(
     parent: parentOf(request, mover.clock.now()),
     endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
   };
-  const { guard, ...placement } = await placementOf(request, region, signal);
   const pod = { name, marks, volume: { claim: name, readOnly: true }, ...placement };
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const watching = {
@@ -122,20 +131,24 @@ function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['par
 
 type Placement = Pick<PodRequest, 'scheduling' | 'securityContext'> & Pick<Watching, 'guard'>;
 
+/** @returns the cause and the fix if the volume's node is not known */
 async function placementOf(
-  { claim, volume, users: [user], clone }: BackupRequest,
+  request: BackupRequest,
   region: Cluster,
   signal: AbortSignal,
-): Promise<Placement> {
+): Promise<Placement | string> {
+  const { claim, users, clone } = request;
+  const [user] = users;
   const spec = at(user, 'spec');
   if (clone !== undefined) return { scheduling: nodeConstraints(spec) };
   const { namespace = '', name } = claim.metadata;
   const usersNow = async (guardSignal: AbortSignal) =>
     podsUsingPvc(name, await listOf(region, POD, { namespace }, guardSignal));
   if (user === undefined) {
-    const nodes = isTiedToNodes(volume) ? await listOf(region, NODE, {}, signal) : [];
+    const scheduling = await schedulingOfUnused(request, region, signal);
+    if (typeof scheduling === 'string') return scheduling;
     return {
-      scheduling: { tolerations: tolerationsFor(volume, nodes) },
+      scheduling,
       guard: async (guardSignal) =>
         (await usersNow(guardSignal)).length === 0 ? undefined : 'a Pod began to use the PVC',
     };
@@ -152,4 +165,25 @@ async function placementOf(
         ? undefined
         : `Pod ${user.metadata.name} has left node ${nodeName}`,
   };
+}
+
+async function schedulingOfUnused(
+  { claim, volume, lastNode }: BackupRequest,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<Fields | string> {
+  if (isTiedToNodes(volume))
+    return { tolerations: tolerationsFor(volume, await listOf(region, NODE, {}, signal)) };
+  if (!isUnpinnedHostPath(volume)) return {};
+  const { namespace = '', name } = claim.metadata;
+  const [pods, nodes] = await Promise.all([
+    listOf(region, POD, { namespace }, signal),
+    listOf(region, NODE, {}, signal),
+  ]);
+  const node = nodeWithFiles({ claim: name, volume, lastNode, pods, nodes });
+  if (node.kind === 'unknown')
+    return `no Pod uses its hostPath volume, and the node that has its files is not known. Set spec.nodeAffinity of PersistentVolume ${volume.metadata.name} in ${region.name}, or exclude the PVC in spec.replication.volumes.claims`;
+  if (node.kind === 'any') return {};
+  const chosen = nodes.filter(({ metadata }) => metadata.name === node.name);
+  return { nodeName: node.name, tolerations: tolerationsFor(volume, chosen) };
 }

@@ -1,5 +1,5 @@
 /** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
-import { objectKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Consistency } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume, ResticCopy } from '../../../domain/protection/point.ts';
 import {
@@ -110,7 +110,8 @@ async function copyAll(
       limit: earlier === undefined && !isUrgent ? Math.max(1, maxPods - 1) : maxPods,
       deadline: laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0)),
     };
-    const request = { claim, volume, users, repository, clone, parent, bytesPerSecond };
+    const lastNode = lastNodeOf(volume, context);
+    const request = { claim, volume, users, repository, clone, parent, lastNode, bytesPerSecond };
     const restic = await access.mover.slots.run(slot, signal, () =>
       orRefusal(() => backUp(request, access, context, signal)),
     );
@@ -125,6 +126,9 @@ async function copyAll(
     }),
   );
 }
+
+const lastNodeOf = ({ metadata }: KubeObject, { previous = [] }: CopyContext): string | undefined =>
+  previous.flatMap(({ restic }) => restic?.readOn ?? []).find(({ volume }) => volume === metadata.uid)?.node;
 
 function earlierCopy(
   repository: string,

@@ -1,0 +1,43 @@
+/** On which node a volume is read when there is no snapshot of it. Pure. */
+import { at, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { isSchedulableNode } from '../feasibility/capacity-nodes.ts';
+import { compareText } from '../graph/sorting.ts';
+import { isProvisioned } from './folders.ts';
+import { claimNamesOf, isTiedToNodes } from './scheduling.ts';
+
+/** Such a volume mounts on every node, but may have its files on only one. */
+export const isUnpinnedHostPath = (volume: KubeObject): boolean =>
+  at(volume, 'spec', 'hostPath') !== undefined && !isTiedToNodes(volume);
+
+const oldestFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
+  pods.toSorted((a, b) =>
+    compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''),
+  );
+
+export interface HostPathFacts {
+  readonly claim: string;
+  readonly volume: KubeObject;
+  /** Where the previous copy of this volume was read. */
+  readonly lastNode: string | undefined;
+  /** Those of the PVC's namespace, including finished ones. */
+  readonly pods: readonly KubeObject[];
+  readonly nodes: readonly KubeObject[];
+}
+
+export type SourceNode =
+  | { readonly kind: 'node'; readonly name: string }
+  | { readonly kind: 'any' }
+  | { readonly kind: 'unknown' };
+
+/** For an unpinned hostPath volume that no Pod is using. */
+export function nodeWithFiles({ claim, volume, lastNode, pods, nodes }: HostPathFacts): SourceNode {
+  const used = oldestFirst(pods)
+    .filter((pod) => claimNamesOf(at(pod, 'spec')).includes(claim))
+    .flatMap((pod) => textAt(pod, 'spec', 'nodeName') ?? []);
+  const name = lastNode ?? used.at(-1) ?? (nodes.length === 1 ? nodes[0]?.metadata.name : undefined);
+  const node = nodes.find(({ metadata }) => metadata.name === name);
+  // A provisioner that sets no node affinity declares that every node reaches the folder.
+  if (isProvisioned(volume) && (node === undefined || !isSchedulableNode(node))) return { kind: 'any' };
+  return node === undefined ? { kind: 'unknown' } : { kind: 'node', name: node.metadata.name };
+}
