@@ -6,6 +6,7 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure, type MoverResult } from '../../../domain/mover/task.ts';
 import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import { KubeError } from '../../../kube/errors.ts';
 import { getOne, POD, PVC, patchOne, removeOne } from '../kinds.ts';
 import { lacksTask, REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
@@ -29,17 +30,23 @@ export type FillState =
 /** A Pod that is still terminating after this is on a lost node. */
 const STUCK_AFTER = minutes(2);
 
-/** A background refresh and an execution may work on the same volume, but never at the same time. */
-export const withStagingLock = <T>(
+/**
+ * A background refresh and an execution may work on the same volume, but never at the same time. The volume
+ * controller writes to the same objects, so a write conflict only means that the step has to be repeated.
+ */
+export async function withStagingLock<T>(
   staging: Staging,
   signal: AbortSignal,
-  work: () => Promise<T>,
-): Promise<T> =>
-  staging.mover.slots.run(
-    { key: `staging ${staging.region.name} ${stagingSelector(staging)}`, limit: 1 },
-    signal,
-    work,
-  );
+  step: () => Promise<T>,
+): Promise<T | StagingProgress> {
+  const key = `staging ${staging.region.name} ${stagingSelector(staging)}`;
+  try {
+    return await staging.mover.slots.run({ key, limit: 1 }, signal, step);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Conflict') throw error;
+    return { kind: 'waiting', message: `retrying after a write conflict: ${error.message}` };
+  }
+}
 
 /** Call it with the staging lock. @throws KubeError, StoreError */
 export async function fillStep(staging: Staging, signal: AbortSignal): Promise<FillState> {
