@@ -116,7 +116,10 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   return {
     stdout: (line: string): void => {
       onLine?.(line);
-      const message = progress === undefined ? undefined : parseJson(line);
+      if (progress === undefined) return;
+      // A listing makes progress with each path.
+      if (line.startsWith('/')) movedAt = clock.tick();
+      const message = line.startsWith('{') ? parseJson(line) : undefined;
       if (!isFields(message)) return;
       if (message['message_type'] === 'summary') summary = message;
       if (message['message_type'] === 'status') status(message);

@@ -19,6 +19,11 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const { restic, volume } = place;
   const { snapshot, root } = operation;
   if (operation.mustBeEmpty && !isEmpty(volume)) return failure('VolumeNotEmpty', 'the new volume has files');
+  // The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read.
+  if (operation.base === snapshot) {
+    const listed = await restic(['ls', snapshot, '--no-lock'], { progress: {} });
+    if (listed.code !== EXIT.ok) return failureOf(listed);
+  }
   if (operation.hasSeed) await place.seed();
   const canTrustTimestamps = await applyDiff(operation, place);
   unlinkRepeatedLinks(volume);
@@ -64,6 +69,7 @@ async function applyDiff(
   { restic, volume }: RestorePlace,
 ): Promise<boolean> {
   if (base === undefined) return false;
+  if (base === snapshot) return true;
   let isComplete = true;
   const onLine = (line: string): void => {
     const change = parseJson(line);

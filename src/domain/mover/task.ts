@@ -71,7 +71,7 @@ const restore = z.object({
   kind: z.literal('Restore'),
   snapshot: snapshotId,
   root: rootDirectory,
-  /** The snapshot that the volume holds exactly. Absent: its content is unknown. */
+  /** The snapshot that the volume was last made equal to. Absent: its content is unknown. */
   base: snapshotId.optional(),
   /** Refuse a volume that has files, because they may belong to another application. */
   mustBeEmpty: z.boolean(),

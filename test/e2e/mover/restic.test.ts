@@ -231,3 +231,28 @@ test.for(['Forget', 'Prune'])(
     await expectRestored(later);
   },
 );
+
+test('a comparison repairs missing, truncated and stray files, and downloads nothing else', async () => {
+  const copy = await backUp();
+  await expectRestored(copy);
+  fs.rmSync(join(target, 'private'), { recursive: true });
+  fs.truncateSync(join(target, 'photos/2026/7.jpg'), 10);
+  execFileSync('touch', ['-r', join(source, 'photos/2026/7.jpg'), join(target, 'photos/2026/7.jpg')]);
+  fs.writeFileSync(join(target, 'stray'), '');
+
+  expect(await expectRestored(copy, { base: copy.snapshot })).toBeLessThan(copy.bytes / 20);
+});
+
+test('a comparison with a snapshot whose directories cannot be read leaves the volume as it is', async () => {
+  await backUp();
+  const indexes = fs.readdirSync(join(repository, 'index'));
+  fs.writeFileSync(join(source, 'later'), 'only the top directory changes');
+  const copy = await backUp();
+  await expectRestored(copy);
+  for (const name of indexes) fs.rmSync(join(repository, 'index', name));
+
+  const result = await start(restoreOf(copy, { base: copy.snapshot }), { volume: target }).result();
+
+  expect(result).toMatchObject({ kind: 'Failed' });
+  expect(listTree(target)).toBe(listTree(source));
+});

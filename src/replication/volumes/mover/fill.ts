@@ -1,5 +1,13 @@
 /** Brings a staging volume to a snapshot. Each call does the next step and returns, so it can resume anywhere. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import {
+  afterFill,
+  COMPARED_ANNOTATION,
+  FILLING_ANNOTATION,
+  isComparisonSkipped,
+  isFilled,
+  needsOnlyComparison,
+} from '../../../domain/mover/fill-journal.ts';
 import { explainFailure, podState } from '../../../domain/mover/pod.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
@@ -12,8 +20,7 @@ import { lacksTask, REPORT_EVERY, type Reporting, reportProgress, whyNotStarted 
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import {
   createStagedClaim,
-  FILLING_ANNOTATION,
-  HOLDS_ANNOTATION,
+  goalOf,
   refuseSharedFolder,
   type Staging,
   type StagingProgress,
@@ -50,7 +57,7 @@ export async function withStagingLock<T>(
 
 /** Call it with the staging lock. @throws KubeError, StoreError */
 export async function fillStep(staging: Staging, signal: AbortSignal): Promise<FillState> {
-  const { region, restic, mover } = staging;
+  const { region, mover } = staging;
   const [found] = await stagedClaims(region, stagingSelector(staging), signal);
   const staged = found ?? (await createStagedClaim(staging, signal));
   if (typeof staged === 'string') return { kind: 'failed', message: staged };
@@ -68,10 +75,19 @@ export async function fillStep(staging: Staging, signal: AbortSignal): Promise<F
   }
   const refusal = volume && (await refuseSharedFolder(staged, volume, region, signal));
   if (refusal !== undefined) return { kind: 'failed', message: refusal };
-  if (volume !== undefined && staged.metadata.annotations?.[HOLDS_ANNOTATION] === restic.snapshot)
+  if (volume !== undefined && isFilled(staged.metadata.annotations, goalOf(staging), mover.clock.now()))
     return { kind: 'filled', staged, volume };
-  return startFill(staged, staging, signal);
+  const started = await startFill(staged, staging, signal);
+  return started.kind === 'failed'
+    ? { ...started, message: withWayOut(started.message, staged, staging) }
+    : started;
 }
+
+/** A pre-filled volume may be the last copy of the data, so a comparison that cannot run must not lock it away. */
+const withWayOut = (problem: string, { metadata }: KubeObject, staging: Staging): string =>
+  needsOnlyComparison(metadata.annotations, goalOf(staging))
+    ? `${problem}. To use the pre-filled volume unchecked, run in ${staging.region.name}: kubectl -n ${MOVER_NAMESPACE} annotate --overwrite pvc ${metadata.name} ${COMPARED_ANNOTATION}=skip`
+    : problem;
 
 async function followPod(
   pod: KubeObject,
@@ -86,6 +102,10 @@ async function followPod(
     if (since(deletionTimestamp) > STUCK_AFTER)
       await removeMoverObjects(region, stagingSelector(staging), signal);
     return { kind: 'waiting', message: 'waiting for the previous mover Pod to end' };
+  }
+  if (isComparisonSkipped(staged.metadata.annotations, goalOf(staging))) {
+    await removeOne(region, pod, signal);
+    return { kind: 'waiting', message: 'stopping the comparison of its pre-filled volume' };
   }
   const state = podState(pod);
   if (state.kind === 'ended') return recordResult(state.result, pod, staged, staging, signal);
@@ -106,7 +126,7 @@ async function followPod(
   if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod' };
   const why = await whyNotStarted(pod, region, signal);
   if (age < snapshotTimeoutOf(staging.volumes))
-    return { kind: 'waiting', message: `starting a mover Pod: ${why}` };
+    return { kind: 'waiting', message: withWayOut(`starting a mover Pod: ${why}`, staged, staging) };
   return recordResult(failure('NotStarted', why), pod, staged, staging, signal);
 }
 
@@ -126,7 +146,8 @@ async function recordResult(
   const { scenario, transfer } = reportingOf(staging);
   mover.transfers.end(scenario, transfer);
   if (result.kind === 'Restored') {
-    const annotations = { [HOLDS_ANNOTATION]: result.snapshot, [FILLING_ANNOTATION]: null };
+    const reached = { ...goalOf(staging), snapshot: result.snapshot };
+    const annotations = afterFill(staged.metadata.annotations, reached, mover.clock.now());
     await patchOne(region, staged, { metadata: { annotations } }, signal);
     const { snapshot, bytesWritten } = result;
     mover.log.info(
@@ -146,6 +167,7 @@ async function recordResult(
       ({ metadata }) => metadata.name === seedName(staged),
     );
   await removeOne(region, pod, signal);
-  if (result.kind === 'Failed') return { kind: 'failed', message: explainFailure(result, region.name) };
+  if (result.kind === 'Failed')
+    return { kind: 'failed', message: withWayOut(explainFailure(result, region.name), staged, staging) };
   return { kind: 'waiting', message: 'its data is restored', isProgressing: true };
 }

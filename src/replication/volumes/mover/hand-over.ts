@@ -8,6 +8,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
@@ -19,7 +20,7 @@ import { fillStep, withStagingLock } from './fill.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
-import { HOLDS_ANNOTATION, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
+import { type Staging, type StagingProgress, stagingSelector } from './staging.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
 export const HANDOVER_ANNOTATION = 'antipode.dev/handover-started';

@@ -1,15 +1,13 @@
 /**
  * A staging volume is a PVC in the mover's namespace that is filled from the repository and later handed over
  * to the application. Pre-filling, failover, DR tests and Restore all use one.
- *
- * Its annotations are its journal. `holds` names a snapshot only while the volume has exactly that content: it
- * is removed before a Pod may write, and set again after the Pod has flushed everything.
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import type { FillGoal } from '../../../domain/mover/fill-journal.ts';
 import { folderNaming, folderOwner } from '../../../domain/mover/folders.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
@@ -26,9 +24,6 @@ import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { isProvisionedFor, setReclaimPolicy, volumesInFolderOf } from './remove.ts';
 import { moverClaim } from './source-volumes.ts';
 import { workloadIn } from './workloads.ts';
-
-export const HOLDS_ANNOTATION = 'antipode.dev/holds';
-export const FILLING_ANNOTATION = 'antipode.dev/filling';
 
 export interface Staging {
   readonly mover: Mover;
@@ -48,6 +43,11 @@ export type StagingProgress =
   | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: boolean }
   /** The cause and the fix. Calling again starts another attempt. */
   | { readonly kind: 'failed'; readonly message: string };
+
+export const goalOf = ({ restic, operation }: Staging): FillGoal => ({
+  snapshot: restic.snapshot,
+  isForHandOver: operation === 'Restore',
+});
 
 export const stagingSelector = ({ maker, restic }: Pick<Staging, 'maker' | 'restic'>): string =>
   moverSelector(maker, 'staging', restic.repository);

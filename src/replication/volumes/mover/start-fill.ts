@@ -2,6 +2,7 @@
 
 import { type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
+import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
@@ -22,13 +23,7 @@ import { type MoverAccess, moverAccess } from './access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
 import { bandwidthShare, startPod } from './pods.ts';
 import { createAlias } from './source-volumes.ts';
-import {
-  FILLING_ANNOTATION,
-  HOLDS_ANNOTATION,
-  type Staging,
-  type StagingProgress,
-  stagedClaims,
-} from './staging.ts';
+import { goalOf, type Staging, type StagingProgress, stagedClaims } from './staging.ts';
 import { workloadIn } from './workloads.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -70,7 +65,7 @@ async function launch(
   const { name, annotations: before = {} } = staged.metadata;
   const base = before[HOLDS_ANNOTATION];
   const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
-  const annotations = { [HOLDS_ANNOTATION]: null, [FILLING_ANNOTATION]: restic.snapshot };
+  const annotations = beforeFill(before, goalOf(staging));
   await patchOne(region, staged, { metadata: { annotations } }, signal);
   const marks = moverMarks(maker, 'staging', point.manifest.name, restic.repository);
   // Only once: the old volume may be on a node that the new one cannot be on.

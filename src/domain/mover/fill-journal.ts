@@ -1,0 +1,53 @@
+/**
+ * The annotations of a staging PVC are its journal. The volume was made equal to the snapshot in `holds`, and
+ * `filling` is set from before a Pod may write until it has flushed everything. A disk can lose files without a
+ * trace in the API, so a hand-over also needs a recent comparison with the snapshot. Pure.
+ */
+import { fromRfc3339, type Instant, minutes, toRfc3339 } from '../time.ts';
+
+export const HOLDS_ANNOTATION = 'antipode.dev/holds';
+export const FILLING_ANNOTATION = 'antipode.dev/filling';
+/** `started` while a Pod runs for an execution, then the time of its success. An administrator may set `skip`. */
+export const COMPARED_ANNOTATION = 'antipode.dev/compared';
+
+/** A hand-over follows its comparison within seconds, unless the execution was interrupted. */
+const COMPARISON_LIFETIME = minutes(2);
+
+type Journal = Readonly<Record<string, string>> | undefined;
+
+export interface FillGoal {
+  readonly snapshot: string;
+  readonly isForHandOver: boolean;
+}
+
+/** Whether only the comparison stands between the volume and its hand-over. */
+export const needsOnlyComparison = (journal: Journal, goal: FillGoal): boolean =>
+  goal.isForHandOver && journal?.[HOLDS_ANNOTATION] === goal.snapshot;
+
+export const isComparisonSkipped = (journal: Journal, goal: FillGoal): boolean =>
+  needsOnlyComparison(journal, goal) && journal?.[COMPARED_ANNOTATION] === 'skip';
+
+export function isFilled(journal: Journal, goal: FillGoal, now: Instant): boolean {
+  if (isComparisonSkipped(journal, goal)) return true;
+  if (journal?.[HOLDS_ANNOTATION] !== goal.snapshot || journal[FILLING_ANNOTATION] !== undefined)
+    return false;
+  const comparedAt = fromRfc3339(journal[COMPARED_ANNOTATION] ?? '');
+  return (
+    !goal.isForHandOver || (comparedAt !== undefined && Math.abs(now - comparedAt) < COMPARISON_LIFETIME)
+  );
+}
+
+/** The patch before a Pod starts. A comparison keeps `holds`, because it writes only what differs from that snapshot. */
+export const beforeFill = (journal: Journal, { snapshot, isForHandOver }: FillGoal) => ({
+  [HOLDS_ANNOTATION]: journal?.[HOLDS_ANNOTATION] === snapshot ? snapshot : null,
+  [FILLING_ANNOTATION]: snapshot,
+  [COMPARED_ANNOTATION]: isForHandOver ? 'started' : null,
+});
+
+/** The patch after a Pod has succeeded. One that a background refresh started may have ended long ago. */
+export const afterFill = (journal: Journal, { snapshot, isForHandOver }: FillGoal, now: Instant) => ({
+  [HOLDS_ANNOTATION]: snapshot,
+  [FILLING_ANNOTATION]: null,
+  [COMPARED_ANNOTATION]:
+    isForHandOver && journal?.[COMPARED_ANNOTATION] === 'started' ? toRfc3339(now) : null,
+});
