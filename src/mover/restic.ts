@@ -184,12 +184,14 @@ function flagsOf({ connection, bytesPerSecond }: MoverTask, scratch: string): re
 }
 
 /** Explains a run that did not succeed. */
-export function failureOf({ code, output, stopped }: ResticRun): MoverFailure {
+export function failureOf({ code, output, stopped, fileErrors }: ResticRun): MoverFailure {
   if (stopped !== undefined) return stopped;
   if (code === EXIT.wrongPassword) return failure('WrongKey', output);
   if (code === EXIT.noRepository) return failure('NoRepository', output);
   if (code === EXIT.locked) return failure('Locked', output);
-  return code === null ? failure('Interrupted', 'restic was killed') : failure('ResticFailed', output);
+  // Later errors are often only consequences of the first.
+  const cause = fileErrors[0]?.message ?? output;
+  return code === null ? failure('Interrupted', 'restic was killed') : failure('ResticFailed', cause);
 }
 
 /** Runs a command that prints one JSON value, and returns that value. */

@@ -2,7 +2,7 @@
  * The runs of an execution's steps. A run outlives the pass that started it, so a slow step does not delay the
  * others. A later pass collects its observation. Each step has at most one run that has not been collected.
  */
-import type { Observation } from '../../domain/execution/reducer.ts';
+import { type Observation, withLastError } from '../../domain/execution/reducer.ts';
 import { linkAbort, orAborted } from '../../kube/deadline.ts';
 
 export interface StepRuns {
@@ -36,12 +36,17 @@ interface Run {
 export function createStepRuns(): StepRuns {
   const runs = new Map<string, Run>();
   let observations = new Map<string, Observation>();
+  const latest = new Map<string, Observation>();
   return {
     start(id, work, lifetime) {
       const stop = new AbortController();
       const unfollow = linkAbort(lifetime, stop);
       const ended = work(stop.signal)
-        .then((observation) => void observations.set(id, observation))
+        .then((observed) => {
+          const observation = withLastError(observed, latest.get(id));
+          latest.set(id, observation);
+          observations.set(id, observation);
+        })
         .catch((error: unknown) => {
           if (!stop.signal.aborted) throw error;
         })

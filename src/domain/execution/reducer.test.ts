@@ -4,7 +4,14 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant, millis, minutes } from '../time.ts';
 import { planSteps } from './plan.ts';
-import { backoffBefore, type Observation, outcomeOf, reduce, runningSteps } from './reducer.ts';
+import {
+  backoffBefore,
+  type Observation,
+  outcomeOf,
+  reduce,
+  runningSteps,
+  withLastError,
+} from './reducer.ts';
 import { restoreStepId, subjectOf } from './step-kinds.ts';
 
 const limits = { step: minutes(5), dns: minutes(2), check: minutes(1) };
@@ -111,8 +118,24 @@ describe('an execution', () => {
     const steps = pass(tried, { 'restore/a': blocked }, { 'restore/a': minutes(5) });
     const step = steps.find(({ id }) => id === 'restore/a');
     expect(step).toMatchObject({ phase: 'Failed', attempts: 2 });
-    expect(step?.message).toBe(
-      'timed out after 5m: quota exceeded; increase failover.stepTimeout to allow more time',
+    expect(step?.message).toBe('timed out after 5m: quota exceeded');
+  });
+
+  test('keeps the error of a failed attempt while the next one runs, and then advises no longer timeout', () => {
+    const prepared = pass(pass(planned(['a'], [])), { prepare: done });
+    const blocked: Observation = { kind: 'blocked', message: 'pack is missing' };
+    const waiting: Observation = { kind: 'waiting', message: 'starting a mover Pod' };
+    const timeoutAfter = (...observations: Observation[]) => {
+      const last = observations.reduce((previous, next) => withLastError(next, previous));
+      return pass(prepared, { 'restore/a': last }, { 'restore/a': minutes(5) }).find(
+        ({ id }) => id === 'restore/a',
+      )?.message;
+    };
+
+    expect(timeoutAfter(blocked, waiting, waiting)).toContain('pack is missing');
+    expect(timeoutAfter(blocked, waiting, waiting)).not.toContain('failover.stepTimeout');
+    expect(timeoutAfter(blocked, { kind: 'applied', message: '' }, waiting)).toContain(
+      'failover.stepTimeout',
     );
   });
 

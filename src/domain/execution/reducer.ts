@@ -47,6 +47,8 @@ export type Observation =
       readonly message: string;
       /** Volume data is being restored, which does not count against the step's timeout. */
       readonly isProgressing?: true;
+      /** Why the previous attempt failed, while the step waits for the next one. */
+      readonly lastError?: string;
     }
   /** The attempt failed and should be retried. */
   | { readonly kind: 'blocked'; readonly message: string }
@@ -123,16 +125,35 @@ function record(step: StepStatus, pass: Pass): StepStatus {
   const { limit: of, limitField: field } = STEP_KINDS[step.kind];
   const limit = pass.limits[of];
   if ((pass.ages.get(step.id) ?? 0) < limit) return updated;
-  const message = clip(
-    `timed out after ${formatDuration(limit)}: ${observation.message}; increase ${field} to allow more time`,
-  );
+  // More time does not help a step whose attempts fail.
+  const isFailing = observation.kind === 'blocked' || lastErrorOf(observation) !== undefined;
+  const advice = isFailing ? '' : `; if it is only slow, increase ${field}`;
+  const message = clip(`timed out after ${formatDuration(limit)}: ${describe(observation)}${advice}`);
   return { ...updated, phase: 'Failed', finishedAt: moment, reason: 'TimedOut', message };
+}
+
+const lastErrorOf = (observation: Observation): string | undefined =>
+  observation.kind === 'waiting' ? observation.lastError : undefined;
+
+function describe(observation: Observation): string {
+  const error = lastErrorOf(observation);
+  return error === undefined
+    ? observation.message
+    : `${truncate(observation.message, MAX_MESSAGE / 4)}; the previous attempt failed: ${error}`;
+}
+
+/** Carries the error of a failed attempt through the waits of the next one, until that has a result. */
+export function withLastError(observation: Observation, previous: Observation | undefined): Observation {
+  const lastError = previous?.kind === 'blocked' ? previous.message : previous && lastErrorOf(previous);
+  return observation.kind === 'waiting' && lastError !== undefined
+    ? { ...observation, lastError }
+    : observation;
 }
 
 export const hasTimedOut = (step: StepStatus): boolean => stepReason(step) === 'TimedOut';
 
 function observe(step: StepStatus, observation: Observation, moment: string): StepStatus {
-  const message = clip(observation.message);
+  const message = clip(describe(observation));
   const tried = step.appliedAt === undefined ? { attempts: (step.attempts ?? 0) + 1 } : {};
   switch (observation.kind) {
     case 'done':
