@@ -33,11 +33,12 @@ export function* walk(root: string, directory: Buffer = Buffer.alloc(0)): Genera
   }
 }
 
-function ifAccessible<T>(read: () => T): T | undefined {
+export function ifAccessible<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
-    if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'ESTALE', 'ENAMETOOLONG')) return undefined;
+    if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'ESTALE', 'ENAMETOOLONG', 'ESRCH', 'EPERM'))
+      return undefined;
     throw error;
   }
 }

@@ -2,13 +2,14 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Fields, isFields, numberAt, parseJson, textAt } from '../api/fields.ts';
 import { locationVariables } from '../domain/mover/repository.ts';
 import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '../domain/mover/task.ts';
 import { between, type Clock, formatDuration, millis, minutes, seconds } from '../domain/time.ts';
+import { ifAccessible } from './files.ts';
 
 export const EXIT = { ok: 0, incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
 
@@ -47,7 +48,7 @@ export interface RunOptions {
 
 export type Restic = (args: readonly string[], options?: RunOptions) => Promise<ResticRun>;
 
-/** Commands without progress output cannot be seen to stall, so their whole duration is limited. */
+/** Commands without progress output may work for long without reading much, for example while deleting. */
 const QUIET_LIMIT = minutes(60);
 const KILL_AFTER = seconds(10);
 const FILE_ERROR_LIMIT = 10_000;
@@ -65,7 +66,9 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
     const limit = options.progress === undefined ? QUIET_LIMIT : millis(task.stallMillis);
     let stopped: MoverFailure | undefined;
     let stoppedAt = clock.tick();
+    const isReading = readMonitor(child.pid);
     const watchdog = setInterval(() => {
+      if (isReading()) output.moved();
       if (stopped !== undefined) {
         if (between(stoppedAt, clock.tick()) > KILL_AFTER) child.kill('SIGKILL');
         return;
@@ -87,6 +90,24 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
       clearInterval(watchdog);
     }
     return { ...output.read(), code: child.exitCode, stopped };
+  };
+}
+
+/** More than the error responses and lock refreshes of a stalled run add up to. */
+const READ_STEP_BYTES = 4 * 2 ** 20;
+
+/**
+ * restic reports nothing while it hashes an existing file, which can take hours.
+ * @returns a test for whether the process has read a lot since the test was last true
+ */
+function readMonitor(pid: number | undefined): () => boolean {
+  let counted = 0;
+  return () => {
+    const counters = ifAccessible(() => readFileSync(`/proc/${pid}/io`, 'utf8')) ?? '';
+    const bytes = Number(/^rchar: (\d+)/m.exec(counters)?.[1] ?? 0);
+    if (bytes - counted < READ_STEP_BYTES) return false;
+    counted = bytes;
+    return true;
   };
 }
 
@@ -131,6 +152,9 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
         fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
       const text = (error ?? textAt(message, 'message') ?? line).trim();
       if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
+    },
+    moved: (): void => {
+      movedAt = clock.tick();
     },
     idleFor: () => between(movedAt, clock.tick()),
     read: () => ({ summary, fileErrors, output: lastLines.join('; ') }),

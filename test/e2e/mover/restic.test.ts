@@ -256,3 +256,18 @@ test('a comparison with a snapshot whose directories cannot be read leaves the v
   expect(result).toMatchObject({ kind: 'Failed' });
   expect(listTree(target)).toBe(listTree(source));
 });
+
+test.for([
+  ['reads without reporting progress', 'head -c 5M /dev/zero', { kind: 'Restored' }],
+  ['does nothing', 'true', { reason: 'Stalled' }],
+] as const)('restic stalls only if it reads nothing: it %s', async ([, work, expected]) => {
+  const [copy, programs] = [await backUp(), fresh()];
+  // A process is credited with what its finished children have read.
+  const script = `#!/bin/sh\nfor i in $(seq 30); do ${work} >/dev/null; sleep 0.2; done`;
+  fs.writeFileSync(join(programs, 'restic'), script, { mode: 0o755 });
+  const place = { path: `${programs}:${PATH}`, home, repository };
+
+  const mover = startMover(place, restoreOf(copy), { volume: target, task: { stallMillis: 3000 } });
+
+  expect(await mover.result()).toMatchObject(expected);
+});
