@@ -114,3 +114,20 @@ describe('background reads', () => {
     expect([unneeded.ended, stopped.ended]).toEqual([['p1'], ['p1']]);
   });
 });
+
+test('a read with a limit of its own outlasts the default one', async () => {
+  const [clock, slot] = [manualClock(), createBackgroundRead<void>()];
+  const read = (signal: AbortSignal) => clock.sleep(minutes(60), signal);
+  const pass = async () => {
+    const asked = readInBackground(
+      slot,
+      { id: 'a', what: 'a', read, limit: minutes(120) },
+      { clock, lifetime: never },
+      never,
+    );
+    await clock.advance(minutes(40));
+    return (await asked).kind;
+  };
+
+  expect([await pass(), await pass(), await pass()]).toEqual(['reading', 'reading', 'read']);
+});

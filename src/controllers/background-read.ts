@@ -3,7 +3,16 @@
  * the background, and each reconcile waits for it briefly. All callers share one read, and the next reconcile does not
  * restart it.
  */
-import { between, type Clock, formatDuration, millis, minutes, seconds, type Tick } from '../domain/time.ts';
+import {
+  between,
+  type Clock,
+  formatDuration,
+  type Millis,
+  millis,
+  minutes,
+  seconds,
+  type Tick,
+} from '../domain/time.ts';
 import { DeadlineExceededError, linkAbort, waitAtMost, withDeadline } from '../kube/deadline.ts';
 
 /** Enough for a 200 MB archive at 1 Mbit/s. A read that takes longer is considered stuck. */
@@ -20,9 +29,9 @@ export class ReadTimeoutError extends Error {
   readonly retry = 'never';
 
   /** @param what describes the data that was being read */
-  constructor(what: string) {
+  constructor(what: string, limit: Millis) {
     super(
-      `${what} was not read within ${formatDuration(MAX_READ_DURATION)}: check that its store is reachable and fast enough`,
+      `${what} was not read within ${formatDuration(limit)}: check that its store is reachable and fast enough`,
     );
   }
 }
@@ -40,6 +49,8 @@ export interface ReadRequest<T> {
   /** Describes the data in messages: `recovery point …`. */
   readonly what: string;
   readonly read: (signal: AbortSignal) => Promise<T>;
+  /** @default MAX_READ_DURATION */
+  readonly limit?: Millis;
 }
 
 export interface ReadDeps {
@@ -74,7 +85,7 @@ export const createBackgroundRead = <T>(): BackgroundRead<T> => ({ underWay: und
  * Starts or joins the read, and returns its value if it finishes soon. The value is cached for later calls.
  * @param signal aborts the wait, not the read
  * @throws the error of the read, to all callers in one reconcile; the next reconcile starts a new read
- * @throws ReadTimeoutError after {@link MAX_READ_DURATION}
+ * @throws ReadTimeoutError after the request's limit
  */
 export async function readInBackground<T>(
   read: BackgroundRead<T>,
@@ -94,8 +105,9 @@ export async function readInBackground<T>(
     read.problem = outcome.error;
     throw outcome.error;
   }
+  const { what, limit = MAX_READ_DURATION } = request;
   // Some file systems ignore the abort signal.
-  if (between(startedAt, deps.clock.tick()) > MAX_READ_DURATION) throw new ReadTimeoutError(request.what);
+  if (between(startedAt, deps.clock.tick()) > limit) throw new ReadTimeoutError(what, limit);
   return { kind: 'reading', problem: read.problem };
 }
 
@@ -110,7 +122,7 @@ export function cancelRead(read: BackgroundRead<unknown>): void {
 }
 
 /**
- * Runs `read` with {@link MAX_READ_DURATION} as its deadline.
+ * Runs `read` with `limit` as its deadline.
  * @param what describes the data in messages: `recovery point …`
  * @throws ReadTimeoutError, or the error of `read`
  */
@@ -119,18 +131,22 @@ export function readWithDeadline<T>(
   read: (signal: AbortSignal) => Promise<T>,
   clock: Clock,
   signal: AbortSignal,
+  limit: Millis = MAX_READ_DURATION,
 ): Promise<T> {
-  return withDeadline(clock, MAX_READ_DURATION, signal, (bounded) =>
+  return withDeadline(clock, limit, signal, (bounded) =>
     read(bounded).catch((error: unknown) => {
-      throw bounded.reason instanceof DeadlineExceededError ? new ReadTimeoutError(what) : error;
+      throw bounded.reason instanceof DeadlineExceededError ? new ReadTimeoutError(what, limit) : error;
     }),
   );
 }
 
-function startRead<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: ReadDeps): ActiveRead<T> {
+function startRead<T>(
+  { id, what, read, limit }: ReadRequest<T>,
+  { clock, lifetime }: ReadDeps,
+): ActiveRead<T> {
   const stop = new AbortController();
   const unfollow = linkAbort(lifetime, stop);
-  const reading = readWithDeadline(what, read, clock, stop.signal);
+  const reading = readWithDeadline(what, read, clock, stop.signal, limit);
   const underWay: ActiveRead<T> = {
     id,
     startedAt: clock.tick(),

@@ -4,12 +4,13 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import type { Millis } from '../../../domain/time.ts';
-import { seconds } from '../../../domain/time.ts';
+import { millis, seconds } from '../../../domain/time.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
 import { type CaptureResult } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
-import { cancelRead, readInBackground } from '../../background-read.ts';
+import { cancelRead, MAX_READ_DURATION, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
+import { limitsOf } from '../decide.ts';
 import type { FinalCapture } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
@@ -34,6 +35,8 @@ export const capture = fenceStep({
       id: 'last',
       what: `the final capture of ${fence.side.region}`,
       read: (readSignal: AbortSignal) => takeFinalCapture(fence, context, readSignal),
+      // Later than the step's timeout, whose message names the setting to raise.
+      limit: millis(limitsOf(world.plan).step + MAX_READ_DURATION),
     };
     const reading = await readInBackground(cache.finalCapture, request, deps, signal).catch(
       (error: unknown) => {
