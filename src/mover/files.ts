@@ -1,5 +1,5 @@
 /** Direct access to the files of a volume. Paths are bytes, because a file name need not be valid UTF-8. */
-import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
+import { closeSync, lstatSync, openSync, readdirSync, readSync, rmSync, type Stats } from 'node:fs';
 
 /** Created by mkfs in every ext4 volume. It is neither copied nor deleted. */
 export const LOST_AND_FOUND = 'lost+found';
@@ -56,4 +56,24 @@ export const isEmpty = (root: string): boolean => topLevel(root).length === 0;
 
 export function removeAll(root: string): void {
   for (const name of topLevel(root)) rmSync(joined(`${root}/`, name), { recursive: true, force: true });
+}
+
+const MIN_SPARSE_BYTES = 2 ** 20;
+const SAMPLES = 64;
+const ZERO_SAMPLE = Buffer.alloc(512);
+
+/** Whether at least half of a file is holes. A compressed file has few blocks too, so its content is sampled. */
+export function isMostlyHoles(root: string, { path, stats }: Entry): boolean {
+  if (!stats.isFile() || stats.size < MIN_SPARSE_BYTES || stats.blocks * 512 > stats.size / 2) return false;
+  const [file, sample] = [openSync(joined(root, path), 'r'), Buffer.alloc(ZERO_SAMPLE.length)];
+  try {
+    let zeros = 0;
+    for (let index = 0; index < SAMPLES; index += 1) {
+      readSync(file, sample, 0, sample.length, Math.floor((index * stats.size) / (SAMPLES + 1)));
+      if (sample.equals(ZERO_SAMPLE)) zeros += 1;
+    }
+    return zeros >= SAMPLES / 2;
+  } finally {
+    closeSync(file);
+  }
 }

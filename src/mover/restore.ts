@@ -5,8 +5,21 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { numberAt, parseJson, textAt } from '../api/fields.ts';
 import { failure, type MoverResult, type RestoreOperation } from '../domain/mover/task.ts';
-import { hasCode, isEmpty, joined, LOST_AND_FOUND, removeAll, repeatedLinks, walk } from './files.ts';
+import {
+  type Entry,
+  hasCode,
+  isEmpty,
+  isMostlyHoles,
+  joined,
+  LOST_AND_FOUND,
+  removeAll,
+  repeatedLinks,
+  walk,
+} from './files.ts';
 import { EXIT, type FileError, failureOf, type Restic, type ResticRun } from './restic.ts';
+
+/** Marks a file that differs from the snapshot. */
+const CHANGED_MTIME_SECONDS = 1.234_567;
 
 export interface RestorePlace {
   readonly restic: Restic;
@@ -26,7 +39,7 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   }
   if (operation.hasSeed) await place.seed();
   const canTrustTimestamps = await applyDiff(operation, place);
-  unlinkRepeatedLinks(volume);
+  unlinkForRecreation(volume, canTrustTimestamps);
   const download = (overwrite: 'always' | 'if-changed'): Promise<ResticRun> =>
     restic(
       [
@@ -80,7 +93,7 @@ async function applyDiff(
       // JSON replaces bytes that are not valid UTF-8, so such a path cannot be found.
       if (name.includes('\uFFFD')) isComplete = false;
       else if (/[-T]/.test(modifier)) rmSync(path, { recursive: true, force: true });
-      else lutimesSync(path, 1.234_567, 1.234_567);
+      else lutimesSync(path, CHANGED_MTIME_SECONDS, CHANGED_MTIME_SECONDS);
     } catch (error) {
       if (!hasCode(error, 'ENOENT', 'ENOTDIR')) throw error;
       isComplete = false;
@@ -90,13 +103,20 @@ async function applyDiff(
   return code === EXIT.ok && isComplete;
 }
 
-/** restic recreates hard links, but does not separate files that are no longer linked in the snapshot. */
-function unlinkRepeatedLinks(volume: string): void {
+/**
+ * Removes the files that restic would update wrongly in place. It does not separate files that are no longer
+ * hard-linked in the snapshot, and it fills the holes of a sparse file that exists.
+ */
+function unlinkForRecreation(volume: string, canTrustTimestamps: boolean): void {
   const isRepeated = repeatedLinks();
+  // Some file systems store only whole seconds.
+  const mayDiffer = ({ stats }: Entry): boolean =>
+    !canTrustTimestamps || Math.floor(stats.mtimeMs / 1000) === Math.floor(CHANGED_MTIME_SECONDS);
   // Collected first: unlinking lowers the link count by which later names are recognised.
-  const repeated: Buffer[] = [];
-  for (const { path, stats } of walk(volume)) if (isRepeated(stats)) repeated.push(path);
-  for (const path of repeated) unlinkSync(joined(volume, path));
+  const paths: Buffer[] = [];
+  for (const entry of walk(volume))
+    if (isRepeated(entry.stats) || (mayDiffer(entry) && isMostlyHoles(volume, entry))) paths.push(entry.path);
+  for (const path of paths) unlinkSync(joined(volume, path));
 }
 
 const hasNoEntries = ({ summary }: ResticRun): boolean =>

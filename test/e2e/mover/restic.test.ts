@@ -271,3 +271,18 @@ test.for([
 
   expect(await mover.result()).toMatchObject(expected);
 });
+
+test.for(['known', 'unknown'])(
+  'a changed sparse file keeps its holes in a volume of %s content',
+  async (content) => {
+    fs.writeFileSync(join(source, 'disk'), randomBytes(100_000));
+    fs.truncateSync(join(source, 'disk'), 64 * 2 ** 20);
+    const first = await backUp();
+    await expectRestored(first);
+    changeSilently(join(source, 'disk'));
+
+    await expectRestored(await backUp(), content === 'known' ? { base: first.snapshot } : {});
+
+    expect(fs.statSync(join(target, 'disk')).blocks * 512).toBeLessThan(16 * 2 ** 20);
+  },
+);
