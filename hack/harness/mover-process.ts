@@ -25,6 +25,8 @@ export interface MoverOptions {
   readonly task?: object;
   /** Shell commands to run first, in new mount and UTS namespaces that the mover then runs in. */
   readonly confined?: string;
+  /** A command that runs the mover, such as `setpriv` with its options. */
+  readonly wrapper?: readonly string[];
 }
 
 export interface MoverProcess {
@@ -37,7 +39,7 @@ export const pathWithRestic = async (): Promise<string> =>
   `${dirname((await addOnPrograms(['restic']))('restic'))}:/usr/bin:/bin`;
 
 export function startMover(place: MoverPlace, operation: object, options: MoverOptions = {}): MoverProcess {
-  const { volume, seed, task, confined } = options;
+  const { volume, seed, task, confined, wrapper = [] } = options;
   const cwd = mkdtempSync(join(place.home, 'pod'));
   for (const name of ['task', 'scratch']) mkdirSync(join(cwd, name));
   if (volume !== undefined) symlinkSync(volume, join(cwd, 'volume'));
@@ -48,7 +50,7 @@ export function startMover(place: MoverPlace, operation: object, options: MoverO
     JSON.stringify({ version: 1, connection, operation, stallMillis: 60_000, ...task }),
   );
   const prefix =
-    confined === undefined ? [] : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];
+    confined === undefined ? wrapper : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];
   const [program, ...args] = [...prefix, process.execPath, MOVER];
   const child = spawn(program, args, {
     cwd,

@@ -11,7 +11,14 @@ import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '
 import { between, type Clock, formatDuration, millis, minutes, seconds } from '../domain/time.ts';
 import { ifAccessible } from './files.ts';
 
-export const EXIT = { ok: 0, incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+export const EXIT = {
+  ok: 0,
+  failed: 1,
+  incomplete: 3,
+  noRepository: 10,
+  locked: 11,
+  wrongPassword: 12,
+} as const;
 
 export interface MoverContext {
   /** Has the directories of `PATHS`. */
@@ -33,6 +40,8 @@ export interface ResticRun {
   readonly code: number | null;
   readonly summary: Fields | undefined;
   readonly fileErrors: readonly FileError[];
+  /** Whether the storage refused to set an owner. Every file may have that error, so it is not in `fileErrors`. */
+  readonly wasChownRefused: boolean;
   /** The last lines of standard error. */
   readonly output: string;
   /** Set when it was stopped from here. */
@@ -52,6 +61,7 @@ export type Restic = (args: readonly string[], options?: RunOptions) => Promise<
 const QUIET_LIMIT = minutes(60);
 const KILL_AFTER = seconds(10);
 const FILE_ERROR_LIMIT = 10_000;
+const CHOWN_REFUSED = /^lchown .*: operation not permitted$/s;
 const RATE_WINDOW = seconds(10);
 
 export function createRestic(task: MoverTask, scratch: string, context: MoverContext): Restic {
@@ -115,6 +125,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   let summary: Fields | undefined;
   const fileErrors: FileError[] = [];
   let lastLines: readonly string[] = [];
+  let wasChownRefused = false;
   let position = '';
   let movedAt = clock.tick();
   let samples = [{ at: clock.tick(), bytes: 0 }];
@@ -148,7 +159,8 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
     stderr: (line: string): void => {
       const message = parseJson(line);
       const error = textAt(message, 'error', 'message');
-      if (error !== undefined && fileErrors.length < FILE_ERROR_LIMIT)
+      if (error !== undefined && CHOWN_REFUSED.test(error)) wasChownRefused = true;
+      else if (error !== undefined && fileErrors.length < FILE_ERROR_LIMIT)
         fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
       const text = (error ?? textAt(message, 'message') ?? line).trim();
       if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
@@ -157,7 +169,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       movedAt = clock.tick();
     },
     idleFor: () => between(movedAt, clock.tick()),
-    read: () => ({ summary, fileErrors, output: lastLines.join('; ') }),
+    read: () => ({ summary, fileErrors, wasChownRefused, output: lastLines.join('; ') }),
   };
 }
 

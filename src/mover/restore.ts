@@ -61,14 +61,38 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
     run = await download('always');
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
-  if (run.code !== EXIT.ok) return failureOf(run);
+  if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
   // For the snapshot of an empty volume restic restores nothing, and then deletes nothing either.
   if (hasNoEntries(run)) removeAll(volume);
-  chownSync(volume, root.uid, root.gid);
-  chmodSync(volume, root.mode);
+  const isRootOwned = isPermitted(() => chownSync(volume, root.uid, root.gid));
+  const hasRootMode = isPermitted(() => chmodSync(volume, root.mode));
+  const lacksOwners = run.wasChownRefused || !isRootOwned || !hasRootMode;
   // restic never calls fsync. Without this, a node crash could damage a volume that is marked as filled.
   await promisify(execFile)('sync', ['--file-system', volume]);
-  return { kind: 'Restored', snapshot, bytesWritten: numberAt(run.summary, 'bytes_restored') ?? 0 };
+  return {
+    kind: 'Restored',
+    snapshot,
+    bytesWritten: numberAt(run.summary, 'bytes_restored') ?? 0,
+    ...(lacksOwners && { lacksOwners }),
+  };
+}
+
+/** restic prints its summary only if it got through the whole snapshot. */
+const lacksOnlyOwners = ({ code, stopped, summary, fileErrors, wasChownRefused }: ResticRun): boolean =>
+  wasChownRefused &&
+  code === EXIT.failed &&
+  stopped === undefined &&
+  summary !== undefined &&
+  fileErrors.length === 0;
+
+function isPermitted(change: () => void): boolean {
+  try {
+    change();
+    return true;
+  } catch (error) {
+    if (hasCode(error, 'EPERM')) return false;
+    throw error;
+  }
 }
 
 /**

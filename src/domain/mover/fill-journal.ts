@@ -9,6 +9,8 @@ export const HOLDS_ANNOTATION = 'antipode.dev/holds';
 export const FILLING_ANNOTATION = 'antipode.dev/filling';
 /** `started` while a Pod runs for an execution, then the time of its success. An administrator may set `skip`. */
 export const COMPARED_ANNOTATION = 'antipode.dev/compared';
+/** Set if the storage refused to set owners. The hand-over passes it on to the PersistentVolume, for the report. */
+export const LACKS_OWNERS_ANNOTATION = 'antipode.dev/lacks-owners';
 
 /** A hand-over follows its comparison within seconds, unless the execution was interrupted. */
 const COMPARISON_LIFETIME = minutes(2);

@@ -171,7 +171,13 @@ export const moverResult = z.discriminatedUnion('kind', [
     wasFullRead: z.boolean(),
     discard,
   }),
-  z.object({ kind: z.literal('Restored'), snapshot: snapshotId, bytesWritten: z.int() }),
+  z.object({
+    kind: z.literal('Restored'),
+    snapshot: snapshotId,
+    bytesWritten: z.int(),
+    /** The storage refused to set owners. */
+    lacksOwners: z.boolean().optional(),
+  }),
   z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),
   z.object({ kind: z.literal('Pruned'), forgotten: z.int(), remaining: z.int() }),
   z.object({ kind: z.literal('Failed'), reason: failureReason, detail: z.string(), discard }),

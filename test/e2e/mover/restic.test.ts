@@ -286,3 +286,17 @@ test.for(['known', 'unknown'])(
     expect(fs.statSync(join(target, 'disk')).blocks * 512).toBeLessThan(16 * 2 ** 20);
   },
 );
+
+test('storage that refuses chown gets the files without their owners, but no other error is excused', async () => {
+  const copy = await backUp();
+  const wrapper = process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-chown', '--inh-caps=-chown'] : [];
+  const restoreInto = (volume: string) =>
+    start(restoreOf(copy, { root: { ...copy.root, uid: 1234 } }), { volume, wrapper }).result();
+  const withoutOwners = (root: string) => listTree(root).replaceAll(/ \d+:\d+ /g, ' ');
+
+  expect(await restoreInto(target)).toMatchObject({ kind: 'Restored', lacksOwners: true });
+  expect(withoutOwners(target)).toBe(withoutOwners(source));
+
+  execFileSync('find', [join(repository, 'data'), '-type', 'f', '-size', '+500k', '-delete']);
+  expect(await restoreInto(fresh())).toMatchObject({ reason: 'ResticFailed' });
+});

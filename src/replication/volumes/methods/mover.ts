@@ -1,6 +1,7 @@
 /** Mover: Pods in the regions run restic against the bucket. The parts are in ../mover. */
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { LACKS_OWNERS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import { NEEDS_BUCKET, snapshotKey } from '../../../domain/mover/repository.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { omit } from '../../objects/editing.ts';
@@ -11,7 +12,7 @@ import { prepareCopies } from '../mover/copy.ts';
 import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
 import { prefill } from '../mover/prefill.ts';
 import { pruneRepositories } from '../mover/prune.ts';
-import { removeMoverObjects } from '../mover/remove.ts';
+import { removeMoverObjects, volumeOfClaim } from '../mover/remove.ts';
 import { asBound, boundTo } from '../place/pre-bind.ts';
 import { confirmation, type NotProvided, type PreparedPvc, type ReplicationMethod } from './method.ts';
 
@@ -45,7 +46,8 @@ export const moverMethod: ReplicationMethod = {
   provide: async ({ restic }, captured, existing, { mover, maker, target, point, request }, signal) => {
     const spec = omit(fieldsAt(captured, 'spec') ?? {}, ['dataSource', 'dataSourceRef', 'selector']);
     const claim = { ...captured, spec };
-    if (existing !== undefined) return { object: asBound(claim, existing) };
+    if (existing !== undefined)
+      return { object: asBound(claim, existing), ...noteOn(await volumeOfClaim(existing, target, signal)) };
     if (restic === undefined || mover === undefined)
       return notYet(claim, { kind: 'failed', message: NEEDS_BUCKET });
     const staging = {
@@ -59,7 +61,9 @@ export const moverMethod: ReplicationMethod = {
       operation: 'Restore',
     } as const;
     const state = await handOverStep(staging, signal);
-    return state.kind === 'reserved' ? { object: boundTo(claim, state.volume) } : notYet(claim, state);
+    return state.kind === 'reserved'
+      ? { object: boundTo(claim, state.volume), ...noteOn(state.volume) }
+      : notYet(claim, state);
   },
 
   prove: async ({ claim: key, restic }, _manifest, { target }, signal) => {
@@ -82,5 +86,12 @@ export const moverMethod: ReplicationMethod = {
     return tryEach([removeLeftOvers], signal);
   },
 };
+
+const noteOn = (volume: KubeObject | undefined): Pick<PreparedPvc, 'note'> =>
+  volume?.metadata.annotations?.[LACKS_OWNERS_ANNOTATION] === undefined
+    ? {}
+    : {
+        note: `its files were restored without their owners, because the storage of PersistentVolume ${volume.metadata.name} refuses chown. Check that the application can use them`,
+      };
 
 const notYet = (object: KubeObject, why: NotProvided): PreparedPvc => ({ object, provide: async () => why });

@@ -6,6 +6,7 @@ import {
   FILLING_ANNOTATION,
   isComparisonSkipped,
   isFilled,
+  LACKS_OWNERS_ANNOTATION,
   needsOnlyComparison,
 } from '../../../domain/mover/fill-journal.ts';
 import { explainFailure, podState } from '../../../domain/mover/pod.ts';
@@ -146,12 +147,14 @@ async function recordResult(
   const { scenario, transfer } = reportingOf(staging);
   mover.transfers.end(scenario, transfer);
   if (result.kind === 'Restored') {
-    const reached = { ...goalOf(staging), snapshot: result.snapshot };
-    const annotations = afterFill(staged.metadata.annotations, reached, mover.clock.now());
+    const { snapshot, bytesWritten, lacksOwners } = result;
+    const annotations = {
+      ...afterFill(staged.metadata.annotations, { ...goalOf(staging), snapshot }, mover.clock.now()),
+      [LACKS_OWNERS_ANNOTATION]: lacksOwners === true ? 'true' : null,
+    };
     await patchOne(region, staged, { metadata: { annotations } }, signal);
-    const { snapshot, bytesWritten } = result;
     mover.log.info(
-      { cluster: region.name, claim: transfer.claim, snapshot, bytesWritten },
+      { cluster: region.name, claim: transfer.claim, snapshot, bytesWritten, lacksOwners },
       'filled a volume',
     );
   }
