@@ -4,9 +4,10 @@ import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
-import { isEmpty, LOST_AND_FOUND, walk } from './files.ts';
+import { LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
+import { asSource } from './server-folders.ts';
 
 export const POINT_TAG = 'point=';
 export const OWNER_TAG = 'owner=';
@@ -24,10 +25,11 @@ export interface BackupPlace {
 
 export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
   const { restic, volume } = place;
-  const { bytes, files, recent } = survey(volume, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
+  const source = asSource(volume);
+  const { bytes, files, recent } = survey(source, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
   const isSmall = bytes <= SMALL.bytes && files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
-  const cwd = isEmpty(volume) ? placeholderIn(place.scratch) : volume;
+  const cwd = topLevel(source).length === 0 ? placeholderIn(place.scratch) : volume;
   const args = [
     'backup',
     '.',
@@ -36,7 +38,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     '--host=antipode',
     `--tag=${POINT_TAG}${operation.point}`,
     `--tag=${OWNER_TAG}${operation.owner}`,
-    `--exclude=${join(volume, LOST_AND_FOUND)}`,
+    ...source.skipped.map((name) => `--exclude=${join(volume, name)}`),
     parent === undefined ? '--force' : `--parent=${parent}`,
   ];
   const copy = (): Promise<ResticRun> =>
@@ -82,7 +84,7 @@ function resultOf(run: ResticRun, volume: string, wasFullRead: boolean, discard:
   };
 }
 
-function survey(volume: string, rereadSince: number) {
+function survey(volume: Volume, rereadSince: number) {
   const found = { bytes: 0, files: 0, recent: new Set<string>() };
   for (const { path, stats } of walk(volume)) {
     if (!stats.isFile()) continue;

@@ -1,7 +1,7 @@
 /** Direct access to the files of a volume. Paths are bytes, because a file name need not be valid UTF-8. */
 import { closeSync, lstatSync, openSync, readdirSync, readSync, rmSync, type Stats } from 'node:fs';
 
-/** Created by mkfs in every ext4 volume. It is neither copied nor deleted. */
+/** Created by mkfs in every ext4 volume. */
 export const LOST_AND_FOUND = 'lost+found';
 
 const SLASH = Buffer.from('/');
@@ -10,6 +10,12 @@ export const joined = (root: string, path: Buffer): Buffer => Buffer.concat([Buf
 
 export const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof Error && 'code' in error && codes.includes(String(error.code));
+
+export interface Volume {
+  readonly root: string;
+  /** Names in the top directory that belong to the storage. They are neither copied nor deleted. */
+  readonly skipped: readonly string[];
+}
 
 export interface Entry {
   /** Below the root, with a leading slash. */
@@ -21,15 +27,16 @@ export interface Entry {
  * Yields all entries in restic's order, without following links. Entries that vanish or cannot be read are
  * skipped: restic reports those.
  */
-export function* walk(root: string, directory: Buffer = Buffer.alloc(0)): Generator<Entry> {
+export function* walk(volume: Volume, directory: Buffer = Buffer.alloc(0)): Generator<Entry> {
+  const { root, skipped } = volume;
   const names = ifAccessible(() => readdirSync(joined(root, directory), 'buffer')) ?? [];
   for (const name of names.toSorted((a, b) => a.compare(b))) {
-    if (directory.length === 0 && name.toString() === LOST_AND_FOUND) continue;
+    if (directory.length === 0 && skipped.includes(name.toString())) continue;
     const path = Buffer.concat([directory, SLASH, name]);
     const stats = ifAccessible(() => lstatSync(joined(root, path)));
     if (stats === undefined) continue;
     yield { path, stats };
-    if (stats.isDirectory()) yield* walk(root, path);
+    if (stats.isDirectory()) yield* walk(volume, path);
   }
 }
 
@@ -49,13 +56,12 @@ export function repeatedLinks(): (stats: Stats) => boolean {
   return (stats) => stats.isFile() && stats.nlink > 1 && seen.size === seen.add(stats.ino).size;
 }
 
-const topLevel = (root: string): readonly Buffer[] =>
-  readdirSync(root, 'buffer').filter((name) => name.toString() !== LOST_AND_FOUND);
+export const topLevel = ({ root, skipped }: Volume): readonly Buffer[] =>
+  readdirSync(root, 'buffer').filter((name) => !skipped.includes(name.toString()));
 
-export const isEmpty = (root: string): boolean => topLevel(root).length === 0;
-
-export function removeAll(root: string): void {
-  for (const name of topLevel(root)) rmSync(joined(`${root}/`, name), { recursive: true, force: true });
+export function removeAll(volume: Volume): void {
+  for (const name of topLevel(volume))
+    rmSync(joined(`${volume.root}/`, name), { recursive: true, force: true });
 }
 
 const MIN_SPARSE_BYTES = 2 ** 20;

@@ -4,19 +4,21 @@ import { chmodSync, chownSync, lutimesSync, realpathSync, rmSync, unlinkSync } f
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { numberAt, parseJson, textAt } from '../api/fields.ts';
+import { firstFew } from '../domain/first-few.ts';
 import { failure, type MoverResult, type RestoreOperation } from '../domain/mover/task.ts';
 import {
   type Entry,
   hasCode,
-  isEmpty,
   isMostlyHoles,
   joined,
-  LOST_AND_FOUND,
   removeAll,
   repeatedLinks,
+  topLevel,
+  type Volume,
   walk,
 } from './files.ts';
 import { EXIT, type FileError, failureOf, type Restic, type ResticRun } from './restic.ts';
+import { asNewVolume, asTarget } from './server-folders.ts';
 
 /** Marks a file that differs from the snapshot. */
 const CHANGED_MTIME_SECONDS = 1.234_567;
@@ -31,15 +33,18 @@ export interface RestorePlace {
 export async function restore(operation: RestoreOperation, place: RestorePlace): Promise<MoverResult> {
   const { restic, volume } = place;
   const { snapshot, root } = operation;
-  if (operation.mustBeEmpty && !isEmpty(volume)) return failure('VolumeNotEmpty', 'the new volume has files');
+  const found = operation.mustBeEmpty ? topLevel(asNewVolume(volume)).map(String) : [];
+  if (found.length > 0)
+    return failure('VolumeNotEmpty', `the new volume contains ${firstFew(found, 3, ', ')}`);
   // The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read.
   if (operation.base === snapshot) {
     const listed = await restic(['ls', snapshot, '--no-lock'], { progress: {} });
     if (listed.code !== EXIT.ok) return failureOf(listed);
   }
   if (operation.hasSeed) await place.seed();
-  const canTrustTimestamps = await applyDiff(operation, place);
-  unlinkForRecreation(volume, canTrustTimestamps);
+  const target = asTarget(volume);
+  const canTrustTimestamps = await applyDiff(operation, restic, target);
+  unlinkForRecreation(target, canTrustTimestamps);
   const download = (overwrite: 'always' | 'if-changed'): Promise<ResticRun> =>
     restic(
       [
@@ -49,7 +54,7 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
         `--overwrite=${overwrite}`,
         '--delete',
         '--sparse',
-        `--exclude=/${LOST_AND_FOUND}`,
+        ...target.skipped.map((name) => `--exclude=/${name}`),
         '--exclude-xattr=security.selinux',
         '--no-lock',
         '--json',
@@ -57,13 +62,13 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
       { progress: {} },
     );
   let run = await download(canTrustTimestamps ? 'if-changed' : 'always');
-  if (run.code !== EXIT.ok && run.stopped === undefined && removeObstacles(run.fileErrors, volume))
+  if (run.code !== EXIT.ok && run.stopped === undefined && removeObstacles(run.fileErrors, target))
     run = await download('always');
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
   if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
   // For the snapshot of an empty volume restic restores nothing, and then deletes nothing either.
-  if (hasNoEntries(run)) removeAll(volume);
+  if (hasNoEntries(run)) removeAll(target);
   const isRootOwned = isPermitted(() => chownSync(volume, root.uid, root.gid));
   const hasRootMode = isPermitted(() => chmodSync(volume, root.mode));
   const lacksOwners = run.wasChownRefused || !isRootOwned || !hasRootMode;
@@ -103,7 +108,8 @@ function isPermitted(change: () => void): boolean {
  */
 async function applyDiff(
   { base, snapshot }: RestoreOperation,
-  { restic, volume }: RestorePlace,
+  restic: Restic,
+  { root, skipped }: Volume,
 ): Promise<boolean> {
   if (base === undefined) return false;
   if (base === snapshot) return true;
@@ -111,8 +117,8 @@ async function applyDiff(
   const onLine = (line: string): void => {
     const change = parseJson(line);
     const [name, modifier = '+'] = [textAt(change, 'path'), textAt(change, 'modifier')];
-    if (name === undefined || modifier === '+') return;
-    const path = join(volume, name.replace(/\/$/, ''));
+    if (name === undefined || modifier === '+' || skipped.includes(name.split('/')[1] ?? '')) return;
+    const path = join(root, name.replace(/\/$/, ''));
     try {
       // JSON replaces bytes that are not valid UTF-8, so such a path cannot be found.
       if (name.includes('\uFFFD')) isComplete = false;
@@ -131,7 +137,7 @@ async function applyDiff(
  * Removes the files that restic would update wrongly in place. It does not separate files that are no longer
  * hard-linked in the snapshot, and it fills the holes of a sparse file that exists.
  */
-function unlinkForRecreation(volume: string, canTrustTimestamps: boolean): void {
+function unlinkForRecreation(volume: Volume, canTrustTimestamps: boolean): void {
   const isRepeated = repeatedLinks();
   // Some file systems store only whole seconds.
   const mayDiffer = ({ stats }: Entry): boolean =>
@@ -139,8 +145,9 @@ function unlinkForRecreation(volume: string, canTrustTimestamps: boolean): void 
   // Collected first: unlinking lowers the link count by which later names are recognised.
   const paths: Buffer[] = [];
   for (const entry of walk(volume))
-    if (isRepeated(entry.stats) || (mayDiffer(entry) && isMostlyHoles(volume, entry))) paths.push(entry.path);
-  for (const path of paths) unlinkSync(joined(volume, path));
+    if (isRepeated(entry.stats) || (mayDiffer(entry) && isMostlyHoles(volume.root, entry)))
+      paths.push(entry.path);
+  for (const path of paths) unlinkSync(joined(volume.root, path));
 }
 
 const hasNoEntries = ({ summary }: ResticRun): boolean =>
@@ -153,15 +160,15 @@ const isDiskFull = ({ message }: FileError): boolean =>
  * restic writes new files before it deletes old ones, and does not replace a directory by a link.
  * @returns whether anything was removed, so that another attempt can succeed
  */
-function removeObstacles(errors: readonly FileError[], volume: string): boolean {
+function removeObstacles(errors: readonly FileError[], volume: Volume): boolean {
   if (errors.some(isDiskFull)) {
     removeAll(volume);
     return true;
   }
   const directories = errors
     .filter(({ message }) => message.includes('directory not empty'))
-    .map(({ path }) => join(volume, path))
-    .filter((path) => `${realpathSync(dirname(path))}/`.startsWith(`${volume}/`));
+    .map(({ path }) => join(volume.root, path))
+    .filter((path) => `${realpathSync(dirname(path))}/`.startsWith(`${volume.root}/`));
   for (const path of directories) rmSync(path, { recursive: true, force: true });
   return directories.length > 0;
 }

@@ -5,6 +5,7 @@
 import { closeSync, ftruncateSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { joined, repeatedLinks, walk } from './files.ts';
+import { asSource } from './server-folders.ts';
 
 const CHUNK = 256 * 1024;
 const ZEROS = Buffer.alloc(CHUNK);
@@ -25,7 +26,7 @@ export async function copySeed(from: string, to: string, signal: AbortSignal): P
 function* copyTree(from: string, to: string): Generator<void> {
   const buffer = Buffer.alloc(CHUNK);
   const isRepeated = repeatedLinks();
-  for (const { path, stats } of walk(from)) {
+  for (const { path, stats } of walk(asSource(from))) {
     if (stats.isDirectory()) mkdirSync(joined(to, path), { recursive: true, mode: 0o700 });
     else if (stats.isFile() && !isRepeated(stats))
       yield* copySparse(joined(from, path), joined(to, path), buffer);

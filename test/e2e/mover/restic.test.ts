@@ -300,3 +300,21 @@ test('storage that refuses chown gets the files without their owners, but no oth
   execFileSync('find', [join(repository, 'data'), '-type', 'f', '-size', '+500k', '-delete']);
   expect(await restoreInto(fresh())).toMatchObject({ reason: 'ResticFailed' });
 });
+
+test("a file server's snapshot folder is neither copied nor deleted, but an application's folder of that name is copied", async () => {
+  source = fresh();
+  fs.writeFileSync(join(source, 'file'), 'data');
+  const served = (volume: string) => {
+    const folder = join(volume, '.snapshot');
+    const confined = `mkdir ${folder} && mount -t tmpfs tmpfs ${folder} && echo old >${folder}/hourly && mount -o remount,bind,ro ${folder}`;
+    return { volume, confined };
+  };
+  const copy = await start(backupOf(), served(source)).result();
+  if (copy.kind !== 'BackedUp') throw new Error(JSON.stringify(copy));
+
+  expect(copy.bytes).toBe('data'.length);
+  await expectRestored(copy, { mustBeEmpty: true }, served(target));
+
+  fs.writeFileSync(join(source, '.snapshot/state'), 'written by the application');
+  await expectRestored(await backUp(), { base: copy.snapshot });
+});
