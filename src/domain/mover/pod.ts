@@ -1,5 +1,5 @@
 /** The manifest of a mover Pod, and what its status means. Pure. */
-import { arrayAt, type Fields, parseJson, textAt } from '../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { MOVER_NAME, MOVER_NAMESPACE, type MoverSettings } from './settings.ts';
@@ -75,6 +75,8 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     },
     spec: {
       ...request.scheduling,
+      // A Windows workload keeps its selector: it could not use a volume that was formatted on Linux.
+      nodeSelector: { 'kubernetes.io/os': 'linux', ...fieldsAt(request.scheduling, 'nodeSelector') },
       ...(hostname !== undefined && { hostname }),
       restartPolicy: 'Never',
       serviceAccountName: MOVER_NAME,
