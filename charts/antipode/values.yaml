@@ -212,6 +212,10 @@ mover:
   memory: 1Gi
   # Size limit of the emptyDir that holds restic's cache.
   cacheSize: 4Gi
+  # Ephemeral storage that one Pod requests. Set it to cacheSize where the default is lower, as on GKE Autopilot.
+  ephemeralStorage: ""
+  # PriorityClass of the Pods.
+  priorityClassName: ""
   serviceAccount:
     # For workload identity, if the store has no credentialsSecret: for example eks.amazonaws.com/role-arn.
     annotations: {}

@@ -20,7 +20,7 @@ metadata:
 data:
   image: {{ include "antipode.image" . | quote }}
   imagePullPolicy: {{ .Values.image.pullPolicy | quote }}
-  {{- range $key := list "maxPods" "bandwidth" "memory" "cacheSize" }}
+  {{- range $key := list "maxPods" "bandwidth" "memory" "cacheSize" "ephemeralStorage" "priorityClassName" }}
   {{ $key }}: {{ get $.Values.mover $key | quote }}
   {{- end }}
 ---

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { moverPod, type PodRequest } from './pod.ts';
+import { moverPod, type PodRequest, podState } from './pod.ts';
 import { parseSettings } from './settings.ts';
 
 function podWith(request: Partial<PodRequest>, values: object = {}) {
@@ -15,4 +15,29 @@ test("a mover Pod runs on Linux, within its workload's nodes", () => {
   expect(podWith({ scheduling: { nodeSelector: { pool: 'db' } } })).toMatchObject({
     spec: { nodeSelector: { 'kubernetes.io/os': 'linux', pool: 'db' } },
   });
+});
+
+test("a mover Pod keeps its marks, opts out of disruptions, and has the region's priority and scratch space", () => {
+  const marks = { labels: { a: 'b' }, annotations: { c: 'd' } };
+  expect(podWith({ marks }, { priorityClassName: 'high', ephemeralStorage: '4Gi' })).toMatchObject({
+    metadata: {
+      labels: { a: 'b', 'sidecar.istio.io/inject': 'false' },
+      annotations: { c: 'd', 'karpenter.sh/do-not-disrupt': 'true' },
+    },
+    spec: {
+      priorityClassName: 'high',
+      containers: [{ resources: { requests: { 'ephemeral-storage': '4Gi' } } }],
+    },
+  });
+});
+
+test('a sidecar that keeps running does not hide the result', () => {
+  const result = { kind: 'Pruned', forgotten: 1, remaining: 2 };
+  const containerStatuses = [
+    { name: 'istio-proxy', state: { running: {} } },
+    { name: 'mover', state: { terminated: { reason: 'Completed', message: JSON.stringify(result) } } },
+  ];
+  expect(
+    podState(anObject('Pod', 'antipode-data/copy', { status: { phase: 'Running', containerStatuses } })),
+  ).toEqual({ kind: 'ended', result });
 });

@@ -18,6 +18,15 @@ const COMMAND = ['/usr/local/bin/node', '/app/dist/mover/main.js'];
 /** To read any file, and to restore owners, modes, file capabilities and devices. All are within Pod Security `baseline`. */
 const CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];
 
+export const MOVER_CONTAINER = 'mover';
+/** An eviction starts a long copy again, and a sidecar keeps the Pod from being admitted or from ending. */
+const OPT_OUT_LABELS = { 'sidecar.istio.io/inject': 'false', 'kuma.io/sidecar-injection': 'disabled' };
+const OPT_OUT_ANNOTATIONS = {
+  'karpenter.sh/do-not-disrupt': 'true',
+  'linkerd.io/inject': 'disabled',
+  'consul.hashicorp.com/connect-inject': 'false',
+};
+
 export interface PodRequest {
   readonly name: string;
   readonly marks: Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
@@ -36,6 +45,7 @@ export interface PodRequest {
 
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
   const { name, marks, volume, seed, hostname } = request;
+  const { ephemeralStorage, priorityClassName } = settings;
   const mounts = [
     { name: PATHS.task, readOnly: true, source: { secret: { secretName: taskSecret } } },
     { name: PATHS.scratch, readOnly: false, source: { emptyDir: { sizeLimit: settings.cacheSize } } },
@@ -43,14 +53,21 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     ...(seed === undefined ? [] : [claimMount(PATHS.seed, seed, true)]),
   ];
   const container = {
-    name: 'mover',
+    name: MOVER_CONTAINER,
     image: settings.image,
     imagePullPolicy: settings.imagePullPolicy,
     command: COMMAND,
     workingDir: WORK_DIRECTORY,
     terminationMessagePath: `${WORK_DIRECTORY}/${PATHS.result}`,
     terminationMessagePolicy: 'FallbackToLogsOnError',
-    resources: { requests: { cpu: '100m', memory: '128Mi' }, limits: { memory: settings.memory } },
+    resources: {
+      requests: {
+        cpu: '100m',
+        memory: '128Mi',
+        ...(ephemeralStorage !== undefined && { 'ephemeral-storage': ephemeralStorage }),
+      },
+      limits: { memory: settings.memory },
+    },
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
@@ -68,16 +85,19 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     metadata: {
       namespace: MOVER_NAMESPACE,
       name,
-      ...marks,
-      ...(request.usesAzureIdentity === true && {
-        labels: { ...marks.labels, 'azure.workload.identity/use': 'true' },
-      }),
+      labels: {
+        ...marks.labels,
+        ...OPT_OUT_LABELS,
+        ...(request.usesAzureIdentity === true && { 'azure.workload.identity/use': 'true' }),
+      },
+      annotations: { ...marks.annotations, ...OPT_OUT_ANNOTATIONS },
     },
     spec: {
       ...request.scheduling,
       // A Windows workload keeps its selector: it could not use a volume that was formatted on Linux.
       nodeSelector: { 'kubernetes.io/os': 'linux', ...fieldsAt(request.scheduling, 'nodeSelector') },
       ...(hostname !== undefined && { hostname }),
+      ...(priorityClassName !== undefined && { priorityClassName }),
       restartPolicy: 'Never',
       serviceAccountName: MOVER_NAME,
       automountServiceAccountToken: false,
@@ -115,7 +135,9 @@ export type PodState =
   | { readonly kind: 'ended'; readonly result: MoverResult };
 
 export function podState(pod: KubeObject): PodState {
-  const [container] = arrayAt(pod, 'status', 'containerStatuses');
+  const container = arrayAt(pod, 'status', 'containerStatuses').find(
+    (status) => textAt(status, 'name') === MOVER_CONTAINER,
+  );
   const state = (...path: string[]): string | undefined => textAt(container, 'state', ...path);
   const phase = textAt(pod, 'status', 'phase');
   // The container's state is reported seconds before the Pod's phase.

@@ -16,6 +16,8 @@ export interface MoverSettings {
   readonly bytesPerSecond: number | undefined;
   readonly memory: string;
   readonly cacheSize: string;
+  readonly ephemeralStorage: string | undefined;
+  readonly priorityClassName: string | undefined;
 }
 
 /** @returns undefined if the ConfigMap is missing or names no image */
@@ -30,6 +32,8 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
     bytesPerSecond: parseQuantity(value('bandwidth')),
     memory: value('memory') ?? '1Gi',
     cacheSize: value('cacheSize') ?? '4Gi',
+    ephemeralStorage: value('ephemeralStorage'),
+    priorityClassName: value('priorityClassName'),
   };
 }
 

@@ -2,7 +2,13 @@
 import { parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { moverPod, type PodRequest, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
+import {
+  MOVER_CONTAINER,
+  moverPod,
+  type PodRequest,
+  podState,
+  taskSecretOf,
+} from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import {
   type BucketTask,
@@ -126,7 +132,7 @@ const LOG_DEADLINE = seconds(2);
 
 /** The last progress line of a running Pod. A kubelet that cannot be asked only costs the figures. */
 async function progressOf(pod: KubeObject, region: Cluster, clock: Clock, signal: AbortSignal) {
-  const path = `/api/v1/namespaces/${MOVER_NAMESPACE}/pods/${pod.metadata.name}/log?tailLines=1`;
+  const path = `/api/v1/namespaces/${MOVER_NAMESPACE}/pods/${pod.metadata.name}/log?container=${MOVER_CONTAINER}&tailLines=1`;
   try {
     const line = await withinDeadline(clock, LOG_DEADLINE, signal, (bounded) =>
       region.raw(path, bounded, { attempts: 1 }),
