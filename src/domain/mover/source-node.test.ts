@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { type HostPathFacts, nodeWithFiles, type SourceNode } from './source-node.ts';
+import { type HostPathFacts, nodeWithFiles, podToFollow, type SourceNode } from './source-node.ts';
 
 const nodes = ['a', 'b'].map((name) => anObject('Node', name));
 const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
@@ -25,3 +25,17 @@ test.each<[string, Partial<HostPathFacts>, SourceNode]>([
     expected,
   );
 });
+
+test.each([
+  ['ReadWriteMany', false, false],
+  ['ReadWriteMany', true, true],
+  ['ReadWriteOnce', false, true],
+])(
+  'a %s volume is read beside its oldest Pod (hooks: %s, the Pod must stay: %s)',
+  (mode, isQuiesced, mustStay) => {
+    const claim = anObject('PersistentVolumeClaim', 'shop/data', { spec: { accessModes: [mode] } });
+    const job = anObject('Pod', 'shop/job', { metadata: { creationTimestamp: '2026-02-01T00:00:00Z' } });
+    const web = anObject('Pod', 'shop/web', { metadata: { creationTimestamp: '2026-01-01T00:00:00Z' } });
+    expect(podToFollow(claim, [job, web], isQuiesced)).toEqual({ user: web, mustStay });
+  },
+);

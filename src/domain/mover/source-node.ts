@@ -1,5 +1,5 @@
 /** On which node a volume is read when there is no snapshot of it. Pure. */
-import { at, textAt } from '../../api/fields.ts';
+import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { isSchedulableNode } from '../feasibility/capacity-nodes.ts';
 import { compareText } from '../graph/sorting.ts';
@@ -14,6 +14,22 @@ const oldestFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.toSorted((a, b) =>
     compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''),
   );
+
+/**
+ * The Pod beside which a volume is read: the oldest, because it is the most likely to outlast the copy.
+ * It must stay if its hooks hold the data still, or if the mover would keep the volume from following it.
+ */
+export function podToFollow(
+  claim: KubeObject,
+  users: readonly KubeObject[],
+  isQuiesced: boolean,
+): { readonly user: KubeObject | undefined; readonly mustStay: boolean } {
+  const sorted = oldestFirst(users);
+  return {
+    user: sorted.find(({ metadata }) => metadata.deletionTimestamp === undefined) ?? sorted[0],
+    mustStay: isQuiesced || !arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteMany'),
+  };
+}
 
 export interface HostPathFacts {
   readonly claim: string;

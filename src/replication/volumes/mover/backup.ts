@@ -4,7 +4,7 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { explainFailure, type PodRequest } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
 import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
-import { isUnpinnedHostPath, nodeWithFiles } from '../../../domain/mover/source-node.ts';
+import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../domain/mover/source-node.ts';
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
@@ -30,6 +30,8 @@ export interface BackupRequest {
   readonly volume: KubeObject;
   /** Pods that use the PVC. */
   readonly users: readonly KubeObject[];
+  /** Hooks prepare all of those Pods for the copy. */
+  readonly isQuiesced: boolean;
   readonly repository: string;
   /** Undefined: the volume itself is read. */
   readonly clone: CloneSource | undefined;
@@ -138,7 +140,7 @@ async function placementOf(
   signal: AbortSignal,
 ): Promise<Placement | string> {
   const { claim, users, clone } = request;
-  const [user] = users;
+  const { user, mustStay } = podToFollow(claim, users, request.isQuiesced);
   const spec = at(user, 'spec');
   if (clone !== undefined) return { scheduling: nodeConstraints(spec) };
   const { namespace = '', name } = claim.metadata;
@@ -159,9 +161,8 @@ async function placementOf(
     scheduling: { nodeName, tolerations: arrayAt(spec, 'tolerations') },
     // With another SELinux level the container runtime would relabel the files and lock the application out.
     securityContext: seLinuxOptions === undefined ? {} : { seLinuxOptions },
-    // The mover must not keep a volume attached to the node that its application has left.
     guard: async (guardSignal) =>
-      (await usersNow(guardSignal)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
+      !mustStay || (await usersNow(guardSignal)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
         ? undefined
         : `Pod ${user.metadata.name} has left node ${nodeName}`,
   };

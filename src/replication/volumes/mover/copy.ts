@@ -96,7 +96,7 @@ async function copyAll(
   const isFullRead =
     regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
   const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
-    const { claim, volume, users } = assignment.surveyed;
+    const { claim, volume, users, isQuiesced } = assignment.surveyed;
     if (volume === undefined) return 'its PersistentVolume is gone';
     const repository = await currentRepository(repositoryFor(context.maker, claim, volume), access, signal);
     const earlier = earlierCopy(repository, pass, context);
@@ -111,7 +111,7 @@ async function copyAll(
       deadline: laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0)),
     };
     const lastNode = lastNodeOf(volume, context);
-    const request = { claim, volume, users, repository, clone, parent, lastNode, bytesPerSecond };
+    const request = { claim, volume, users, isQuiesced, repository, clone, parent, lastNode, bytesPerSecond };
     const restic = await access.mover.slots.run(slot, signal, () =>
       orRefusal(() => backUp(request, access, context, signal)),
     );
