@@ -85,3 +85,11 @@ test('a bucket with a default retention takes bodies whole, at a limited rate, u
 
   expect(requests).toEqual(['PUT', 'PUT', 'PUT', 'POST', 'PUT 1 u1', 'PUT 2 u1', 'POST u1']);
 });
+
+test('a version is locked on a server that requires Content-MD5', async () => {
+  const version = { key: 'points/p', id: 'v1', at: clock.now(), isDeleteMarker: false, isLatest: true };
+
+  await testStore().versions?.lock(version, 'Compliance', clock.now(), new AbortController().signal);
+
+  expect(requests).toEqual(['PUT']);
+});

@@ -1,5 +1,8 @@
 /** Lists, restores and locks the object versions in an S3 bucket. */
+
+import { fieldsAt, textAt } from '../api/fields.ts';
 import { type Instant, instant } from '../domain/time.ts';
+import { contentMd5 } from './content-md5.ts';
 import { sdkErrorOf, statusOf } from './s3-errors.ts';
 import type { Request, Target } from './s3-upload.ts';
 import { checkPrefix, isSegment, StoreError, type Version, type Versions } from './store.ts';
@@ -51,9 +54,17 @@ export function s3Versions(place: Bucket): Versions {
       const object = objectOf(version);
       try {
         const Retention = { Mode: MODES[mode], RetainUntilDate: new Date(until) };
-        await request(({ library, client }) =>
-          client.send(new library.PutObjectRetentionCommand({ ...object, Retention }), { abortSignal }),
-        );
+        await request(({ library, client }) => {
+          const command = new library.PutObjectRetentionCommand({ ...object, Retention });
+          command.middlewareStack.add(
+            (next) => (args) => {
+              addContentMd5(args.request);
+              return next(args);
+            },
+            { step: 'build' },
+          );
+          return client.send(command, { abortSignal });
+        });
       } catch (error) {
         if (![400, 403].includes(statusOf(sdkErrorOf(error)) ?? 0)) throw error;
         // A lock cannot be shortened. The bucket's default retention may have set a longer one.
@@ -64,6 +75,13 @@ export function s3Versions(place: Bucket): Versions {
       }
     },
   };
+}
+
+/** The SDK sends only a CRC32, which some servers do not accept. The body exists only once it has built the request. */
+function addContentMd5(request: unknown): void {
+  const [body, headers] = [textAt(request, 'body'), fieldsAt(request, 'headers')];
+  const digest = body === undefined ? undefined : contentMd5(Buffer.from(body)).ContentMD5;
+  if (headers !== undefined && digest !== undefined) Object.assign(headers, { 'content-md5': digest });
 }
 
 async function listVersions(
