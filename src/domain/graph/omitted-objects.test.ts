@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { anObject, ownedBy } from '../../../test/support/objects.ts';
+import { anObject, controlledBy, ownedBy } from '../../../test/support/objects.ts';
 import { objectKey } from '../../api/object.ts';
 import { omissionChecker } from './omitted-objects.ts';
 
@@ -84,4 +84,10 @@ it("omits Antipode's VolSync objects and their children, but copies those of a u
 
   expect([ours, childOf(ours)].map(outcome)).toEqual(['Bookkeeping', 'Bookkeeping']);
   expect([theirs, childOf(theirs)].map(outcome)).toEqual([undefined, undefined]);
+});
+
+it("omits the PVC of a bare Pod's ephemeral volume", () => {
+  const pod = anObject('Pod', 'shop/tool');
+  const claim = anObject('PersistentVolumeClaim', 'shop/tool-scratch', { metadata: controlledBy(pod) });
+  expect(omissionChecker(new Map([[objectKey(pod), pod]]))(claim)).toBe('GeneratedByController');
 });

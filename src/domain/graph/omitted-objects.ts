@@ -220,6 +220,8 @@ const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
   ['Pod', 'any'],
   ['ReplicaSet.apps', 'any'],
   ['ControllerRevision.apps', 'any'],
+  // The PVC of a generic ephemeral volume.
+  ['PersistentVolumeClaim', new Set(['Pod'])],
   ['Job.batch', new Set(['CronJob.batch'])],
   ...[...GENERATED_BY_OPERATORS].map(([kind, ownerKinds]) => [kind, new Set(ownerKinds)] as const),
 ]);
