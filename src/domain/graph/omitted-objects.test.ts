@@ -91,3 +91,17 @@ it("omits the PVC of a bare Pod's ephemeral volume", () => {
   const claim = anObject('PersistentVolumeClaim', 'shop/tool-scratch', { metadata: controlledBy(pod) });
   expect(omissionChecker(new Map([[objectKey(pod), pod]]))(claim)).toBe('GeneratedByController');
 });
+
+it.each([
+  ['Running', undefined],
+  ['Succeeded', 'BeingDeleted'],
+])('a deleted PVC whose Pod is %s has the omission reason %s', (phase, reason) => {
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
+  const pod = anObject('Pod', 'shop/db', { spec: { volumes }, status: { phase } });
+  const metadata = {
+    deletionTimestamp: '2026-01-01T00:00:00Z',
+    finalizers: ['kubernetes.io/pvc-protection'],
+  };
+  const claim = anObject('PersistentVolumeClaim', 'shop/data', { metadata, status: { phase: 'Bound' } });
+  expect(omissionChecker(new Map([[objectKey(pod), pod]]))(claim)).toBe(reason);
+});

@@ -8,6 +8,7 @@ import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../..
 import { FENCE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { isImportHelper, isRevisionInUse } from '../kubevirt/generated-objects.ts';
+import { claimNamesOf } from '../mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { VOLSYNC_API } from '../volumes/volsync.ts';
 import { isAccountToken, isGeneratedToken, tokenServiceAccountOf } from './account-token.ts';
@@ -26,6 +27,8 @@ const VOLSYNC_GROUP = groupOf(VOLSYNC_API);
 /** Gives access to the other selected objects, because the decision about one object can depend on them. */
 export interface Neighbours {
   get(key: string): KubeObject | undefined;
+  /** All of them, if they can be listed. */
+  values?(): Iterable<KubeObject>;
 }
 
 /** The reason why an object is not copied, or 'kept' if it is copied. */
@@ -79,7 +82,8 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
     isFence
   )
     return 'Bookkeeping';
-  if (object.metadata.deletionTimestamp !== undefined) return 'BeingDeleted';
+  if (object.metadata.deletionTimestamp !== undefined && !isPvcInUse(object, neighbours))
+    return 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
   const ofPlatform = platformReason(object, (key) => neighbours.get(key));
@@ -88,6 +92,25 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
   if (isGenerated(object, kind) || isImportHelper(object)) return 'GeneratedByController';
   if (isFinished(object)) return 'Completed';
   return VOLUME_KINDS.has(kind) ? 'CopiedSeparately' : undefined;
+}
+
+/**
+ * A deleted PVC stays, and takes writes, for as long as its Pod runs. Pods may not be among the selected kinds, so
+ * the finalizer counts as use unless the Pods that hold it are known to be ending.
+ */
+function isPvcInUse(object: KubeObject, neighbours: Neighbours): boolean {
+  const { namespace, name, finalizers = [] } = object.metadata;
+  if (!finalizers.includes('kubernetes.io/pvc-protection') || textAt(object, 'status', 'phase') !== 'Bound')
+    return false;
+  const pods = [...(neighbours.values?.() ?? [])].filter(
+    (pod) =>
+      kindOf(pod) === 'Pod' &&
+      pod.metadata.namespace === namespace &&
+      claimNamesOf(at(pod, 'spec')).includes(name),
+  );
+  return (
+    pods.length === 0 || pods.some((pod) => !isFinished(pod) && pod.metadata.deletionTimestamp === undefined)
+  );
 }
 
 /**

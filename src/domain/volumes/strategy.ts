@@ -135,6 +135,12 @@ export function chooseStrategy(
   return firstThatWorks(facts, abilities);
 }
 
+/** The snapshot controller must add a finalizer to the PVC, which is impossible once that is being deleted. */
+export function forDeletedPvc(abilities: ReplicationCapabilities): ReplicationCapabilities {
+  const problem = 'the PVC is being deleted, and its data will be lost when its Pods end';
+  return { ...abilities, snapshotProblem: problem, sourceSnapshotProblem: problem, volSyncProblem: problem };
+}
+
 const hasData = ({ volume }: PvcFacts): boolean => volume.kind !== 'none';
 
 type MethodResult =

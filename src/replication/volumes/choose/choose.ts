@@ -2,7 +2,13 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
-import { type Choice, chooseStrategy, chosenMethod, snapshotFor } from '../../../domain/volumes/strategy.ts';
+import {
+  type Choice,
+  chooseStrategy,
+  chosenMethod,
+  forDeletedPvc,
+  snapshotFor,
+} from '../../../domain/volumes/strategy.ts';
 import type { Regions } from '../../engine.ts';
 import type { Assignment, Copies } from '../methods/method.ts';
 import type { DriverKnowledge, RegionPair } from '../snapshot/driver-knowledge.ts';
@@ -26,9 +32,10 @@ export function chooseAll(
   const abilities = facts.abilities((driver) => trials.of(pair, driver));
   return new Map(
     facts.claims.map((surveyed) => {
-      const { namespace = '', name } = surveyed.claim.metadata;
+      const { namespace = '', name, deletionTimestamp } = surveyed.claim.metadata;
+      const usable = deletionTimestamp === undefined ? abilities : forDeletedPvc(abilities);
       const request = requestedStrategy(`${namespace}/${name}`, spec.replication.volumes);
-      return [surveyed.facts.claim, { surveyed, choice: chooseStrategy(surveyed.facts, request, abilities) }];
+      return [surveyed.facts.claim, { surveyed, choice: chooseStrategy(surveyed.facts, request, usable) }];
     }),
   );
 }
