@@ -36,13 +36,13 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const found = operation.mustBeEmpty ? topLevel(asNewVolume(volume)).map(String) : [];
   if (found.length > 0)
     return failure('VolumeNotEmpty', `the new volume contains ${firstFew(found, 3, ', ')}`);
+  const target = asTarget(volume);
   // The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read.
-  if (operation.base === snapshot) {
+  if (topLevel(target).length > 0) {
     const listed = await restic(['ls', snapshot, '--no-lock'], { progress: {} });
     if (listed.code !== EXIT.ok) return failureOf(listed);
   }
   if (operation.hasSeed) await place.seed();
-  const target = asTarget(volume);
   const canTrustTimestamps = await applyDiff(operation, restic, target);
   unlinkForRecreation(target, canTrustTimestamps);
   const download = (overwrite: 'always' | 'if-changed'): Promise<ResticRun> =>

@@ -1,6 +1,15 @@
 import { expect, test } from 'vitest';
 import { instant, laterBy, minutes } from '../time.ts';
-import { afterFill, beforeFill, COMPARED_ANNOTATION, type FillGoal, isFilled } from './fill-journal.ts';
+import {
+  afterFill,
+  afterRejection,
+  beforeFill,
+  COMPARED_ANNOTATION,
+  type FillGoal,
+  handOverRecord,
+  handOverWarnings,
+  isFilled,
+} from './fill-journal.ts';
 
 const now = instant(1_800_000_000_000);
 const prefill = { snapshot: 'a', isForHandOver: false };
@@ -30,4 +39,13 @@ test('an administrator can skip a comparison, but not a download', () => {
     isFilled({ ...applied(beforeFill(filled(prefill), goal)), [COMPARED_ANNOTATION]: 'skip' }, goal, now);
   expect(skipping(handOver)).toBe(true);
   expect(skipping({ ...handOver, snapshot: 'b' })).toBe(false);
+});
+
+test('with an image that cannot compare, a current volume is handed over with a warning', () => {
+  const started = applied(beforeFill(filled(prefill), handOver));
+  const rejected = applied({ ...started, ...afterRejection(started, handOver) });
+
+  expect(isFilled(rejected, handOver, now)).toBe(true);
+  expect(handOverWarnings(applied(handOverRecord(rejected)))).toHaveLength(1);
+  expect(afterRejection(applied(beforeFill({}, handOver)), handOver)).toBeUndefined();
 });

@@ -9,7 +9,7 @@ export const HOLDS_ANNOTATION = 'antipode.dev/holds';
 export const FILLING_ANNOTATION = 'antipode.dev/filling';
 /** `started` while a Pod runs for an execution, then the time of its success. An administrator may set `skip`. */
 export const COMPARED_ANNOTATION = 'antipode.dev/compared';
-/** Set if the storage refused to set owners. The hand-over passes it on to the PersistentVolume, for the report. */
+/** Set if the storage refused to set owners. */
 export const LACKS_OWNERS_ANNOTATION = 'antipode.dev/lacks-owners';
 
 /** A hand-over follows its comparison within seconds, unless the execution was interrupted. */
@@ -53,3 +53,31 @@ export const afterFill = (journal: Journal, { snapshot, isForHandOver }: FillGoa
   [COMPARED_ANNOTATION]:
     isForHandOver && journal?.[COMPARED_ANNOTATION] === 'started' ? toRfc3339(now) : null,
 });
+
+/**
+ * The patch after a Pod has rejected its task. An image that cannot compare must not block a failover.
+ * @returns undefined unless the task was a comparison
+ */
+export const afterRejection = (journal: Journal, { snapshot, isForHandOver }: FillGoal) =>
+  journal?.[HOLDS_ANNOTATION] === snapshot
+    ? { [FILLING_ANNOTATION]: null, [COMPARED_ANNOTATION]: isForHandOver ? 'skip' : null }
+    : undefined;
+
+/** The entries that a hand-over copies to the PersistentVolume, for {@link handOverWarnings}. */
+export const handOverRecord = (journal: Journal) =>
+  Object.fromEntries(
+    [COMPARED_ANNOTATION, LACKS_OWNERS_ANNOTATION].map((key) => [key, journal?.[key] ?? null]),
+  );
+
+export const handOverWarnings = (record: Journal): readonly string[] => [
+  ...(record?.[COMPARED_ANNOTATION] === 'skip'
+    ? [
+        "its pre-filled volume was not compared with the recovery point, on request or because the region's mover image is too old. Check its files",
+      ]
+    : []),
+  ...(record?.[LACKS_OWNERS_ANNOTATION] === undefined
+    ? []
+    : [
+        'its files were restored without their owners, because its storage refuses chown. Check that the application can use them',
+      ]),
+];

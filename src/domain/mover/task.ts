@@ -68,7 +68,11 @@ const backup = z.object({
 export type BackupOperation = z.infer<typeof backup>;
 
 const restore = z.object({
-  kind: z.literal('Restore'),
+  /**
+   * `Compare` restores the snapshot that the volume already holds. Earlier images reject it, as they must: they
+   * delete files from the volume if the repository is damaged.
+   */
+  kind: z.enum(['Restore', 'Compare']),
   snapshot: snapshotId,
   root: rootDirectory,
   /** The snapshot that the volume was last made equal to. Absent: its content is unknown. */

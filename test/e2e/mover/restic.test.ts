@@ -240,7 +240,7 @@ test('a comparison repairs missing, truncated and stray files, and downloads not
   execFileSync('touch', ['-r', join(source, 'photos/2026/7.jpg'), join(target, 'photos/2026/7.jpg')]);
   fs.writeFileSync(join(target, 'stray'), '');
 
-  expect(await expectRestored(copy, { base: copy.snapshot })).toBeLessThan(copy.bytes / 20);
+  expect(await expectRestored(copy, { kind: 'Compare', base: copy.snapshot })).toBeLessThan(copy.bytes / 20);
 });
 
 test('a comparison with a snapshot whose directories cannot be read leaves the volume as it is', async () => {
@@ -251,7 +251,9 @@ test('a comparison with a snapshot whose directories cannot be read leaves the v
   await expectRestored(copy);
   for (const name of indexes) fs.rmSync(join(repository, 'index', name));
 
-  const result = await start(restoreOf(copy, { base: copy.snapshot }), { volume: target }).result();
+  const result = await start(restoreOf(copy, { kind: 'Compare', base: copy.snapshot }), {
+    volume: target,
+  }).result();
 
   expect(result).toMatchObject({ kind: 'Failed' });
   expect(listTree(target)).toBe(listTree(source));

@@ -1,7 +1,7 @@
 /** Mover: Pods in the regions run restic against the bucket. The parts are in ../mover. */
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { LACKS_OWNERS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
+import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
 import { NEEDS_BUCKET, snapshotKey } from '../../../domain/mover/repository.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { omit } from '../../objects/editing.ts';
@@ -87,11 +87,9 @@ export const moverMethod: ReplicationMethod = {
   },
 };
 
-const noteOn = (volume: KubeObject | undefined): Pick<PreparedPvc, 'note'> =>
-  volume?.metadata.annotations?.[LACKS_OWNERS_ANNOTATION] === undefined
-    ? {}
-    : {
-        note: `its files were restored without their owners, because the storage of PersistentVolume ${volume.metadata.name} refuses chown. Check that the application can use them`,
-      };
+function noteOn(volume: KubeObject | undefined): Pick<PreparedPvc, 'note'> {
+  const warnings = handOverWarnings(volume?.metadata.annotations);
+  return warnings.length === 0 ? {} : { note: warnings.join('; ') };
+}
 
 const notYet = (object: KubeObject, why: NotProvided): PreparedPvc => ({ object, provide: async () => why });

@@ -2,6 +2,7 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import {
   afterFill,
+  afterRejection,
   COMPARED_ANNOTATION,
   FILLING_ANNOTATION,
   isComparisonSkipped,
@@ -161,6 +162,10 @@ async function recordResult(
   // Nothing was written, so the next attempt must refuse those files too.
   if (result.kind === 'Failed' && result.reason === 'VolumeNotEmpty')
     await patchOne(region, staged, { metadata: { annotations: { [FILLING_ANNOTATION]: null } } }, signal);
+  const isRejected = result.kind === 'Failed' && result.reason === 'InvalidTask';
+  const unchecked = isRejected ? afterRejection(staged.metadata.annotations, goalOf(staging)) : undefined;
+  if (unchecked !== undefined)
+    await patchOne(region, staged, { metadata: { annotations: unchecked } }, signal);
   const seed = await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal);
   if (seed !== undefined)
     await removeMoverObjects(
@@ -170,7 +175,7 @@ async function recordResult(
       ({ metadata }) => metadata.name === seedName(staged),
     );
   await removeOne(region, pod, signal);
-  if (result.kind === 'Failed')
+  if (result.kind === 'Failed' && unchecked === undefined)
     return { kind: 'failed', message: withWayOut(explainFailure(result, region.name), staged, staging) };
   return { kind: 'waiting', message: 'its data is restored', isProgressing: true };
 }

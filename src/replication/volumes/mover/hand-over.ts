@@ -8,7 +8,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { HOLDS_ANNOTATION, LACKS_OWNERS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
+import { HOLDS_ANNOTATION, handOverRecord } from '../../../domain/mover/fill-journal.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
@@ -71,7 +71,7 @@ function mark(
     labels: Object.fromEntries(LABELS.map((label) => [label, staged.metadata.labels?.[label]])),
     annotations: {
       [HOLDS_ANNOTATION]: restic.snapshot,
-      [LACKS_OWNERS_ANNOTATION]: staged.metadata.annotations?.[LACKS_OWNERS_ANNOTATION] ?? null,
+      ...handOverRecord(staged.metadata.annotations),
       [REPOSITORY_ANNOTATION]: restic.repository,
       [POLICY_ANNOTATION]: textAt(volume, 'spec', 'persistentVolumeReclaimPolicy'),
       [HANDOVER_ANNOTATION]: toRfc3339(mover.clock.now()),

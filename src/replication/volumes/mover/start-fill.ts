@@ -77,7 +77,7 @@ async function launch(
     pod: { name, marks, scheduling, volume: { claim: name, readOnly: false }, seed: old && seedName(staged) },
     repository,
     operation: {
-      kind: 'Restore',
+      kind: base === snapshot ? 'Compare' : 'Restore',
       snapshot,
       root,
       base,
