@@ -9,6 +9,7 @@ FROM ${RESTIC_IMAGE} AS restic
 FROM ${RCLONE_IMAGE} AS rclone
 
 FROM ${NODE_IMAGE} AS build
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends attr
 WORKDIR /app
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
@@ -35,10 +36,11 @@ COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /app/dist/main.js /app/dist/console-server.js /app/dist/LICENSES.txt ./dist/
 COPY --from=build /app/dist/console ./dist/console
 COPY --from=build /app/dist/mover ./dist/mover
-# The mover runs these three. Node cannot flush a whole file system.
+# The mover runs these. Node can neither flush a whole file system nor access extended attributes.
 COPY --from=restic /usr/bin/restic /usr/local/bin/restic
 COPY --from=rclone /usr/local/bin/rclone /usr/local/bin/rclone
 COPY --from=build /bin/sync /usr/local/bin/sync
+COPY --from=build /usr/bin/getfattr /usr/bin/setfattr /usr/local/bin/
 # package.json marks the files in dist as ES modules.
 COPY package.json LICENSE ./
 # This user matches the chart's Pod security context, so it owns a volume mounted at the store path.

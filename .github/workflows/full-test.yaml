@@ -21,4 +21,5 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.target }}
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq acl attr
       - run: make ${{ matrix.target }}

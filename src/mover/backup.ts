@@ -7,6 +7,7 @@ import { type BackupOperation, failure, type MoverResult } from '../domain/mover
 import { LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
+import { readAttributes } from './root-attributes.ts';
 import { asSource } from './server-folders.ts';
 
 export const POINT_TAG = 'point=';
@@ -21,6 +22,7 @@ export interface BackupPlace {
   readonly restic: Restic;
   readonly volume: string;
   readonly scratch: string;
+  readonly onWarning: (message: string) => void;
 }
 
 export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
@@ -49,7 +51,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     if (run.code === EXIT.ok) run = await copy();
   }
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
-  return resultOf(run, volume, parent === undefined, temporary);
+  return resultOf(run, place, parent === undefined, temporary);
 }
 
 /** restic refuses to save an empty snapshot. This directory has only the entry that no restore writes. */
@@ -58,7 +60,12 @@ function placeholderIn(scratch: string): string {
   return join(scratch, 'empty');
 }
 
-function resultOf(run: ResticRun, volume: string, wasFullRead: boolean, discard: string[]): MoverResult {
+async function resultOf(
+  run: ResticRun,
+  { volume, onWarning }: BackupPlace,
+  wasFullRead: boolean,
+  discard: string[],
+): Promise<MoverResult> {
   const snapshot = textAt(run.summary, 'snapshot_id');
   const hasEnded = run.code === EXIT.ok || run.code === EXIT.incomplete;
   if (!hasEnded || snapshot === undefined) return { ...failureOf(run), discard };
@@ -73,10 +80,14 @@ function resultOf(run: ResticRun, volume: string, wasFullRead: boolean, discard:
     return { ...failure('Unreadable', detail || run.output), discard: [...discard, snapshot] };
   }
   const { uid, gid, mode } = statSync(volume);
+  const attributes = await readAttributes(volume).catch((error: unknown) => {
+    onWarning(`the attributes of the top directory are not copied: ${String(error)}`);
+    return undefined;
+  });
   return {
     kind: 'BackedUp',
     snapshot,
-    root: { uid, gid, mode: mode & 0o7777 },
+    root: { uid, gid, mode: mode & 0o7777, attributes },
     bytes: numberAt(run.summary, 'total_bytes_processed') ?? 0,
     bytesUploaded: numberAt(run.summary, 'data_added_packed') ?? 0,
     wasFullRead,

@@ -18,6 +18,7 @@ import {
   walk,
 } from './files.ts';
 import { EXIT, type FileError, failureOf, type Restic, type ResticRun } from './restic.ts';
+import { writeAttributes } from './root-attributes.ts';
 import { asNewVolume, asTarget } from './server-folders.ts';
 
 /** Marks a file that differs from the snapshot. */
@@ -26,6 +27,7 @@ const CHANGED_MTIME_SECONDS = 1.234_567;
 export interface RestorePlace {
   readonly restic: Restic;
   readonly volume: string;
+  readonly onWarning: (message: string) => void;
   /** Copies the files of an older volume into this one. */
   readonly seed: () => Promise<void>;
 }
@@ -69,6 +71,11 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
   // For the snapshot of an empty volume restic restores nothing, and then deletes nothing either.
   if (hasNoEntries(run)) removeAll(target);
+  // As with restic for other files, storage without ACLs does not fail the restore.
+  if (root.attributes !== undefined)
+    await writeAttributes(volume, root.attributes).catch((error: unknown) =>
+      place.onWarning(`the attributes of the top directory are not restored: ${String(error)}`),
+    );
   const isRootOwned = isPermitted(() => chownSync(volume, root.uid, root.gid));
   const hasRootMode = isPermitted(() => chmodSync(volume, root.mode));
   const lacksOwners = run.wasChownRefused || !isRootOwned || !hasRootMode;

@@ -25,10 +25,11 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
   const restic = createRestic(parsed.data, scratch, context);
   if (operation.kind === 'Forget' || operation.kind === 'Prune') return prune(operation, restic);
   const volume = pathOf('volume');
-  if (operation.kind === 'Backup') return backUp(operation, { restic, volume, scratch });
+  const { onWarning } = context;
+  if (operation.kind === 'Backup') return backUp(operation, { restic, volume, scratch, onWarning });
   const seed = (): Promise<void> =>
     copySeed(pathOf('seed'), volume, context.signal).catch((error: unknown) =>
-      context.onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
+      onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
     );
-  return restore(operation, { restic, volume, seed });
+  return restore(operation, { restic, volume, seed, onWarning });
 }

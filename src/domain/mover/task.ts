@@ -12,8 +12,14 @@ export const PATHS = {
 } as const;
 export const TASK_FILE = 'task.json';
 
-/** restic does not restore the owner and mode of the top directory, so the recovery point stores them. */
-export const rootDirectory = z.object({ uid: z.int(), gid: z.int(), mode: z.int() });
+/** restic does not restore the metadata of the top directory, so the recovery point stores it. */
+export const rootDirectory = z.object({
+  uid: z.int(),
+  gid: z.int(),
+  mode: z.int(),
+  /** ACLs and extended attributes. Absent if they are not known. */
+  attributes: z.record(z.string(), z.string()).optional(),
+});
 
 export const snapshotId = z.string().regex(/^[0-9a-f]{64}$/);
 

@@ -320,3 +320,18 @@ test("a file server's snapshot folder is neither copied nor deleted, but an appl
   fs.writeFileSync(join(source, '.snapshot/state'), 'written by the application');
   await expectRestored(await backUp(), { base: copy.snapshot });
 });
+
+test('the top directory keeps its ACLs and extended attributes, and loses those that were removed', async () => {
+  const attributesIn = (cwd: string) =>
+    execFileSync('getfattr', ['--dump', '--match=^(user|system)', '.', 'run'], { cwd, encoding: 'utf8' });
+  execFileSync('setfacl', ['-m', 'u:4321:rwx,d:u:4321:rwx', source]);
+  execFileSync('setfattr', ['-n', 'user.a=b', '-v', 'c', source]);
+  await expectRestored(await backUp());
+  expect(attributesIn(target)).toBe(attributesIn(source));
+
+  execFileSync('setfattr', ['-x', 'user.a=b', source]);
+  // A file that is downloaded again must not inherit the default ACL.
+  for (const name of ['run', 'run-too']) fs.rmSync(join(target, name));
+  await expectRestored(await backUp());
+  expect(attributesIn(target)).toBe(attributesIn(source));
+});
