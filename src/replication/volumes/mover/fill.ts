@@ -44,7 +44,7 @@ const STUCK_AFTER = minutes(2);
  * controller writes to the same objects, so a write conflict only means that the step has to be repeated.
  */
 export async function withStagingLock<T>(
-  staging: Staging,
+  staging: Pick<Staging, 'region' | 'maker' | 'restic'> & { readonly mover: Pick<Staging['mover'], 'slots'> },
   signal: AbortSignal,
   step: () => Promise<T>,
 ): Promise<T | StagingProgress> {
