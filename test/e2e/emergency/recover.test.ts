@@ -121,9 +121,12 @@ test('recover restores the application and its data, and continues after it was 
   await Promise.all([lab.source.kill(), lab.objective.kill()]);
   await recoveryNodes(lab, 'cordon');
   const first = cli.start('recover', SCENARIO, ...store, '--yes');
+  // The Pod that compares the pre-filled volume waits for a node.
+  const moverPods = async () =>
+    (await objectsIn(lab.recovery, 'pods', ['antipode-data'])).map((pod) => textAt(pod, 'status', 'phase'));
   await expect
-    .poll(async () => (first.child.exitCode === null ? appsIn(lab.recovery, APP) : first.output), POLLING)
-    .toEqual(['app']);
+    .poll(async () => (first.child.exitCode === null ? moverPods() : first.output), POLLING)
+    .toEqual(['Pending']);
   first.child.kill('SIGKILL');
   await recoveryNodes(lab, 'uncordon');
 
