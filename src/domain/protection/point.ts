@@ -92,6 +92,8 @@ const resticCopy = z.object({
   bytesUploaded: z.int(),
   /** When every file was last read regardless of its timestamps (RFC 3339). */
   fullReadAt: z.string(),
+  /** How long that took, and how much it read. Absent in points of earlier releases. */
+  fullRead: z.object({ millis: z.int(), bytes: z.int() }).optional(),
   /** Name of the VolumeSnapshot that was read. It stays until the next copy, so that the next one is incremental. */
   sourceSnapshot: z.string().optional(),
   /** For a hostPath volume without node affinity: its UID, and the node that has its files. */

@@ -7,7 +7,7 @@ import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/
 import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../domain/mover/source-node.ts';
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
-import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
+import { between, elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf, NODE, POD } from '../kinds.ts';
@@ -61,7 +61,7 @@ export function backUp(
     if (typeof placement === 'string') return placement;
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
-    const startedAt = toRfc3339(mover.clock.now());
+    const [startedAt, since] = [toRfc3339(mover.clock.now()), mover.clock.tick()];
     const result = await withCleanup(access, selector, signal, () =>
       run(request, placement, access, context, signal),
     );
@@ -72,7 +72,11 @@ export function backUp(
     if (result.kind === 'Failed') return explainFailure(result, region.name);
     if (result.kind !== 'BackedUp') return `the mover answered ${result.kind} to a backup`;
     const { snapshot, root, bytes, bytesUploaded } = result;
-    const fullReadAt = result.wasFullRead || parent === undefined ? startedAt : parent.restic.fullReadAt;
+    const millis = Math.round(between(since, mover.clock.tick()));
+    const { fullReadAt, fullRead } =
+      result.wasFullRead || parent === undefined
+        ? { fullReadAt: startedAt, fullRead: { millis, bytes } }
+        : parent.restic;
     return {
       repository,
       snapshot,
@@ -81,6 +85,7 @@ export function backUp(
       bytes,
       bytesUploaded,
       fullReadAt,
+      ...(fullRead && { fullRead }),
       ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
     };
   });
