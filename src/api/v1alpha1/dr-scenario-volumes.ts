@@ -22,6 +22,45 @@ const storageLocation = textMatching(
   { max: 253 },
 );
 
+const driver = z.object({
+  name: textMatching(
+    /^[-\w.*/]+$/,
+    'must be the name of a CSI driver or provisioner, e.g. driver.longhorn.io or *.cephfs.csi.ceph.com',
+    { max: 253 },
+  ).describe('CSI driver or provisioner; `*` matches any text.'),
+  atomicSnapshots: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether a snapshot has all files as of one instant. With false, no copy counts as crash-consistent, and the mover reads the volume itself.',
+    ),
+  minSnapshotInterval: durationText('0s')
+    .optional()
+    .describe('Shortest time between two snapshots of a volume.'),
+  keepSnapshot: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.',
+    ),
+  clone: z
+    .enum(['Instant', 'ReadOnly', 'BlockCopy', 'FileCopy', 'Never'])
+    .optional()
+    .describe(
+      'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.',
+    ),
+  cloneStorageClass: objectName
+    .optional()
+    .describe("StorageClass for those clones, in either region. Default: the PVC's class."),
+  setsOwners: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.',
+    ),
+});
+export type DriverSpec = z.infer<typeof driver>;
+
 const mover = z.object({
   prefill: z
     .boolean()
@@ -111,6 +150,14 @@ export const volumes = z
       .optional()
       .describe(
         'Shortest time between two captures, for storage that limits the rate of snapshots. Default: the known limit of the CSI driver, if any.',
+      ),
+    drivers: z
+      .array(driver)
+      .max(16)
+      .optional()
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .describe(
+        'Extends or overrides the built-in table of storage drivers. For each property, the first matching entry that sets it wins.',
       ),
     mover: mover.optional().describe('Settings for PVCs that the built-in mover copies.'),
     volSync: volSync.optional().describe('Settings for PVCs that VolSync copies.'),

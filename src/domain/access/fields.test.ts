@@ -47,6 +47,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication.replicators.bucket', 'mode maxDeletions'),
   ],
   patches: [
+    'replication.volumes.drivers.cloneStorageClass',
     ...['storageClasses', 'ingressClasses', 'images', 'nodeLabels', 'text'].flatMap((mapping) =>
       below(`replication.transforms.${mapping}`, 'from to'),
     ),
@@ -97,6 +98,10 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication.retention', 'maxAge hourly daily weekly monthly'),
     ...below('replication.schedule.exclusionWindows', 'from to days timeZone'),
     ...below('replication.volumes', 'snapshotTimeout firstSnapshotTimeout minSnapshotInterval'),
+    ...below(
+      'replication.volumes.drivers',
+      'name atomicSnapshots minSnapshotInterval keepSnapshot clone setsOwners',
+    ),
     ...below('replication.volumes.mover', 'allowLiveCopy fullReadOnMove pruneInterval'),
     ...below(
       'failover',

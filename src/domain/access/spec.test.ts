@@ -260,3 +260,15 @@ test.each([
   expect(accessProblem(withCheck(true), facts)).toBeUndefined();
   expect(accessProblem(withCheck(false), ownOnly)).toBeUndefined();
 });
+
+test.each(['source', 'recovery'])(
+  'a tenant of the %s region may describe a driver, but not choose a clone class',
+  (side) => {
+    const tenant = { ...facts, [side]: rules({ ...team, namespaces: ['shop'], into: ['shop'] }) };
+    const withDriver = (entry: object) => spec({ volumes: { drivers: [{ name: '*', ...entry }] } });
+
+    expect(accessProblem(withDriver({ clone: 'Never' }), tenant)).toBeUndefined();
+    expect(accessProblem(withDriver({ cloneStorageClass: 'gold' }), tenant)).toContain('StorageClass gold');
+    expect(accessProblem(withDriver({ cloneStorageClass: 'gold' }), facts)).toBeUndefined();
+  },
+);

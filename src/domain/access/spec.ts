@@ -23,6 +23,7 @@ import {
   toReplicate,
   toRunHooks,
   toUse,
+  toUseShared,
 } from './grant.ts';
 import { dnsAddressProblem } from './receivers.ts';
 import { bucketProblems, storeProblem } from './stores.ts';
@@ -94,12 +95,21 @@ function permissionsOf(
       const namespace = replicatorNamespace(replicator, spec);
       return toReplicate(namespace && nameOf(namespace), field);
     }),
+    ...(spec.replication.volumes.drivers ?? []).flatMap(({ cloneStorageClass }) =>
+      cloneStorageClass === undefined ? [] : [toCloneWith(cloneStorageClass, field)],
+    ),
     ...spec.dns.records.flatMap(({ hostname, source, recovery }) => {
       const frontend = frontendOf(isTarget ? recovery : source);
       return [toPublish(hostname), ...(frontend === undefined ? [] : [toPointAt(frontend)])];
     }),
   ];
 }
+
+/** Clones are created in the mover's namespace, where the quotas that keep a team from a class do not apply. */
+const toCloneWith = (storageClass: string, field: Direction): Permission => ({
+  ...toUseShared(storageClass, field),
+  what: `create clones with the StorageClass ${storageClass}`,
+});
 
 /** A check with `beforeDNS` runs against production, so it needs the same permission as a hook. */
 const toRunCheck = (name: string): Permission => ({

@@ -55,8 +55,10 @@ export function overlappingVolumes(
   });
 }
 
-export const isProvisioned = ({ metadata }: KubeObject): boolean =>
-  metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined;
+export const provisionerOf = ({ metadata }: KubeObject): string | undefined =>
+  metadata.annotations?.['pv.kubernetes.io/provisioned-by'];
+
+export const isProvisioned = (volume: KubeObject): boolean => provisionerOf(volume) !== undefined;
 
 const isBound = (volume: KubeObject): boolean => textAt(volume, 'status', 'phase') === 'Bound';
 

@@ -94,7 +94,7 @@ const resticCopy = z.object({
   fullReadAt: z.string(),
   /** How long that took, and how much it read. Absent in points of earlier releases. */
   fullRead: z.object({ millis: z.int(), bytes: z.int() }).optional(),
-  /** Name of the VolumeSnapshot that was read. It stays until the next copy, so that the next one is incremental. */
+  /** Name of the VolumeSnapshot that was read. With the driver property `keepSnapshot` it stays until the next copy. */
   sourceSnapshot: z.string().optional(),
   /** For a hostPath volume without node affinity: its UID, and the node that has its files. */
   readOn: z.object({ volume: z.string(), node: z.string() }).optional(),

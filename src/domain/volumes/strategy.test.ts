@@ -1,11 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { chooseStrategy, type DriverFacts, type PvcFacts, type ReplicationCapabilities } from './strategy.ts';
+import { driverProperties } from './drivers.ts';
+import {
+  chooseStrategy,
+  type DriverFacts,
+  type PvcFacts,
+  type ReplicationCapabilities,
+  snapshotFor,
+} from './strategy.ts';
 
 const DRIVER = 'csi.example.com';
 const CLAIM = 'PersistentVolumeClaim/shop/data';
 
 const capableDriver: DriverFacts = {
   snapshotClass: { kind: 'found', name: 'fast' },
+  properties: driverProperties(DRIVER, {}),
   inRecovery: true,
   takesSnapshotsInRecovery: true,
   handles: { kind: 'yes' },
@@ -218,4 +226,18 @@ describe('the mover', () => {
       message: expect.stringMatching(/shop\/data.*ReadWriteOncePod.*create a VolumeSnapshotClass/),
     });
   });
+});
+
+test.each([
+  ['Auto', { atomicSnapshots: false }],
+  ['Mover', { clone: 'Never' }],
+] as const)('%s reads a volume directly with %o, unless a Pod holds it exclusively', (request, entry) => {
+  const properties = driverProperties(DRIVER, { drivers: [{ name: DRIVER, ...entry }] });
+  const able = abilities({ properties }, { moverProblem: undefined });
+
+  expect(chooseStrategy(bound, request, able)).toEqual({
+    kind: 'mover',
+    reason: expect.stringContaining(DRIVER),
+  });
+  expect(snapshotFor(chooseStrategy({ ...bound, isHeldExclusively: true }, request, able))).toBeDefined();
 });

@@ -6,6 +6,7 @@
  */
 import type { MethodName, VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { SourceVolume } from '../protection/point.ts';
+import { type DriverProperties } from './drivers.ts';
 import { sharedReason } from './shared-storage.ts';
 
 /** The volume behind a PVC in the source region. */
@@ -52,6 +53,7 @@ export interface DriverFacts {
     | { readonly kind: 'found'; readonly name: string; readonly location?: string }
     /** `message` is a full sentence with the fix, without a full stop. */
     | { readonly kind: 'missing'; readonly message: string };
+  readonly properties: DriverProperties;
   readonly inRecovery: boolean;
   /** False if the recovery region is known to have no VolumeSnapshotClass for it. */
   readonly takesSnapshotsInRecovery: boolean;
@@ -178,14 +180,14 @@ export function snapshotFor(
     : undefined;
 }
 
-/** A PVC keeps its method while that works. Snapshots that cannot be confirmed are the last resort. */
+/** A PVC keeps its method while that works. Snapshots that are unconfirmed or not atomic are the last resort. */
 function orderFor(
   { previous, volume }: PvcFacts,
   abilities: ReplicationCapabilities,
 ): ReadonlySet<MethodName> {
-  const isUnconfirmed =
-    volume.kind === 'csi' && abilities.driver(volume.driver).handles.kind === 'unconfirmed';
-  const order = isUnconfirmed ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
+  const driver = volume.kind === 'csi' ? abilities.driver(volume.driver) : undefined;
+  const isLastResort = driver?.handles.kind === 'unconfirmed' || driver?.properties.atomicSnapshots === false;
+  const order = isLastResort ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
   return new Set(previous === undefined ? order : [previous, ...order]);
 }
 
@@ -251,7 +253,13 @@ function checkMover(facts: PvcFacts, abilities: ReplicationCapabilities, rejecti
   const problem = abilities.moverProblem ?? facts.moverBlocker;
   if (problem !== undefined) return { kind: 'no', why: `no mover: ${problem}` };
   if (volume.kind === 'csi' && abilities.sourceSnapshotProblem === undefined) {
-    const { snapshotClass } = abilities.driver(volume.driver);
+    const { snapshotClass, properties } = abilities.driver(volume.driver);
+    const why = whyReadDirectly(facts, volume.driver, properties);
+    if (why !== undefined)
+      return {
+        kind: 'mover',
+        reason: `the mover copies the volume to the bucket, without a snapshot, because ${why}${rejections}`,
+      };
     if (snapshotClass.kind === 'found') {
       const snapshot = { driver: volume.driver, snapshotClass: snapshotClass.name };
       return { kind: 'mover', reason: `the mover copies a snapshot to the bucket${rejections}`, snapshot };
@@ -266,6 +274,16 @@ function checkMover(facts: PvcFacts, abilities: ReplicationCapabilities, rejecti
     kind: 'mover',
     reason: `the mover copies the volume to the bucket, without a snapshot${rejections}`,
   };
+}
+
+function whyReadDirectly(
+  facts: PvcFacts,
+  driver: string,
+  { atomicSnapshots, clone }: DriverProperties,
+): string | undefined {
+  if (facts.isHeldExclusively === true) return undefined;
+  if (!atomicSnapshots) return `snapshots of ${driver} are not atomic`;
+  return clone === 'Never' ? `spec.replication.volumes.drivers disables clones for ${driver}` : undefined;
 }
 
 /** VolSync takes a CSI snapshot at both ends. */

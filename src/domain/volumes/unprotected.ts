@@ -41,7 +41,7 @@ export function whyUnprotected(
       claim,
       reason: 'LiveCopyNotAllowed',
       message:
-        'it is copied while in use, so a database on it may not recover. Add hooks or a VolumeSnapshotClass, or list it in spec.replication.volumes.mover.allowLiveCopy',
+        'it is copied while in use, so a database on it may not recover. Add hooks or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it in spec.replication.volumes.mover.allowLiveCopy',
     };
   if (restored?.region === recovery.region) return undefined;
   const next = traits.isMaintained

@@ -1,6 +1,7 @@
 /** Chooses a replication method for each PVC of a recovery point from what is currently known. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
+import { withDriverConsistency } from '../../../domain/volumes/drivers.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
 import {
   type Choice,
@@ -75,7 +76,8 @@ export const NO_DATA: VolumeData = { volumes: [], withoutData: [] };
 export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
   const all = [...choices].map(([claim, { surveyed, choice }]) => {
     const copy = copies.get(claim);
-    const entry = typeof copy === 'object' ? copy : notCopied(claim, choice);
+    const entry =
+      typeof copy === 'object' ? withDriverConsistency(copy, surveyed.properties) : notCopied(claim, choice);
     const { source } = surveyed;
     const volume = source === undefined ? entry : { ...entry, volume: source };
     const isMissing = volume.strategy === 'Exclude' && !(choice.kind === 'exclude' && !choice.hasData);

@@ -6,6 +6,7 @@ import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
+import { type DriverProperties, driverOf, driverProperties } from '../../../domain/volumes/drivers.ts';
 import { methodNameOf } from '../../../domain/volumes/methods.ts';
 import { areQuiesced, podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { isShared } from '../../../domain/volumes/shared-storage.ts';
@@ -53,6 +54,8 @@ export interface SurveyedPvc {
   readonly source: SourceVolume | undefined;
   /** Its PersistentVolume. */
   readonly volume: KubeObject | undefined;
+  /** Of that volume's driver. */
+  readonly properties: DriverProperties;
   /** Pods that use it. Read only if the mover or hooks need them. */
   readonly users: readonly KubeObject[];
   /** Hooks prepare all of those Pods for the copy. */
@@ -124,6 +127,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       claim,
       source: sourceVolume,
       volume: object,
+      properties: driverProperties(object && driverOf(object), spec.replication.volumes),
       users,
       isQuiesced: areQuiesced(users, hooks),
       facts,
@@ -143,6 +147,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       volSyncProblem: volSyncUnavailable,
       driver: (name): DriverFacts => ({
         snapshotClass: snapshotClassFor(name, requestedClass, snapshotClasses, source.name),
+        properties: driverProperties(name, spec.replication.volumes),
         inRecovery: recovery === undefined || recoveryStorage.drivers.has(name),
         takesSnapshotsInRecovery: recovery === undefined || recoveryStorage.snapshotDrivers.has(name),
         handles: handles(name),

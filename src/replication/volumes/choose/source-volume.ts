@@ -5,11 +5,11 @@
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { isProvisioned } from '../../../domain/mover/folders.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
+import { driverOf, driverProperties, withDriverConsistency } from '../../../domain/volumes/drivers.ts';
 import { isShared, sharedReason } from '../../../domain/volumes/shared-storage.ts';
 import { omit } from '../../objects/editing.ts';
-
-const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 
 /** Fields that tie a volume to its PVC and its region's nodes, or that decide what happens when the PVC is deleted. */
 const CLUSTER_LOCAL_FIELDS: readonly string[] = [
@@ -20,10 +20,9 @@ const CLUSTER_LOCAL_FIELDS: readonly string[] = [
 ];
 
 export function sourceVolumeOf(volume: KubeObject): SourceVolume {
-  const { name, annotations } = volume.metadata;
   return {
-    name,
-    ...(annotations?.[PROVISIONED_BY] === undefined ? {} : { provisioned: true as const }),
+    name: volume.metadata.name,
+    ...(isProvisioned(volume) && { provisioned: true as const }),
     spec: omit(fieldsAt(volume, 'spec') ?? {}, CLUSTER_LOCAL_FIELDS),
   };
 }
@@ -40,5 +39,8 @@ export function withSource(
   const reason = sharedReason(source, spec.source.region, spec.recovery.region);
   return usesSharedStorage
     ? { ...volume, volume: source, strategy: 'Shared', reason }
-    : { ...volume, volume: source };
+    : withDriverConsistency(
+        { ...volume, volume: source },
+        driverProperties(driverOf(object), spec.replication.volumes),
+      );
 }

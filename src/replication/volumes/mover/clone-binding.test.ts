@@ -2,14 +2,22 @@ import { expect, test } from 'vitest';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { SERVED } from '../../../../test/support/volumes/served.ts';
+import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { VOLUME } from '../kinds.ts';
 import { whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
 import { removeClaim } from './remove.ts';
+import { cloneClaim } from './source-volumes.ts';
 
 const { signal } = new AbortController();
 const claim = anObject('PersistentVolumeClaim', 'antipode-data/clone', {
   metadata: { creationTimestamp: '2026-01-02T00:00:00Z' },
   spec: { storageClassName: 'fast', volumeName: 'spare' },
+});
+
+const cloneOf = (driver: string, cloneStorageClass?: string) => ({
+  claim,
+  driver,
+  properties: driverProperties(driver, { drivers: [{ name: driver, cloneStorageClass }] }),
 });
 
 function withVolume(creationTimestamp: string, spec: object) {
@@ -23,9 +31,9 @@ function withVolume(creationTimestamp: string, spec: object) {
 }
 
 test('no clone is created while an unused volume would be bound to it', async () => {
-  expect(await whyNotCloneable({ claim }, withVolume('', {}), signal)).toContain('spare');
+  expect(await whyNotCloneable(cloneOf('disks'), withVolume('', {}), signal)).toContain('spare');
   expect(
-    await whyNotCloneable({ claim }, withVolume('', { claimRef: { name: 'other' } }), signal),
+    await whyNotCloneable(cloneOf('disks'), withVolume('', { claimRef: { name: 'other' } }), signal),
   ).toBeUndefined();
 });
 
@@ -43,4 +51,19 @@ test('a volume that was provisioned for the clone is accepted, and deleted with 
   expect(await whyNotTheClone(source, signal)).toBeUndefined();
   await removeClaim(claim, source.region, signal);
   expect(source.all(VOLUME)).toMatchObject([{ spec: { persistentVolumeReclaimPolicy: 'Delete' } }]);
+});
+
+test('a clone class must exist and belong to the driver of the snapshot', async () => {
+  const source = withVolume('', {});
+  source.put(anObject('StorageClass', 'single', { apiVersion: 'storage.k8s.io/v1', provisioner: 'disks' }));
+
+  expect(await whyNotCloneable(cloneOf('disks', 'single'), source, signal)).toBeUndefined();
+  expect(await whyNotCloneable(cloneOf('disks', 'typo'), source, signal)).toContain('typo');
+  expect(await whyNotCloneable(cloneOf('files', 'single'), source, signal)).toContain('single');
+});
+
+test('a CephFS clone is ReadOnlyMany', () => {
+  expect(cloneClaim(cloneOf('rook-ceph.cephfs.csi.ceph.com'), withVolume('', {}))).toMatchObject({
+    spec: { accessModes: ['ReadOnlyMany'], storageClassName: 'fast' },
+  });
 });

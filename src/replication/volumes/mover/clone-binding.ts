@@ -1,27 +1,31 @@
 /** Kubernetes ignores `dataSource` when it binds a PVC, so a clone can get an unused volume with unrelated data. */
-import { fieldsAt } from '../../../api/fields.ts';
+import { textAt } from '../../../api/fields.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
-import { omit } from '../../objects/editing.ts';
 import { getOne, listOf, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import { isProvisionedFor, volumeOfClaim } from './remove.ts';
-import { type CloneSource, moverClaim, type Workspace } from './source-volumes.ts';
+import { type CloneSource, cloneClaim, type Workspace } from './source-volumes.ts';
 
 /** @returns why the clone would not get a new volume, with the fix. @throws KubeError */
 export async function whyNotCloneable(
-  { claim }: Pick<CloneSource, 'claim'>,
+  source: Pick<CloneSource, 'claim' | 'driver' | 'properties'>,
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { region } = workspace;
-  if (storageClassOf(claim)?.name === '')
-    return `it has no StorageClass, so ${region.name} cannot clone its snapshot. Choose another strategy for it in spec.replication.volumes.claims`;
+  const clone = cloneClaim(source, workspace);
+  if (storageClassOf(clone)?.name === '')
+    return `it has no StorageClass, so ${region.name} cannot clone its snapshot. Set cloneStorageClass or clone: Never for ${source.driver} in spec.replication.volumes.drivers`;
   const [classes, volumes] = await Promise.all([
     listOf(region, STORAGE_CLASS, {}, signal),
     listOf(region, VOLUME, {}, signal),
   ]);
-  const clone = moverClaim(workspace, omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']));
+  const { cloneStorageClass } = source.properties;
+  const requested = classes.find(({ metadata }) => metadata.name === cloneStorageClass);
+  // Another provisioner may ignore the data source, and the copy would then be of an empty volume.
+  if (cloneStorageClass !== undefined && textAt(requested, 'provisioner') !== source.driver)
+    return `${region.name} has no StorageClass ${cloneStorageClass} with the provisioner ${source.driver}. Create it, or change cloneStorageClass in spec.replication.volumes.drivers`;
   const unused = unusedVolumeFor({ claim: clone, classes, volumes });
   return (
     unused &&

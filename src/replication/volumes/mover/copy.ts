@@ -58,7 +58,7 @@ export async function prepareCopies(
             ...secondPass,
             ...(await copyAll(rest, { at, snapshots }, context, finishing)),
           ]);
-          if (problemsIn(copies).size === 0) await removeEarlierSnapshots(assigned, context, finishing);
+          await removeSpentSnapshots(assigned, copies, snapshots, context, finishing);
           return copies;
         },
       };
@@ -96,13 +96,13 @@ async function copyAll(
   const isFullRead =
     regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
   const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
-    const { claim, volume, users, isQuiesced } = assignment.surveyed;
+    const { claim, volume, users, isQuiesced, properties } = assignment.surveyed;
     if (volume === undefined) return 'its PersistentVolume is gone';
     const repository = await currentRepository(repositoryFor(context.maker, claim, volume), access, signal);
     const earlier = earlierCopy(repository, pass, context);
     const [wanted, taken] = [snapshotFor(assignment.choice), pass.snapshots?.taken.get(keyOf(assignment))];
     const clone = wanted &&
-      taken && { ...wanted, claim, taken, all: [...(pass.snapshots?.taken.values() ?? [])] };
+      taken && { ...wanted, claim, properties, taken, all: [...(pass.snapshots?.taken.values() ?? [])] };
     const parent = isFullRead ? undefined : earlier;
     const slot = {
       key: isUrgent ? `urgent ${access.region.name} ${context.point}` : `region ${access.region.name}`,
@@ -167,20 +167,24 @@ function describe(
   };
 }
 
-/** Cloud snapshots are incremental only while an earlier one exists, so each stays until the next is copied. */
-async function removeEarlierSnapshots(
+/** Some snapshots are incremental only while an earlier one exists. Those stay until the next is copied. */
+async function removeSpentSnapshots(
   claims: readonly Assignment[],
+  copies: Copies,
+  { taken, isInKeptGroup }: Snapshots,
   { previous = [], regions, trials }: CopyContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const names = new Map(previous.map(({ claim, restic }) => [claim, restic?.sourceSnapshot]));
-  const found = await Promise.all(
-    claims.map(async ({ surveyed: { claim } }) => {
-      const name = names.get(objectKey(claim));
-      const { namespace = '' } = claim.metadata;
-      return name === undefined ? undefined : getOne(regions.source, SNAPSHOT, { namespace, name }, signal);
-    }),
-  );
+  const earlier = new Map(previous.map(({ claim, restic }) => [claim, restic?.sourceSnapshot]));
+  const spent = claims.flatMap(({ surveyed: { claim, properties } }) => {
+    const [key, { namespace = '' }] = [objectKey(claim), claim.metadata];
+    const current = taken.get(key);
+    return [
+      typeof copies.get(key) === 'object' ? earlier.get(key) : undefined,
+      current === undefined || properties.keepSnapshot || isInKeptGroup(current) ? undefined : current.name,
+    ].flatMap((name) => (name === undefined ? [] : [{ namespace, name }]));
+  });
+  const found = await Promise.all(spent.map((key) => getOne(regions.source, SNAPSHOT, key, signal)));
   const snapshots = found.filter((snapshot) => snapshot !== undefined);
   if (snapshots.length > 0)
     await removeVolumeSnapshots(snapshots, regions.source, trials.lateContents, signal);

@@ -5,8 +5,10 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { denialOf, mayReadIn, toUse } from '../../../domain/access/grant.ts';
+import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
+import { type DriverProperties } from '../../../domain/volumes/drivers.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { enforce, grantOf } from '../../../kube/confined-cluster.ts';
 import { omit } from '../../objects/editing.ts';
@@ -84,15 +86,29 @@ export async function createAlias(
 export interface CloneSource {
   readonly claim: KubeObject;
   readonly driver: string;
+  readonly properties: DriverProperties;
   readonly snapshotClass: string;
   readonly taken: TakenSnapshot;
   /** All snapshots of the capture, to find the members of its group. */
   readonly all: readonly TakenSnapshot[];
 }
 
+/** The PVC for a clone, without its data source. */
+export function cloneClaim(
+  { claim, properties }: Pick<CloneSource, 'claim' | 'properties'>,
+  workspace: Workspace,
+): KubeObject {
+  const storageClassName = properties.cloneStorageClass ?? storageClassOf(claim)?.name;
+  return moverClaim(workspace, {
+    ...omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']),
+    ...(storageClassName !== undefined && { storageClassName }),
+    ...(properties.clone === 'ReadOnly' && { accessModes: ['ReadOnlyMany'] }),
+  });
+}
+
 /** @returns what has one of the names already. @throws KubeError */
 export async function createClone(
-  { claim, driver, snapshotClass, taken, all }: CloneSource,
+  { claim, driver, properties, snapshotClass, taken, all }: CloneSource,
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<NameConflict | undefined> {
@@ -108,7 +124,9 @@ export async function createClone(
     signal,
   );
   if (occupied !== undefined) return occupied;
-  const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']);
-  await region.create(withSnapshotSource(moverClaim(workspace, spec), name, { snapshot }), signal);
+  await region.create(
+    withSnapshotSource(cloneClaim({ claim, properties }, workspace), name, { snapshot }),
+    signal,
+  );
   return undefined;
 }
