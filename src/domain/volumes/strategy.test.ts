@@ -241,3 +241,10 @@ test.each([
   });
   expect(snapshotFor(chooseStrategy({ ...bound, isHeldExclusively: true }, request, able))).toBeDefined();
 });
+
+test('the mover takes no snapshot of a stopped volume, but SnapshotHandle does', () => {
+  const [stopped, able] = [{ ...bound, isStopped: true }, abilities({}, { moverProblem: undefined })];
+
+  expect(chooseStrategy(stopped, 'Mover', able)).toEqual({ kind: 'mover', reason: expect.any(String) });
+  expect(chooseStrategy(stopped, 'Auto', able).kind).toBe('snapshot');
+});

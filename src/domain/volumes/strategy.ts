@@ -35,6 +35,8 @@ export interface PvcFacts {
   readonly moverBlocker?: string | undefined;
   /** It is ReadWriteOncePod, and a Pod uses it. */
   readonly isHeldExclusively?: boolean;
+  /** No Pod uses it, and a fence keeps new ones from starting. */
+  readonly isStopped?: boolean;
 }
 
 /** Whether the recovery region can provision volumes from the source region's snapshots. */
@@ -282,6 +284,7 @@ function whyReadDirectly(
   { atomicSnapshots, clone }: DriverProperties,
 ): string | undefined {
   if (facts.isHeldExclusively === true) return undefined;
+  if (facts.isStopped === true) return 'the application is stopped';
   if (!atomicSnapshots) return `snapshots of ${driver} are not atomic`;
   return clone === 'Never' ? `spec.replication.volumes.drivers disables clones for ${driver}` : undefined;
 }

@@ -120,6 +120,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       wasCopied: copiedBefore.has(objectKey(claim)),
       previous: methods.get(objectKey(claim)) ?? (wasFilledByMover ? ('Mover' as const) : undefined),
       moverBlocker: moverBlockerFor(transformed, targetClass?.driver, spec.recovery.region),
+      isStopped: regions.isSourceFenced === true && users.length === 0,
       isHeldExclusively:
         users.length > 0 && arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteOncePod'),
     };
