@@ -134,7 +134,7 @@ export const volumes = z
       ),
     snapshotTimeout: durationText('1s')
       .default('5m')
-      .describe('How long snapshots may take to become ready, in either region.'),
+      .describe('How long the source may need to take a snapshot, and the recovery region to import it.'),
     snapshotClass: objectName
       .optional()
       .describe("VolumeSnapshotClass to use. Default: the driver's default class, else its only one."),
@@ -144,7 +144,7 @@ export const volumes = z
     firstSnapshotTimeout: durationText('1s')
       .optional()
       .describe(
-        'How long the first snapshot of a PVC may take to become ready once the storage has taken it. Default: 4h.',
+        'How long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.',
       ),
     minSnapshotInterval: durationText('0s')
       .optional()
@@ -231,7 +231,7 @@ const transfer = z.object({
   operation: z
     .enum(['Snapshot', 'Backup', 'Prefill', 'Restore'])
     .describe(
-      'Snapshot: the storage prepares a first snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.',
+      'Snapshot: the storage prepares a snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.',
     ),
   region: z.string().max(253).describe('Where it runs.'),
   bytesDone: z.int().optional().describe('Bytes processed, including unchanged ones.'),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { provisioningFailure } from './provisioning.ts';
+import { isCloneInProgress, provisioningFailure } from './provisioning.ts';
 
 const warning = (message: string, reason = 'ProvisioningFailed') =>
   anObject('Event', 'antipode-system/why', { reason, message });
@@ -37,4 +37,22 @@ test('the latest Event from the provisioner decides, and other Warnings are igno
   expect(provisioningFailure([refused, retryable])).toBeUndefined();
   expect(provisioningFailure([policy])).toBeUndefined();
   expect(provisioningFailure([])).toBeUndefined();
+});
+
+test.each([
+  ['Pending', 'Instant', {}, false],
+  ['Pending', 'Instant', { Provisioning: '' }, true],
+  ['Pending', 'Instant', { ProvisioningFailed: 'code = Aborted desc = clone is pending' }, true],
+  ['Pending', 'Instant', { Provisioning: '', ProvisioningFailed: 'code = ResourceExhausted' }, false],
+  ['Pending', 'Instant', { Provisioning: '', ProvisioningFailed: 'snapshot x is not Ready' }, false],
+  ['Bound', 'Instant', { Provisioning: '', FailedAttachVolume: 'code = Aborted' }, false],
+  ['Bound', 'BlockCopy', { FailedAttachVolume: 'code = Aborted' }, true],
+  ['Bound', 'BlockCopy', { FailedAttachVolume: 'code = Aborted', SuccessfulAttachVolume: '' }, false],
+] as const)('a %s %s clone with the Events %o is in progress: %s', (phase, clone, messages, expected) => {
+  const pvc = anObject('PersistentVolumeClaim', 'antipode-data/clone', { status: { phase } });
+  const events = Object.entries(messages).map(([reason, message]) =>
+    anObject('Event', 'antipode-data/e', { apiVersion: 'v1', reason, message }),
+  );
+
+  expect(isCloneInProgress(pvc, events, clone)).toBe(expected);
 });

@@ -5,6 +5,6 @@ import { type Millis, minutes, parseDuration } from '../time.ts';
 export const snapshotTimeoutOf = (volumes: VolumesSpec | undefined): Millis =>
   parseDuration(volumes?.snapshotTimeout ?? '') ?? minutes(5);
 
-/** The first snapshot of a cloud disk copies all of it, which can take hours. */
+/** For any snapshot or clone that the storage is working on. It may copy the whole disk, which can take hours. */
 export const firstSnapshotTimeoutOf = ({ firstSnapshotTimeout = '' }: VolumesSpec): Millis =>
   parseDuration(firstSnapshotTimeout) ?? minutes(4 * 60);

@@ -94,7 +94,7 @@ async function takeSnapshots(capture: CaptureRun, signal: AbortSignal): Promise<
   };
 }
 
-/** A first snapshot that takes longer than this is shown in status.transfers. */
+/** A snapshot that takes longer than this is shown in status.transfers. */
 const SLOW_SNAPSHOT = seconds(10);
 
 async function waitFor(
@@ -103,26 +103,26 @@ async function waitFor(
   { groups, singles }: RequestedSnapshots,
   signal: AbortSignal,
 ) {
-  const { wanted, point, maker, regions, since, timeout, clock, copiedBefore, spec } = capture;
+  const { wanted, point, maker, regions, since, timeout, clock, spec } = capture;
   const transfers = capture.mover?.transfers;
   const keys = wanted.map(({ claim }) => pvcKey(claim));
-  const first = keys.filter((key) => milestone === 'ready' && !copiedBefore.has(key));
+  const awaited = milestone === 'ready' ? keys : [];
   const transferOf = (claim: string) =>
     ({ claim, operation: 'Snapshot', region: regions.source.name }) as const;
   const read = async (readSignal: AbortSignal) => {
     if (between(since, clock.tick()) > SLOW_SNAPSHOT)
-      for (const key of first) transfers?.report(maker.owner, transferOf(key));
+      for (const key of awaited) transfers?.report(maker.owner, transferOf(key));
     const [grouped, single] = await Promise.all([
       readGroupSnapshots(groups, regions.source, readSignal),
       readSnapshots(singles, point, maker, regions.source, readSignal),
     ]);
     return new Map([...grouped, ...single]);
   };
-  const slow = { keys: new Set(first), timeout: firstSnapshotTimeoutOf(spec.replication.volumes) };
+  const readyTimeout = firstSnapshotTimeoutOf(spec.replication.volumes);
   try {
-    return await waitForSnapshots({ read, keys, milestone, since, timeout, slow, clock }, signal);
+    return await waitForSnapshots({ read, keys, milestone, since, timeout, readyTimeout, clock }, signal);
   } finally {
-    for (const key of first) transfers?.end(maker.owner, transferOf(key));
+    for (const key of awaited) transfers?.end(maker.owner, transferOf(key));
   }
 }
 

@@ -9,11 +9,12 @@ import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { between, elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
+import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf, NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
-import { whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
+import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { runPod, type Watching } from './pods.ts';
 import { withCleanup } from './remove.ts';
@@ -95,7 +96,7 @@ async function run(
   request: BackupRequest,
   { guard, ...placement }: Placement,
   access: MoverAccess,
-  { maker, point, timeout, regions }: CopyContext,
+  { maker, point, timeout, regions, spec }: CopyContext,
   signal: AbortSignal,
 ): Promise<MoverResult | string> {
   const { mover, region } = access;
@@ -121,6 +122,10 @@ async function run(
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const watching = {
     reporting: { scenario: maker.owner, transfer },
+    filling: clone && {
+      limit: firstSnapshotTimeoutOf(spec.replication.volumes),
+      isInProgress: (checkSignal: AbortSignal) => isCloning(clone, { region, name }, checkSignal),
+    },
     guard:
       clone === undefined
         ? guard

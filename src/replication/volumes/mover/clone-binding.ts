@@ -2,8 +2,9 @@
 import { textAt } from '../../../api/fields.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { isCloneInProgress } from '../../../domain/volumes/provisioning.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
-import { getOne, listOf, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { EVENT, getOne, listOf, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import { isProvisionedFor, volumeOfClaim } from './remove.ts';
 import { type CloneSource, cloneClaim, type Workspace } from './source-volumes.ts';
 
@@ -44,4 +45,23 @@ export async function whyNotTheClone(
   return volume === undefined || isProvisionedFor(volume, clone)
     ? undefined
     : `the clone of its snapshot was bound to the existing PersistentVolume ${volume.metadata.name}`;
+}
+
+/** @throws KubeError */
+export async function isCloning(
+  { properties }: CloneSource,
+  { region, name }: Pick<Workspace, 'region' | 'name'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [clone, events] = await Promise.all([
+    getOne(region, PVC, { namespace: MOVER_NAMESPACE, name }, signal),
+    // The Pod has the same name.
+    listOf(
+      region,
+      EVENT,
+      { namespace: MOVER_NAMESPACE, fieldSelector: `involvedObject.name=${name}` },
+      signal,
+    ),
+  ]);
+  return clone !== undefined && isCloneInProgress(clone, events, properties.clone);
 }

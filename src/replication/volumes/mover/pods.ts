@@ -175,6 +175,10 @@ export const pauseAfter = (age: Millis): Millis => millis(Math.min(1000, 200 + a
 
 export interface Watching {
   readonly reporting?: Reporting;
+  /** While the storage is filling the Pod's volume, for up to `limit`, the timeout for its start does not run. */
+  readonly filling?:
+    | { readonly limit: Millis; isInProgress(signal: AbortSignal): Promise<boolean> }
+    | undefined;
   /** Asked every few seconds and at the end. @returns why the copy must not go on or count */
   readonly guard?: ((signal: AbortSignal) => Promise<string | undefined>) | undefined;
 }
@@ -183,7 +187,7 @@ export interface Watching {
 export async function runPod(
   access: MoverAccess,
   job: MoverJob,
-  { reporting, guard }: Watching,
+  { reporting, guard, filling }: Watching,
   signal: AbortSignal,
 ): Promise<MoverResult> {
   const { mover, region } = access;
@@ -191,6 +195,7 @@ export async function runPod(
   const { metadata } = await startPod(access, job, signal);
   const since = clock.tick();
   let checkedAt = since;
+  let idleSince = since;
   try {
     for (;;) {
       const age = between(since, clock.tick());
@@ -199,13 +204,21 @@ export async function runPod(
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined)
         return failure('Interrupted', 'the Pod was deleted');
       const state = podState(pod);
-      if (state.kind === 'starting' && age > job.timeout)
-        return failure(
-          'NotStarted',
-          `after ${formatDuration(job.timeout)}: ${await whyNotStarted(pod, region, signal)}`,
-        );
-      if (state.kind !== 'ended' && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
+      const isOverdue = state.kind === 'starting' && between(idleSince, clock.tick()) > job.timeout;
+      if (state.kind !== 'ended' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
       checkedAt = clock.tick();
+      if (
+        state.kind === 'starting' &&
+        filling &&
+        age < filling.limit &&
+        (await filling.isInProgress(signal))
+      ) {
+        idleSince = checkedAt;
+        if (reporting !== undefined) mover.transfers.report(reporting.scenario, reporting.transfer);
+      } else if (isOverdue) {
+        const waited = formatDuration(millis(between(since, idleSince) + job.timeout));
+        return failure('NotStarted', `after ${waited}: ${await whyNotStarted(pod, region, signal)}`);
+      }
       const objection = await guard?.(signal);
       if (objection !== undefined) return failure('Interrupted', objection);
       if (state.kind === 'ended') return state.result;

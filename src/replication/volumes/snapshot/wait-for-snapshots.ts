@@ -32,8 +32,8 @@ export interface SnapshotWait {
   /** When the timeout started. */
   readonly since: Tick;
   readonly timeout: Millis;
-  /** These may take longer to become ready, as long as they are taken and report no error. */
-  readonly slow?: { readonly keys: ReadonlySet<string>; readonly timeout: Millis };
+  /** A longer timeout for snapshots that are taken and report no error. */
+  readonly readyTimeout?: Millis;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
 }
 
@@ -64,7 +64,7 @@ export function waitForSnapshots(wait: SnapshotWait, signal: AbortSignal): Promi
         continue;
       }
       const error = errorOf(object);
-      const timeout = timeoutFor(key, object, wait);
+      const timeout = timeoutFor(object, wait);
       const overdue = between(since, now) >= timeout;
       if (error === undefined) failingSince.delete(key);
       else if (!failingSince.has(key)) failingSince.set(key, now);
@@ -82,9 +82,12 @@ export function waitForSnapshots(wait: SnapshotWait, signal: AbortSignal): Promi
   });
 }
 
-function timeoutFor(key: string, object: KubeObject | undefined, { timeout, slow }: SnapshotWait): Millis {
+function timeoutFor(
+  object: KubeObject | undefined,
+  { timeout, readyTimeout = timeout }: SnapshotWait,
+): Millis {
   const isInProgress = object !== undefined && hasReached(object, 'cut') && errorOf(object) === undefined;
-  return isInProgress && slow?.keys.has(key) === true ? millis(Math.max(timeout, slow.timeout)) : timeout;
+  return isInProgress ? millis(Math.max(timeout, readyTimeout)) : timeout;
 }
 
 /** Whether a snapshot object has reached the milestone. */
