@@ -12,7 +12,7 @@ import { prepareCopies } from '../mover/copy.ts';
 import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
 import { prefill } from '../mover/prefill.ts';
 import { pruneRepositories } from '../mover/prune.ts';
-import { removeMoverObjects, volumeOfClaim } from '../mover/remove.ts';
+import { removeAbandonedClones, removeMoverObjects, volumeOfClaim } from '../mover/remove.ts';
 import { asBound, boundTo } from '../place/pre-bind.ts';
 import { confirmation, type NotProvided, type PreparedPvc, type ReplicationMethod } from './method.ts';
 
@@ -80,8 +80,9 @@ export const moverMethod: ReplicationMethod = {
       return point !== undefined && !isBusy(point);
     };
     const removeLeftOvers = async (): Promise<void> => {
-      if ((await settingsIn(region, signal)) !== undefined)
-        await removeMoverObjects(region, selectorOf(maker, 'backup'), signal, isLeftOver);
+      if ((await settingsIn(region, signal)) === undefined) return;
+      await removeMoverObjects(region, selectorOf(maker, 'backup'), signal, isLeftOver);
+      await removeAbandonedClones(region, signal);
     };
     return tryEach([removeLeftOvers], signal);
   },

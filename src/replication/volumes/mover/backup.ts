@@ -15,7 +15,7 @@ import { listOf, NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
-import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
+import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { runPod, type Watching } from './pods.ts';
 import { withCleanup } from './remove.ts';
 import { endedPruneHosts, exclusively } from './repository-lock.ts';
@@ -101,7 +101,7 @@ async function run(
 ): Promise<MoverResult | string> {
   const { mover, region } = access;
   const { claim, volume, repository, clone, bytesPerSecond } = request;
-  const name = uniqueName(mover, moverId(maker, repository));
+  const name = (clone === undefined ? uniqueName : cloneName)(mover, moverId(maker, repository));
   const marks = moverMarks(maker, 'backup', point, repository);
   if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
   else {

@@ -5,7 +5,7 @@ import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { VOLUME } from '../kinds.ts';
 import { whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
-import { removeClaim } from './remove.ts';
+import { removeAbandonedClones, removeClaim } from './remove.ts';
 import { cloneClaim } from './source-volumes.ts';
 
 const { signal } = new AbortController();
@@ -66,4 +66,26 @@ test('a CephFS clone is ReadOnlyMany', () => {
   expect(cloneClaim(cloneOf('rook-ceph.cephfs.csi.ceph.com'), withVolume('', {}))).toMatchObject({
     spec: { accessModes: ['ReadOnlyMany'], storageClassName: 'fast' },
   });
+});
+
+test.each([
+  ['a clone that was provisioned too late', 'Released', {}, 'Delete'],
+  ['a clone that is being read', 'Bound', {}, 'Retain'],
+  ['a pre-filled volume during its hand-over', 'Released', { name: 'shop-db-a1' }, 'Retain'],
+  ['an older volume that a clone was bound to', 'Released', { uid: '2' }, 'Retain'],
+  ["an application's volume", 'Released', { namespace: 'shop' }, 'Retain'],
+])('the sweep deletes only abandoned clones: %s', async (_what, phase, ref, policy) => {
+  const source = memoryCluster('eu-west', SERVED);
+  const claimRef = { namespace: 'antipode-data', name: 'shop-db-a1-snapclone', uid: '1', ...ref };
+  source.put(
+    anObject('PersistentVolume', 'pvc-1', {
+      metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'disks' } },
+      spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' },
+      status: { phase },
+    }),
+  );
+
+  await removeAbandonedClones(source.cluster, signal);
+
+  expect(source.all(VOLUME)).toMatchObject([{ spec: { persistentVolumeReclaimPolicy: policy } }]);
 });

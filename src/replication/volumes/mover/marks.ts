@@ -24,6 +24,12 @@ export const moverId = ({ store }: Pick<PointOwner, 'store'>, repository: string
 export const uniqueName = ({ random }: Mover, id: string): string =>
   `${id}-${Math.floor(random() * 36 ** 6).toString(36)}`;
 
+/** Longer than the last part of a unique name, so only clones end with it. A released volume keeps its PVC's name. */
+export const CLONE_SUFFIX = '-snapclone';
+
+export const cloneName = (mover: Mover, id: string): string =>
+  `${uniqueName(mover, id.slice(0, NAME_LIMIT - CLONE_SUFFIX.length))}${CLONE_SUFFIX}`;
+
 export function moverMarks(
   maker: PointOwner,
   purpose: Purpose,

@@ -6,6 +6,7 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { withinDeadline } from '../../../kube/deadline.ts';
+import { KubeError } from '../../../kube/errors.ts';
 import { describeError } from '../../../kube/log.ts';
 import {
   CONTENT,
@@ -21,6 +22,7 @@ import {
   volumeNameOf,
 } from '../kinds.ts';
 import type { Mover } from './access.ts';
+import { CLONE_SUFFIX } from './marks.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
 
 /** Whether a StorageClass provisioned the volume for this PVC, so that it holds no other data. */
@@ -95,6 +97,30 @@ export async function removeMoverObjects(
     await (object.kind === PVC.kind
       ? removeClaim(object, region, signal)
       : removeOne(region, object, signal));
+}
+
+/** A CSI volume is named after the UID of the PVC that it was provisioned for. Any other was only bound to it. */
+function isAbandonedClone(volume: KubeObject): boolean {
+  const claim = (field: string): string => textAt(volume, 'spec', 'claimRef', field) ?? '';
+  return (
+    textAt(volume, 'status', 'phase') === 'Released' &&
+    claim('namespace') === MOVER_NAMESPACE &&
+    claim('name').endsWith(CLONE_SUFFIX) &&
+    isProvisioned(volume) &&
+    volume.metadata.name.endsWith(`-${claim('uid')}`)
+  );
+}
+
+/** Provisioning continues after a PVC is deleted, and a Retain class then keeps the disk. @throws KubeError */
+export async function removeAbandonedClones(region: Cluster, signal: AbortSignal): Promise<void> {
+  const volumes = await listOf(region, VOLUME, {}, signal);
+  for (const volume of volumes.filter(isAbandonedClone)) {
+    if (overlappingVolumes(volume, volumes).length > 0) continue;
+    await setReclaimPolicy(volume, 'Delete', region, signal).catch((error: unknown) => {
+      // All scenarios sweep the same volumes.
+      if (!(error instanceof KubeError && ['Conflict', 'NotFound'].includes(error.code))) throw error;
+    });
+  }
 }
 
 const CLEANUP_DEADLINE = seconds(10);
