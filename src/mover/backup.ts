@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
-import { LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
+import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
@@ -27,7 +27,8 @@ export interface BackupPlace {
 
 export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
   const { restic, volume } = place;
-  const source = asSource(volume);
+  const { exclude = [] } = operation;
+  const source = asSource(volume, exclude);
   const { bytes, files, recent } = survey(source, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
   const isSmall = bytes <= SMALL.bytes && files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
@@ -40,7 +41,8 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     '--host=antipode',
     `--tag=${POINT_TAG}${operation.point}`,
     `--tag=${OWNER_TAG}${operation.owner}`,
-    ...source.skipped.map((name) => `--exclude=${join(volume, name)}`),
+    ...source.skipped.map((name) => excludeOption(join(volume, name))),
+    ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     parent === undefined ? '--force' : `--parent=${parent}`,
   ];
   const copy = (): Promise<ResticRun> =>
@@ -51,7 +53,8 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     if (run.code === EXIT.ok) run = await copy();
   }
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
-  return resultOf(run, place, parent === undefined, temporary);
+  const result = await resultOf(run, place, parent === undefined, temporary);
+  return result.kind === 'BackedUp' && exclude.length > 0 ? { ...result, hasExcluded: true } : result;
 }
 
 /** restic refuses to save an empty snapshot. This directory has only the entry that no restore writes. */

@@ -13,9 +13,12 @@ export const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
 
 export interface Volume {
   readonly root: string;
-  /** Names in the top directory that belong to the storage. They are neither copied nor deleted. */
+  /** Paths, without a leading slash, that belong to the storage or are excluded. They are neither copied nor deleted. */
   readonly skipped: readonly string[];
 }
+
+/** The restic option that excludes exactly this absolute path, whatever characters it has. */
+export const excludeOption = (path: string): string => `--exclude=${path.replaceAll(/[\\*?[\]]/g, '\\$&')}`;
 
 export interface Entry {
   /** Below the root, with a leading slash. */
@@ -31,8 +34,8 @@ export function* walk(volume: Volume, directory: Buffer = Buffer.alloc(0)): Gene
   const { root, skipped } = volume;
   const names = ifAccessible(() => readdirSync(joined(root, directory), 'buffer')) ?? [];
   for (const name of names.toSorted((a, b) => a.compare(b))) {
-    if (directory.length === 0 && skipped.includes(name.toString())) continue;
     const path = Buffer.concat([directory, SLASH, name]);
+    if (skipped.includes(path.toString('utf8', 1))) continue;
     const stats = ifAccessible(() => lstatSync(joined(root, path)));
     if (stats === undefined) continue;
     yield { path, stats };

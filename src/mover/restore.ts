@@ -8,6 +8,7 @@ import { firstFew } from '../domain/first-few.ts';
 import { failure, type MoverResult, type RestoreOperation } from '../domain/mover/task.ts';
 import {
   type Entry,
+  excludeOption,
   hasCode,
   isMostlyHoles,
   joined,
@@ -34,11 +35,11 @@ export interface RestorePlace {
 
 export async function restore(operation: RestoreOperation, place: RestorePlace): Promise<MoverResult> {
   const { restic, volume } = place;
-  const { snapshot, root } = operation;
-  const found = operation.mustBeEmpty ? topLevel(asNewVolume(volume)).map(String) : [];
+  const { snapshot, root, serverFolders } = operation;
+  const found = operation.mustBeEmpty ? topLevel(asNewVolume(volume, serverFolders)).map(String) : [];
   if (found.length > 0)
     return failure('VolumeNotEmpty', `the new volume contains ${firstFew(found, 3, ', ')}`);
-  const target = asTarget(volume);
+  const target = asTarget(volume, serverFolders);
   // The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read.
   if (topLevel(target).length > 0) {
     const listed = await restic(['ls', snapshot, '--no-lock'], { progress: {} });
@@ -56,7 +57,7 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
         `--overwrite=${overwrite}`,
         '--delete',
         '--sparse',
-        ...target.skipped.map((name) => `--exclude=/${name}`),
+        ...target.skipped.map((name) => excludeOption(`/${name}`)),
         '--exclude-xattr=security.selinux',
         '--no-lock',
         '--json',

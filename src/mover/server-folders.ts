@@ -10,24 +10,31 @@ const NAMES: ReadonlySet<string> = new Set(['.snapshot', '~snapshot', '#snapshot
 /** The statfs types of NFS, CIFS, SMB2 and ZFS. */
 const FILE_SYSTEMS: ReadonlySet<number> = new Set([0x6969, 0xff534d42, 0xfe534d42, 0x2fc12fc1]);
 
-function without(root: string, isOfServer: (path: string) => boolean): Volume {
+/** @param declared paths that the scenario names, which are skipped without a test */
+function without(root: string, declared: readonly string[], isOfServer: (path: string) => boolean): Volume {
   const folders = readdirSync(root).filter(
     (name) => NAMES.has(name) && lstatSync(join(root, name)).isDirectory(),
   );
-  return { root, skipped: [LOST_AND_FOUND, ...folders.filter((name) => isOfServer(join(root, name)))] };
+  return {
+    root,
+    skipped: [LOST_AND_FOUND, ...declared, ...folders.filter((name) => isOfServer(join(root, name)))],
+  };
 }
 
 /** For deciding whether a newly provisioned volume has files. */
-export const asNewVolume = (root: string): Volume => without(root, () => true);
+export const asNewVolume = (root: string, declared: readonly string[] = []): Volume =>
+  without(root, declared, () => true);
 
 /** The whole mount is read-only, so the folder is recognised by its file system. */
-export const asSource = (root: string): Volume =>
+export const asSource = (root: string, declared: readonly string[] = []): Volume =>
   without(
     root,
+    declared,
     (path) => FILE_SYSTEMS.has(statfsSync(root).type) || lstatSync(path).dev !== lstatSync(root).dev,
   );
 
-export const asTarget = (root: string): Volume => without(root, isReadOnly);
+export const asTarget = (root: string, declared: readonly string[] = []): Volume =>
+  without(root, declared, isReadOnly);
 
 function isReadOnly(folder: string): boolean {
   const probe = join(folder, '.antipode-probe');

@@ -22,6 +22,19 @@ const storageLocation = textMatching(
   { max: 253 },
 );
 
+/** Any file name except `.`, `..` and those with control characters. */
+const FILE_NAME = String.raw`(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*`;
+const folderName = textMatching(
+  new RegExp(`^${FILE_NAME}$`),
+  'must be the name of a folder, without slashes, e.g. .snapshots',
+  { max: 255 },
+);
+const pathInVolume = textMatching(
+  new RegExp(`^${FILE_NAME}(/${FILE_NAME})*$`),
+  'must be a path from the top of the volume, without . or .. and without a slash at either end, e.g. cache or logs/debug',
+  { max: 255 },
+);
+
 const driver = z.object({
   name: textMatching(
     /^[-\w.*/]+$/,
@@ -58,6 +71,14 @@ const driver = z.object({
     .describe(
       'Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.',
     ),
+  serverFolders: z
+    .array(folderName)
+    .max(8)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      'Folders that the storage adds at the top of every volume. The mover does not copy, restore or delete them.',
+    ),
 });
 export type DriverSpec = z.infer<typeof driver>;
 
@@ -75,6 +96,24 @@ const mover = z.object({
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.',
+    ),
+  exclude: z
+    .array(
+      z.object({
+        claim: pvcPattern.describe('PVC as `namespace/name`; `*` matches any text in the name.'),
+        paths: z
+          .array(pathInVolume)
+          .min(1)
+          .max(16)
+          .meta({ 'x-kubernetes-list-type': 'atomic' })
+          .describe('Files or folders, from the top of the volume. No character is a wildcard.'),
+      }),
+    )
+    .max(32)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      'Paths that are not copied, and so are missing after a failover or a planned move. All matching entries apply.',
     ),
   credentialsSecret: objectName
     .optional()
@@ -175,6 +214,8 @@ const prefill = z.object({
 });
 export type PrefillStatus = z.infer<typeof prefill>;
 
+export const MAX_LISTED_PATHS = 16;
+
 const volumeStatus = z.object({
   claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`.'),
   strategy: z
@@ -205,6 +246,14 @@ const volumeStatus = z.object({
     .optional()
     .describe('For Mover: its restic repository, below `antipode/volumes/`.'),
   snapshot: z.string().max(64).optional().describe('For Mover: ID of the restic snapshot.'),
+  excludedPaths: z
+    .array(z.string().max(255))
+    .max(MAX_LISTED_PATHS)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      `For Mover: the first ${MAX_LISTED_PATHS} paths that the copy omits because of mover.exclude or serverFolders.`,
+    ),
   bytes: z.int().optional().describe('For Mover: size of all files.'),
   bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
   restored: z

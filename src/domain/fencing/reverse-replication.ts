@@ -61,7 +61,15 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
       volumes: {
         ...volumes,
         ...(recoverySnapshotClass !== undefined && { snapshotClass: recoverySnapshotClass }),
-        ...(mover && { mover: { ...mover, allowLiveCopy: (mover.allowLiveCopy ?? []).map(mapName) } }),
+        ...(mover && {
+          mover: {
+            ...mover,
+            allowLiveCopy: (mover.allowLiveCopy ?? []).map(mapName),
+            ...(mover.exclude && {
+              exclude: mover.exclude.map((entry) => ({ ...entry, claim: mapName(entry.claim) })),
+            }),
+          },
+        }),
         claims: volumes.claims.map((entry) => ({ ...entry, claim: mapName(entry.claim) })),
       },
     },

@@ -68,6 +68,10 @@ const backup = z.object({
       rereadSince: z.number(),
     })
     .optional(),
+  /** Literal paths below the top directory. Earlier images copy them too. */
+  exclude: z.array(z.string()).optional(),
+  /** The volume is a file-by-file copy, with new inodes and ctimes. Earlier images read every file. */
+  hasNewInodes: z.boolean().optional(),
   /** Host names of prune Pods that are known to have ended. Their locks may be removed. */
   endedHosts: z.array(z.string()),
 });
@@ -87,6 +91,8 @@ const restore = z.object({
   mustBeEmpty: z.boolean(),
   /** An older volume of the same PVC is mounted. Its files are copied first, to download less. */
   hasSeed: z.boolean(),
+  /** Names in the top directory that belong to the storage. */
+  serverFolders: z.array(z.string()).optional(),
 });
 export type RestoreOperation = z.infer<typeof restore>;
 
@@ -179,6 +185,8 @@ export const moverResult = z.discriminatedUnion('kind', [
     bytes: z.int(),
     bytesUploaded: z.int(),
     wasFullRead: z.boolean(),
+    /** The task had paths to exclude, and the image supports that. */
+    hasExcluded: z.boolean().optional(),
     discard,
   }),
   z.object({

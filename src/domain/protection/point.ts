@@ -96,6 +96,8 @@ const resticCopy = z.object({
   fullRead: z.object({ millis: z.int(), bytes: z.int() }).optional(),
   /** Name of the VolumeSnapshot that was read. With the driver property `keepSnapshot` it stays until the next copy. */
   sourceSnapshot: z.string().optional(),
+  /** Paths of the volume that were deliberately not copied. */
+  excludedPaths: z.array(z.string()).optional(),
   /** For a hostPath volume without node affinity: its UID, and the node that has its files. */
   readOn: z.object({ volume: z.string(), node: z.string() }).optional(),
 });

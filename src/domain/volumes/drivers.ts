@@ -41,6 +41,7 @@ export function driverProperties(name: string | undefined, spec: Pick<VolumesSpe
     clone: first('clone') ?? 'Instant',
     cloneStorageClass: first('cloneStorageClass'),
     setsOwners: first('setsOwners') ?? true,
+    serverFolders: first('serverFolders') ?? [],
   } as const;
 }
 export type DriverProperties = ReturnType<typeof driverProperties>;

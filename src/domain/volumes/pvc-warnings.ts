@@ -17,7 +17,7 @@ export function emptyPvcs(
 }
 
 export function pvcWarnings(
-  manifest: Pick<PointManifest, 'volumesWithoutData' | 'sourceRegion'>,
+  manifest: Pick<PointManifest, 'volumesWithoutData' | 'sourceRegion' | 'volumes'>,
   states: readonly PvcState[],
   dataStates: ReadonlyMap<string, PvcDataState>,
 ): readonly string[] {
@@ -28,6 +28,9 @@ export function pvcWarnings(
   );
   const unverified = states.filter(
     ({ claim, state }) => state !== 'Empty' && state !== 'HasData' && dataStates.has(claim),
+  );
+  const partial = (manifest.volumes ?? []).flatMap(({ claim, restic }) =>
+    restic?.excludedPaths === undefined ? [] : [`${claim} (${firstFew(restic.excludedPaths, 3)})`],
   );
   return [
     ...(empty.length === 0
@@ -40,6 +43,9 @@ export function pvcWarnings(
       : [
           `${counted(shared.length, 'PVC')} restored on the same storage as in ${sourceRegion}: ${firstFew(shared, MAX_LISTED_PVCS)}. Nothing prevents both regions from writing to it at once. Make sure that ${sourceRegion} has stopped writing.`,
         ]),
+    ...(partial.length === 0
+      ? []
+      : [`Excluded paths are not in the recovery point: ${firstFew(partial, MAX_LISTED_PVCS)}.`]),
     ...unverified
       .slice(0, MAX_LISTED_PVCS)
       .map(({ claim, message }) => `The data of ${claim} could not be verified: ${message}.`),

@@ -1,4 +1,4 @@
-/** Looks up the strategy that a scenario requests for a PVC. */
+/** Looks up the strategy and the exclusions that a scenario requests for a PVC. */
 import type { VolumeStrategy, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { matchesWildcard } from '../wildcard.ts';
 
@@ -11,3 +11,7 @@ export function requestedStrategy(pvcName: string, spec: VolumesSpec): VolumeStr
     spec.claims.find((exception) => matchesWildcard(exception.claim, pvcName))?.strategy ?? spec.strategy
   );
 }
+
+/** @param pvcName `namespace/name` in the source region */
+export const requestedExclusions = (pvcName: string, { mover }: VolumesSpec): readonly string[] =>
+  (mover?.exclude ?? []).flatMap(({ claim, paths }) => (matchesWildcard(claim, pvcName) ? paths : []));

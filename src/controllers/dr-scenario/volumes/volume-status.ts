@@ -2,6 +2,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
+  MAX_LISTED_PATHS,
   MAX_VOLUME_STATUSES,
   type PrefillStatus,
   type VolumeStatus,
@@ -97,6 +98,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     ...(snapshotDriver !== undefined && { snapshotDriver }),
     ...(volume.snapshot?.location !== undefined && { snapshotLocation: volume.snapshot.location }),
     ...(restic && {
+      ...(restic.excludedPaths && { excludedPaths: restic.excludedPaths.slice(0, MAX_LISTED_PATHS) }),
       bytes: restic.bytes,
       bytesUploaded: restic.bytesUploaded,
       repository: restic.repository,

@@ -34,6 +34,7 @@ export interface BackupRequest {
   /** Hooks prepare all of those Pods for the copy. */
   readonly isQuiesced: boolean;
   readonly repository: string;
+  readonly exclude: readonly string[];
   /** Undefined: the volume itself is read. */
   readonly clone: CloneSource | undefined;
   /** Only files that changed since are read. Undefined: all are. */
@@ -87,6 +88,7 @@ export function backUp(
       bytesUploaded,
       fullReadAt,
       ...(fullRead && { fullRead }),
+      ...(result.hasExcluded === true && { excludedPaths: [...request.exclude] }),
       ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
     };
   });
@@ -116,6 +118,8 @@ async function run(
     point,
     owner: maker.owner.uid,
     parent: parentOf(request, mover.clock.now()),
+    exclude: [...request.exclude],
+    hasNewInodes: clone?.properties.clone === 'FileCopy',
     endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
   };
   const pod = { name, marks, volume: { claim: name, readOnly: true }, ...placement };

@@ -10,7 +10,9 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../../domain/time.ts';
+import { requestedExclusions } from '../../../domain/volumes/requested-strategy.ts';
 import { snapshotFor } from '../../../domain/volumes/strategy.ts';
+import { keyText } from '../../../kube/reconciler.ts';
 import { parseBandwidth } from '../../../store/rate-limit.ts';
 import { removeVolumeSnapshots } from '../clean/remove-snapshots.ts';
 import { getOne, SNAPSHOT } from '../kinds.ts';
@@ -111,7 +113,20 @@ async function copyAll(
       deadline: laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0)),
     };
     const lastNode = lastNodeOf(volume, context);
-    const request = { claim, volume, users, isQuiesced, repository, clone, parent, lastNode, bytesPerSecond };
+    const requested = requestedExclusions(keyText(claim.metadata), spec.replication.volumes);
+    const exclude = [...new Set([...requested, ...properties.serverFolders])];
+    const request = {
+      claim,
+      volume,
+      users,
+      isQuiesced,
+      repository,
+      exclude,
+      clone,
+      parent,
+      lastNode,
+      bytesPerSecond,
+    };
     const restic = await access.mover.slots.run(slot, signal, () =>
       orRefusal(() => backUp(request, access, context, signal)),
     );

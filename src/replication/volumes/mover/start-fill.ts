@@ -6,6 +6,7 @@ import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domai
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
+import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import {
@@ -15,6 +16,7 @@ import {
   NODE,
   POD,
   patchOne,
+  STORAGE_CLASS,
   selectorOf,
   VOLUME,
   volumeNameOf,
@@ -83,12 +85,23 @@ async function launch(
       base,
       mustBeEmpty: isFirstAttempt || !hasVolume(staged),
       hasSeed: old !== undefined,
+      serverFolders: await serverFoldersOf(staged, staging, signal),
     } as const,
     timeout: snapshotTimeoutOf(staging.volumes),
     bytesPerSecond: staging.operation === 'Prefill' ? bandwidthShare(access) : undefined,
   };
   await startPod(access, job, signal);
   return { kind: 'waiting', message: 'starting a mover Pod' };
+}
+
+async function serverFoldersOf(
+  staged: KubeObject,
+  { region, volumes }: Staging,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const name = textAt(staged, 'spec', 'storageClassName') ?? '';
+  const storageClass = name === '' ? undefined : await getOne(region, STORAGE_CLASS, { name }, signal);
+  return [...driverProperties(textAt(storageClass, 'provisioner'), volumes).serverFolders];
 }
 
 const isClaimedBy = (volume: KubeObject, namespace: string | undefined, name: string): boolean =>
