@@ -10,6 +10,9 @@ import { claimNamesOf, isTiedToNodes } from './scheduling.ts';
 export const isUnpinnedHostPath = (volume: KubeObject): boolean =>
   at(volume, 'spec', 'hostPath') !== undefined && !isTiedToNodes(volume);
 
+export const isReadWriteMany = (claim: KubeObject): boolean =>
+  arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteMany');
+
 const oldestFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.toSorted((a, b) =>
     compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''),
@@ -27,7 +30,7 @@ export function podToFollow(
   const sorted = oldestFirst(users);
   return {
     user: sorted.find(({ metadata }) => metadata.deletionTimestamp === undefined) ?? sorted[0],
-    mustStay: isQuiesced || !arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteMany'),
+    mustStay: isQuiesced || !isReadWriteMany(claim),
   };
 }
 

@@ -4,7 +4,12 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { explainFailure, type PodRequest } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
 import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
-import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../domain/mover/source-node.ts';
+import {
+  isReadWriteMany,
+  isUnpinnedHostPath,
+  nodeWithFiles,
+  podToFollow,
+} from '../../../domain/mover/source-node.ts';
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { between, elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
@@ -44,6 +49,12 @@ export interface BackupRequest {
   readonly bytesPerSecond: number | undefined;
 }
 
+export interface Backup {
+  readonly restic: ResticCopy;
+  /** A Pod used the PVC at the start, or began to while the volume itself was read. */
+  readonly wasInUse: boolean;
+}
+
 /** The kernel updates the mtime of a mapped file again after writeback (30 s); the rest allows for clock skew. */
 const MMAP_WINDOW = minutes(2);
 const FULL_READ_EVERY = minutes(24 * 60);
@@ -54,12 +65,20 @@ export function backUp(
   access: MoverAccess,
   context: CopyContext,
   signal: AbortSignal,
-): Promise<ResticCopy | string> {
+): Promise<Backup | string> {
   const { mover, region, keyring } = access;
   const { repository, parent, volume } = request;
   const selector = moverSelector(context.maker, 'backup', repository);
   return exclusively(mover, repository, signal, async () => {
-    const placement = await placementOf(request, region, signal);
+    let wasInUse = request.users.length > 0;
+    const onUse = (): string | undefined => {
+      wasInUse = true;
+      // The mover would keep any other volume from the Pod's node, and a planned move must lose nothing.
+      return isReadWriteMany(request.claim) && context.regions.isSourceFenced !== true
+        ? undefined
+        : 'a Pod began to use the PVC';
+    };
+    const placement = await placementOf(request, region, onUse, signal);
     if (typeof placement === 'string') return placement;
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
@@ -79,7 +98,7 @@ export function backUp(
       result.wasFullRead || parent === undefined
         ? { fullReadAt: startedAt, fullRead: { millis, bytes } }
         : parent.restic;
-    return {
+    const restic = {
       repository,
       snapshot,
       key: keyOfRepository(repository, keyring).id,
@@ -91,6 +110,7 @@ export function backUp(
       ...(result.hasExcluded === true && { excludedPaths: [...request.exclude] }),
       ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
     };
+    return { restic, wasInUse };
   });
 }
 
@@ -147,10 +167,14 @@ function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['par
 
 type Placement = Pick<PodRequest, 'scheduling' | 'securityContext'> & Pick<Watching, 'guard'>;
 
-/** @returns the cause and the fix if the volume's node is not known */
+/**
+ * @param onUse called when a Pod is seen on a PVC that was unused. It returns why the copy must end, if it must.
+ * @returns the cause and the fix if the volume's node is not known
+ */
 async function placementOf(
   request: BackupRequest,
   region: Cluster,
+  onUse: () => string | undefined,
   signal: AbortSignal,
 ): Promise<Placement | string> {
   const { claim, users, clone } = request;
@@ -165,8 +189,7 @@ async function placementOf(
     if (typeof scheduling === 'string') return scheduling;
     return {
       scheduling,
-      guard: async (guardSignal) =>
-        (await usersNow(guardSignal)).length === 0 ? undefined : 'a Pod began to use the PVC',
+      guard: async (guardSignal) => ((await usersNow(guardSignal)).length === 0 ? undefined : onUse()),
     };
   }
   const nodeName = textAt(spec, 'nodeName');

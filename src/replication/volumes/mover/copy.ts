@@ -1,7 +1,7 @@
 /** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Consistency } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { PointVolume, ResticCopy } from '../../../domain/protection/point.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
 import {
   fromRfc3339,
   type Instant,
@@ -27,7 +27,7 @@ import {
 } from '../methods/method.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 import { currentRepository, moverAccess } from './access.ts';
-import { backUp, type EarlierCopy } from './backup.ts';
+import { type Backup, backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';
 import { bandwidthShare } from './pods.ts';
 
@@ -127,10 +127,10 @@ async function copyAll(
       lastNode,
       bytesPerSecond,
     };
-    const restic = await access.mover.slots.run(slot, signal, () =>
+    const backup = await access.mover.slots.run(slot, signal, () =>
       orRefusal(() => backUp(request, access, context, signal)),
     );
-    return typeof restic === 'string' ? restic : describe(assignment, restic, clone?.taken, pass);
+    return typeof backup === 'string' ? backup : describe(assignment, backup, clone?.taken, pass);
   };
   // Every copy has cleaned up before an error of one is thrown.
   const ended = await Promise.allSettled(claims.map(async (one) => [keyOf(one), await copy(one)] as const));
@@ -161,13 +161,13 @@ function earlierCopy(
 
 function describe(
   { surveyed, choice }: Assignment,
-  restic: ResticCopy,
+  { restic, wasInUse }: Backup,
   taken: TakenSnapshot | undefined,
   pass: Pass,
 ): PointVolume {
   const consistency = (): Consistency => {
     if (taken !== undefined) return surveyed.isQuiesced ? 'Application' : 'Crash';
-    if (surveyed.users.length === 0) return 'Stopped';
+    if (!wasInUse) return 'Stopped';
     return pass.firstPass === undefined ? 'None' : 'Application';
   };
   // A group is deleted as a whole, so one that another method needs stays with its recovery point.
