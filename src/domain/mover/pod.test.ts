@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { moverPod, type PodRequest, podState } from './pod.ts';
+import { arrayAt, at } from '../../api/fields.ts';
+import { moverPod, type PodRequest, podState, seLinuxLevelOf } from './pod.ts';
 import { parseSettings } from './settings.ts';
 
 function podWith(request: Partial<PodRequest>, values: object = {}) {
@@ -40,4 +41,32 @@ test('a sidecar that keeps running does not hide the result', () => {
   expect(
     podState(anObject('Pod', 'antipode-data/copy', { status: { phase: 'Running', containerStatuses } })),
   ).toEqual({ kind: 'ended', result });
+});
+
+test("the application's volumes are read-only at their source, and a clone is not", () => {
+  const sourcesOf = (request: Partial<PodRequest>) =>
+    arrayAt(podWith(request), 'spec', 'volumes').flatMap(
+      (volume) => at(volume, 'persistentVolumeClaim') ?? [],
+    );
+
+  expect(sourcesOf({ volume: { claim: 'alias', readOnly: true, isSourceReadOnly: true } })).toEqual([
+    { claimName: 'alias', readOnly: true },
+  ]);
+  expect(sourcesOf({ seed: 'old' })).toEqual([{ claimName: 'old', readOnly: true }]);
+  expect(sourcesOf({ volume: { claim: 'clone', readOnly: true } })).toEqual([{ claimName: 'clone' }]);
+});
+
+test('the SELinux level is that of the container with the PVC, else of its Pod, else a fixed one', () => {
+  const withLevel = (level: string) => ({ securityContext: { seLinuxOptions: { level } } });
+  const app = {
+    ...withLevel('s0:c1'),
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }],
+    containers: [withLevel('s0:c2'), { ...withLevel('s0:c3'), volumeMounts: [{ name: 'data' }] }],
+  };
+  const podFor = (spec: object, claim: string) =>
+    podWith({ volume: { claim, readOnly: true }, seLinuxLevel: seLinuxLevelOf(spec, claim) });
+
+  expect(podFor(app, 'db')).toMatchObject({ spec: withLevel('s0:c3') });
+  expect(podFor(app, 'other')).toMatchObject({ spec: withLevel('s0:c1') });
+  expect(podFor({}, 'db')).toMatchObject({ spec: withLevel('s0:c0.c1023') });
 });

@@ -18,6 +18,9 @@ const COMMAND = ['/usr/local/bin/node', '/app/dist/mover/main.js'];
 /** To read any file, and to restore owners, modes, file capabilities and devices. All are within Pod Security `baseline`. */
 const CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];
 
+/** Reads the files of any container. A random SELinux level could not, and would relabel a volume for every Pod. */
+const ALL_CATEGORIES = 's0:c0.c1023';
+
 export const MOVER_CONTAINER = 'mover';
 /** An eviction starts a long copy again, and a sidecar keeps the Pod from being admitted or from ending. */
 const OPT_OUT_LABELS = { 'sidecar.istio.io/inject': 'false', 'kuma.io/sidecar-injection': 'disabled' };
@@ -31,12 +34,17 @@ export interface PodRequest {
   readonly name: string;
   readonly marks: Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
   /** Names of PVCs in the mover's namespace. */
-  readonly volume?: { readonly claim: string; readonly readOnly: boolean };
+  readonly volume?: {
+    readonly claim: string;
+    readonly readOnly: boolean;
+    /** The node must not change it either: it is the application's own volume, or a read-only clone. */
+    readonly isSourceReadOnly?: boolean;
+  };
   readonly seed?: string | undefined;
   /** Fields of the Pod spec that choose its node. */
   readonly scheduling?: Fields;
-  /** Never has fsGroup: the kubelet would change the owners of the application's files. */
-  readonly securityContext?: Fields;
+  /** That of the application, if it has a fixed one. */
+  readonly seLinuxLevel?: string | undefined;
   /** restic writes it into its locks. */
   readonly hostname?: string;
   /** Azure injects a workload identity only into Pods that ask for it. */
@@ -49,8 +57,10 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
   const mounts = [
     { name: PATHS.task, readOnly: true, source: { secret: { secretName: taskSecret } } },
     { name: PATHS.scratch, readOnly: false, source: { emptyDir: { sizeLimit: settings.cacheSize } } },
-    ...(volume === undefined ? [] : [claimMount(PATHS.volume, volume.claim, volume.readOnly)]),
-    ...(seed === undefined ? [] : [claimMount(PATHS.seed, seed, true)]),
+    ...(volume === undefined
+      ? []
+      : [claimMount(PATHS.volume, volume.claim, volume.readOnly, volume.isSourceReadOnly)]),
+    ...(seed === undefined ? [] : [claimMount(PATHS.seed, seed, true, true)]),
   ];
   const container = {
     name: MOVER_CONTAINER,
@@ -103,8 +113,9 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       terminationGracePeriodSeconds: 15,
+      // With fsGroup the kubelet would change the owners of the application's files.
       securityContext: {
-        ...request.securityContext,
+        ...(volume !== undefined && { seLinuxOptions: { level: request.seLinuxLevel ?? ALL_CATEGORIES } }),
         runAsUser: 0,
         runAsGroup: 0,
         seccompProfile: { type: 'RuntimeDefault' },
@@ -115,12 +126,29 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
   };
 }
 
-/** Only the mount is read-only: the file system of a clone may have to replay its journal. */
-const claimMount = (name: string, claimName: string, readOnly: boolean) => ({
+/**
+ * Unless the source is read-only too, SELinux nodes relabel the files, which locks a running application out.
+ * An ordinary clone stays writable, because its file system may have to replay its journal.
+ */
+const claimMount = (name: string, claimName: string, readOnly: boolean, isSourceReadOnly = false) => ({
   name,
   readOnly,
-  source: { persistentVolumeClaim: { claimName } },
+  source: { persistentVolumeClaim: { claimName, ...(isSourceReadOnly && { readOnly: true }) } },
 });
+
+/** The level with which a Pod uses a PVC. Pod Security `baseline` forbids most values of the other SELinux options. */
+export function seLinuxLevelOf(podSpec: unknown, claim: string): string | undefined {
+  const volumes = arrayAt(podSpec, 'volumes')
+    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === claim)
+    .map((volume) => textAt(volume, 'name'));
+  const containers = [...arrayAt(podSpec, 'containers'), ...arrayAt(podSpec, 'initContainers')].filter(
+    (container) =>
+      arrayAt(container, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
+  );
+  return [...containers, podSpec]
+    .map((part) => textAt(part, 'securityContext', 'seLinuxOptions', 'level'))
+    .find(Boolean);
+}
 
 export const taskSecretOf = (pod: KubeObject): string =>
   textAt(

@@ -1,7 +1,7 @@
 /** Copies one PVC into its repository with a mover Pod in the source region. */
-import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { explainFailure, type PodRequest } from '../../../domain/mover/pod.ts';
+import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
 import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
 import {
@@ -142,7 +142,8 @@ async function run(
     hasNewInodes: clone?.properties.clone === 'FileCopy',
     endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
   };
-  const pod = { name, marks, volume: { claim: name, readOnly: true }, ...placement };
+  const isSourceReadOnly = clone === undefined || clone.properties.clone === 'ReadOnly';
+  const pod = { name, marks, volume: { claim: name, readOnly: true, isSourceReadOnly }, ...placement };
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const watching = {
     reporting: { scenario: maker.owner, transfer },
@@ -165,7 +166,7 @@ function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['par
   return { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW };
 }
 
-type Placement = Pick<PodRequest, 'scheduling' | 'securityContext'> & Pick<Watching, 'guard'>;
+type Placement = Pick<PodRequest, 'scheduling' | 'seLinuxLevel'> & Pick<Watching, 'guard'>;
 
 /**
  * @param onUse called when a Pod is seen on a PVC that was unused. It returns why the copy must end, if it must.
@@ -180,7 +181,8 @@ async function placementOf(
   const { claim, users, clone } = request;
   const { user, mustStay } = podToFollow(claim, users, request.isQuiesced);
   const spec = at(user, 'spec');
-  if (clone !== undefined) return { scheduling: nodeConstraints(spec) };
+  const seLinuxLevel = seLinuxLevelOf(spec, claim.metadata.name);
+  if (clone !== undefined) return { scheduling: nodeConstraints(spec), seLinuxLevel };
   const { namespace = '', name } = claim.metadata;
   const usersNow = async (guardSignal: AbortSignal) =>
     podsUsingPvc(name, await listOf(region, POD, { namespace }, guardSignal));
@@ -193,11 +195,9 @@ async function placementOf(
     };
   }
   const nodeName = textAt(spec, 'nodeName');
-  const seLinuxOptions = fieldsAt(spec, 'securityContext', 'seLinuxOptions');
   return {
     scheduling: { nodeName, tolerations: arrayAt(spec, 'tolerations') },
-    // With another SELinux level the container runtime would relabel the files and lock the application out.
-    securityContext: seLinuxOptions === undefined ? {} : { seLinuxOptions },
+    seLinuxLevel,
     guard: async (guardSignal) =>
       !mustStay || (await usersNow(guardSignal)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
         ? undefined
