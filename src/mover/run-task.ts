@@ -10,6 +10,7 @@ import { prune } from './prune.ts';
 import { createRestic, type MoverContext } from './restic.ts';
 import { restore } from './restore.ts';
 import { copySeed } from './seed.ts';
+import { asSource } from './server-folders.ts';
 
 /** @throws file system errors */
 export async function runTask(context: MoverContext): Promise<MoverResult> {
@@ -28,8 +29,9 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
   const { onWarning } = context;
   if (operation.kind === 'Backup') return backUp(operation, { restic, volume, scratch, onWarning });
   const seed = (): Promise<void> =>
-    copySeed(pathOf('seed'), volume, context.signal).catch((error: unknown) =>
-      onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
+    copySeed(asSource(pathOf('seed'), operation.serverFolders), volume, context.signal).catch(
+      (error: unknown) =>
+        onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
     );
   return restore(operation, { restic, volume, seed, onWarning });
 }

@@ -4,8 +4,7 @@
  */
 import { closeSync, ftruncateSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { joined, repeatedLinks, walk } from './files.ts';
-import { asSource } from './server-folders.ts';
+import { joined, repeatedLinks, type Volume, walk } from './files.ts';
 
 const CHUNK = 256 * 1024;
 const ZEROS = Buffer.alloc(CHUNK);
@@ -13,7 +12,7 @@ const ZEROS = Buffer.alloc(CHUNK);
 const CHUNKS_PER_YIELD = 256;
 
 /** @throws the first file system error */
-export async function copySeed(from: string, to: string, signal: AbortSignal): Promise<void> {
+export async function copySeed(from: Volume, to: string, signal: AbortSignal): Promise<void> {
   let chunks = 0;
   for (const _ of copyTree(from, to)) {
     signal.throwIfAborted();
@@ -23,13 +22,13 @@ export async function copySeed(from: string, to: string, signal: AbortSignal): P
 }
 
 /** Yields before each chunk. */
-function* copyTree(from: string, to: string): Generator<void> {
+function* copyTree(from: Volume, to: string): Generator<void> {
   const buffer = Buffer.alloc(CHUNK);
   const isRepeated = repeatedLinks();
-  for (const { path, stats } of walk(asSource(from))) {
+  for (const { path, stats } of walk(from)) {
     if (stats.isDirectory()) mkdirSync(joined(to, path), { recursive: true, mode: 0o700 });
     else if (stats.isFile() && !isRepeated(stats))
-      yield* copySparse(joined(from, path), joined(to, path), buffer);
+      yield* copySparse(joined(from.root, path), joined(to, path), buffer);
   }
 }
 
