@@ -62,7 +62,7 @@ export const isProvisioned = (volume: KubeObject): boolean => provisionerOf(volu
 
 const isBound = (volume: KubeObject): boolean => textAt(volume, 'status', 'phase') === 'Bound';
 
-function areOnDifferentNodes(...volumes: readonly [KubeObject, KubeObject]): boolean {
+export function areOnDifferentNodes(...volumes: readonly [KubeObject, KubeObject]): boolean {
   const [a, b] = volumes.map((volume) => at(volume, 'spec', 'nodeAffinity'));
   return a !== undefined && b !== undefined && JSON.stringify(a) !== JSON.stringify(b);
 }

@@ -199,6 +199,7 @@ async function conclude(
     ...excluded.warnings,
     ...order.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
+    ...(data.warnings ?? []),
     ...snapshotSkewWarnings(data.volumes, orderOf(order.graph)),
     ...hookWarnings,
   ];

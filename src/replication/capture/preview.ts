@@ -42,6 +42,7 @@ export async function survey(
   const warnings = [
     ...order.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
+    ...(data.warnings ?? []),
     ...snapshotSkewWarnings(data.volumes, orderOf(graph)),
   ];
   const parts = { collection, graph, warnings, data };

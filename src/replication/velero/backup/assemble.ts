@@ -10,6 +10,7 @@ import type { LeftOut } from '../../../domain/graph/types.ts';
 import { excludedSince } from '../../../domain/protection/excluded-since.ts';
 import type { PointManifest, PointObject } from '../../../domain/protection/point.ts';
 import type { Clock, Instant } from '../../../domain/time.ts';
+import { sameStorageWarnings } from '../../../domain/volumes/same-storage.ts';
 import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
 import { draftOf } from '../../capture/build-manifest.ts';
@@ -111,16 +112,20 @@ export async function assemble(
   const isBlock = (key: string): boolean =>
     textAt(collection.included.get(key)?.object, 'spec', 'volumeMode') === 'Block';
   const pvcs = draft.volumesWithoutData.map((key) => ({ key, isBlock: isBlock(key) }));
-  const volumes = volumesOf(pvcs, contents.volumeInfo, wantsData(spec)).map((volume) => {
-    const claim = collection.included.get(volume.claim)?.object;
+  const boundVolumeOf = (key: string) => {
+    const claim = collection.included.get(key)?.object;
     const named = objects.get(`PersistentVolume/${textAt(claim, 'spec', 'volumeName')}`);
-    return withSource(volume, claim && named && isBoundTo(named, claim) ? named : undefined, spec);
-  });
+    return claim && named && isBoundTo(named, claim) ? named : undefined;
+  };
+  const volumes = volumesOf(pvcs, contents.volumeInfo, wantsData(spec)).map((volume) =>
+    withSource(volume, boundVolumeOf(volume.claim), spec),
+  );
   return {
     kind: 'assembled',
     archived: new Set(objects.keys()),
     manifest: {
       ...draft,
+      warnings: [...draft.warnings, ...sameStorageWarnings(volumes, boundVolumeOf)],
       ...(objective === undefined ? {} : { objective }),
       objects: draft.objects.map((object) =>
         isEdited(object, live) ? { ...object, resourceVersion: '' } : object,

@@ -1,8 +1,11 @@
 /** Chooses a replication method for each PVC of a recovery point from what is currently known. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { firstFew } from '../../../domain/first-few.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { withDriverConsistency } from '../../../domain/volumes/drivers.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
+import { sameStorageWarnings } from '../../../domain/volumes/same-storage.ts';
+import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import {
   type Choice,
   chooseStrategy,
@@ -69,6 +72,8 @@ export interface VolumeData {
   readonly volumes: readonly PointVolume[];
   /** refKeys of the PVCs that have data which the recovery point does not contain. */
   readonly withoutData: readonly string[];
+  /** How the restored volumes will differ from those in the source. */
+  readonly warnings?: readonly string[];
 }
 
 export const NO_DATA: VolumeData = { volumes: [], withoutData: [] };
@@ -83,8 +88,10 @@ export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
     const isMissing = volume.strategy === 'Exclude' && !(choice.kind === 'exclude' && !choice.hasData);
     return { volume, isMissing };
   });
+  const volumes = all.map(({ volume }) => volume);
   return {
-    volumes: all.map(({ volume }) => volume),
+    volumes,
+    warnings: storageWarnings(volumes, choices),
     withoutData: all.flatMap(({ volume, isMissing }) => (isMissing ? [volume.claim] : [])),
   };
 }
@@ -101,8 +108,24 @@ export function plannedData(choices: Choices): VolumeData {
     choice.kind === 'impossible' || (choice.kind === 'exclude' && choice.hasData);
   return {
     volumes,
+    warnings: storageWarnings(volumes, choices),
     withoutData: [...choices].flatMap(([claim, entry]) => (losesData(entry) ? [claim] : [])),
   };
+}
+
+function storageWarnings(volumes: readonly PointVolume[], choices: Choices): readonly string[] {
+  const ownerless = volumes
+    .filter(isCopied)
+    .map(({ claim }) => claim)
+    .filter((claim) => choices.get(claim)?.surveyed.recoveryProperties.setsOwners === false);
+  return [
+    ...sameStorageWarnings(volumes, (claim) => choices.get(claim)?.surveyed.volume),
+    ...(ownerless.length === 0
+      ? []
+      : [
+          `the files of ${firstFew(ownerless, 10)} will be restored without their owners, because the recovery region's storage assigns its own. Run kubectl dr test to check that the application can use them`,
+        ]),
+  ];
 }
 
 function notCopied(claim: string, choice: Choice): PointVolume {

@@ -56,6 +56,8 @@ export interface SurveyedPvc {
   readonly volume: KubeObject | undefined;
   /** Of that volume's driver. */
   readonly properties: DriverProperties;
+  /** Of the driver that would provision its volume in the recovery region. */
+  readonly recoveryProperties: DriverProperties;
   /** Pods that use it. Read only if the mover or hooks need them. */
   readonly users: readonly KubeObject[];
   /** Hooks prepare all of those Pods for the copy. */
@@ -129,6 +131,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       source: sourceVolume,
       volume: object,
       properties: driverProperties(object && driverOf(object), spec.replication.volumes),
+      recoveryProperties: driverProperties(targetClass?.driver, spec.replication.volumes),
       users,
       isQuiesced: areQuiesced(users, hooks),
       facts,
