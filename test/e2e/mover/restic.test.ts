@@ -80,6 +80,19 @@ beforeEach(() => {
 });
 afterAll(() => void execFileSync('rm', ['-rf', home]));
 
+test("a driver's folder does not make a volume used, and is not deleted", async () => {
+  const volume = fresh();
+  fs.writeFileSync(join(source, 'file'), 'data');
+  fs.mkdirSync(join(volume, '[trash]'));
+  const operation = restoreOf(await backUp({ hasNewInodes: true }), {
+    mustBeEmpty: true,
+    serverFolders: ['[trash]'],
+  });
+
+  expect(await start(operation, { volume }).result()).toMatchObject({ kind: 'Restored' });
+  expect(fs.readdirSync(volume)).toEqual(expect.arrayContaining(['[trash]', 'file']));
+});
+
 test('a refresh makes the volume equal to the snapshot, and writes only what changed', async () => {
   const first = await backUp();
   fs.mkdirSync(join(target, 'lost+found'));

@@ -35,7 +35,8 @@ test('a snapshot that never becomes ready fails the capture with the PVC name, i
   const earlier = await verifiedPoint(world, specOf(world, namespace));
   world.csi.source.setFaults({ readyAfter: 'never' });
 
-  const result = await capture(world, world.engine, specOf(world, namespace, SHORT_TIMEOUT));
+  const volumes = { ...SHORT_TIMEOUT.volumes, firstSnapshotTimeout: '15s' };
+  const result = await capture(world, world.engine, specOf(world, namespace, { volumes }));
 
   expect(result).toEqual({
     kind: 'incomplete',
@@ -48,9 +49,10 @@ test('a snapshot that never becomes ready fails the capture with the PVC name, i
   expect(points.map(({ name }) => name)).toEqual([earlier.manifest.name]);
 });
 
-test('the first snapshot of a PVC may take longer than snapshotTimeout', async () => {
+test('a snapshot may need longer than snapshotTimeout to become ready, even if it is not the first', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);
+  await verifiedPoint(world, specOf(world, namespace));
   world.csi.source.setFaults({ readyAfter: 20_000 });
 
   const result = await capture(world, world.engine, specOf(world, namespace, SHORT_TIMEOUT));
