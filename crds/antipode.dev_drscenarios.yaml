@@ -873,7 +873,7 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: atomic
                         snapshotTimeout:
-                          description: How long snapshots may take to become ready, in either region.
+                          description: How long the source may need to take a snapshot, and the recovery region to import it.
                           default: 5m
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
@@ -900,7 +900,7 @@ spec:
                           minLength: 1
                           maxLength: 253
                         firstSnapshotTimeout:
-                          description: 'How long the first snapshot of a PVC may take to become ready once the storage has taken it. Default: 4h.'
+                          description: 'How long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.'
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                               message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -919,6 +919,72 @@ spec:
                           type: string
                           minLength: 2
                           maxLength: 16
+                        drivers:
+                          description: Extends or overrides the built-in table of storage drivers. For each property, the first matching entry that sets it wins.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: CSI driver or provisioner; `*` matches any text.
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[-\w.*/]+$')
+                                    message: must be the name of a CSI driver or provisioner, e.g. driver.longhorn.io or *.cephfs.csi.ceph.com
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                              atomicSnapshots:
+                                description: Whether a snapshot has all files as of one instant. With false, no copy counts as crash-consistent, and the mover reads the volume itself.
+                                type: boolean
+                              minSnapshotInterval:
+                                description: Shortest time between two snapshots of a volume.
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''0s'')'
+                                    message: must be 0s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
+                              keepSnapshot:
+                                description: Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.
+                                type: boolean
+                              clone:
+                                description: 'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.'
+                                type: string
+                                enum:
+                                  - Instant
+                                  - ReadOnly
+                                  - BlockCopy
+                                  - FileCopy
+                                  - Never
+                              cloneStorageClass:
+                                description: 'StorageClass for those clones, in either region. Default: the PVC''s class.'
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                              setsOwners:
+                                description: Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.
+                                type: boolean
+                              serverFolders:
+                                description: Folders that the storage adds at the top of every volume. The mover does not copy, restore or delete them.
+                                type: array
+                                items:
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*$')
+                                      message: must be the name of a folder, without slashes, e.g. .snapshots
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 255
+                                maxItems: 8
+                                x-kubernetes-list-type: atomic
+                            required:
+                              - name
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
                         mover:
                           description: Settings for PVCs that the built-in mover copies.
                           type: object
@@ -937,6 +1003,38 @@ spec:
                                 minLength: 1
                                 maxLength: 317
                               maxItems: 128
+                              x-kubernetes-list-type: atomic
+                            exclude:
+                              description: Paths that are not copied, and so are missing after a failover or a planned move. All matching entries apply.
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  claim:
+                                    description: PVC as `namespace/name`; `*` matches any text in the name.
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                        message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                  paths:
+                                    description: Files or folders, from the top of the volume. No character is a wildcard.
+                                    type: array
+                                    items:
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*(/(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*)*$')
+                                          message: must be a path from the top of the volume, without . or .. and without a slash at either end, e.g. cache or logs/debug
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 16
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                  - claim
+                                  - paths
+                              maxItems: 32
                               x-kubernetes-list-type: atomic
                             credentialsSecret:
                               description: 'Secret in the operator''s namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
@@ -3813,7 +3911,7 @@ spec:
                               maxItems: 64
                               x-kubernetes-list-type: atomic
                             snapshotTimeout:
-                              description: How long snapshots may take to become ready, in either region.
+                              description: How long the source may need to take a snapshot, and the recovery region to import it.
                               type: string
                               minLength: 2
                               maxLength: 16
@@ -3831,7 +3929,7 @@ spec:
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             firstSnapshotTimeout:
-                              description: 'How long the first snapshot of a PVC may take to become ready once the storage has taken it. Default: 4h.'
+                              description: 'How long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.'
                               type: string
                               minLength: 2
                               maxLength: 16
@@ -3842,6 +3940,62 @@ spec:
                               minLength: 2
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                            drivers:
+                              description: Extends or overrides the built-in table of storage drivers. For each property, the first matching entry that sets it wins.
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  name:
+                                    description: CSI driver or provisioner; `*` matches any text.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    pattern: ^[-\w.*/]+$
+                                  atomicSnapshots:
+                                    description: Whether a snapshot has all files as of one instant. With false, no copy counts as crash-consistent, and the mover reads the volume itself.
+                                    type: boolean
+                                  minSnapshotInterval:
+                                    description: Shortest time between two snapshots of a volume.
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  keepSnapshot:
+                                    description: Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.
+                                    type: boolean
+                                  clone:
+                                    description: 'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.'
+                                    type: string
+                                    enum:
+                                      - Instant
+                                      - ReadOnly
+                                      - BlockCopy
+                                      - FileCopy
+                                      - Never
+                                  cloneStorageClass:
+                                    description: 'StorageClass for those clones, in either region. Default: the PVC''s class.'
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                  setsOwners:
+                                    description: Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.
+                                    type: boolean
+                                  serverFolders:
+                                    description: Folders that the storage adds at the top of every volume. The mover does not copy, restore or delete them.
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                      pattern: ^(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*$
+                                    maxItems: 8
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                  - name
+                              maxItems: 16
+                              x-kubernetes-list-type: atomic
                             mover:
                               description: Settings for PVCs that the built-in mover copies.
                               type: object
@@ -3858,6 +4012,34 @@ spec:
                                     maxLength: 317
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
                                   maxItems: 128
+                                  x-kubernetes-list-type: atomic
+                                exclude:
+                                  description: Paths that are not copied, and so are missing after a failover or a planned move. All matching entries apply.
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      claim:
+                                        description: PVC as `namespace/name`; `*` matches any text in the name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 317
+                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
+                                      paths:
+                                        description: Files or folders, from the top of the volume. No character is a wildcard.
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                          pattern: ^(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*(\/(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*)*$
+                                        minItems: 1
+                                        maxItems: 16
+                                        x-kubernetes-list-type: atomic
+                                    required:
+                                      - claim
+                                      - paths
+                                  maxItems: 32
                                   x-kubernetes-list-type: atomic
                                 credentialsSecret:
                                   description: 'Secret in the operator''s namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
@@ -6020,7 +6202,7 @@ spec:
                         type: string
                         maxLength: 600
                       operation:
-                        description: 'Snapshot: the storage prepares a first snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.'
+                        description: 'Snapshot: the storage prepares a snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.'
                         type: string
                         enum:
                           - Snapshot
@@ -6109,6 +6291,14 @@ spec:
                         description: 'For Mover: ID of the restic snapshot.'
                         type: string
                         maxLength: 64
+                      excludedPaths:
+                        description: 'For Mover: the first 16 paths that the copy omits because of mover.exclude or serverFolders.'
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 255
+                        maxItems: 16
+                        x-kubernetes-list-type: atomic
                       bytes:
                         description: 'For Mover: size of all files.'
                         type: integer
