@@ -172,11 +172,15 @@ async function concludeSnapshots(
 }
 
 /** Drops PVCs that were deleted since the snapshots, and adds new ones that have no volume yet. */
-function reconcileWithPvcs({ volumes, withoutData }: VolumeData, pvcs: readonly KubeObject[]): VolumeData {
+function reconcileWithPvcs(
+  { volumes, withoutData, ...rest }: VolumeData,
+  pvcs: readonly KubeObject[],
+): VolumeData {
   const keys = new Set(pvcs.map((claim) => objectKey(claim)));
   const known = new Set(volumes.map(({ claim }) => claim));
   const added = [...keys].filter((key) => !known.has(key));
   return {
+    ...rest,
     volumes: [
       ...volumes.filter(({ claim }) => keys.has(claim)),
       ...added.map((key) => excluded(key, 'the PVC has no volume yet, so it has no data')),

@@ -105,6 +105,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       repository: 'dr.shop/shop.data-db-0',
       snapshot: 'a'.repeat(64),
       bytes: 10 * 2 ** 30,
+      excludedPaths: ['cache'],
       bytesUploaded: 4096,
       restored: { region: 'eu-north', at: time },
       prefill: { state: 'Failed', asOf: time, message: 'the volume is too small for the data' },

@@ -125,7 +125,7 @@ export async function assemble(
     archived: new Set(objects.keys()),
     manifest: {
       ...draft,
-      warnings: [...draft.warnings, ...sameStorageWarnings(volumes, boundVolumeOf)],
+      warnings: [...(draft.warnings ?? []), ...sameStorageWarnings(volumes, boundVolumeOf)],
       ...(objective === undefined ? {} : { objective }),
       objects: draft.objects.map((object) =>
         isEdited(object, live) ? { ...object, resourceVersion: '' } : object,
