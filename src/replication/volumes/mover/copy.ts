@@ -30,6 +30,7 @@ import { currentRepository, moverAccess } from './access.ts';
 import { type Backup, backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';
 import { bandwidthShare } from './pods.ts';
+import { removeAbandonedClones } from './remove.ts';
 
 /** @throws KubeError, StoreError */
 export async function prepareCopies(
@@ -87,6 +88,9 @@ async function copyAll(
   const access = await moverAccess(mover, regions.source, spec.replication.volumes, signal);
   const keyOf = ({ surveyed }: Assignment): string => objectKey(surveyed.claim);
   if (typeof access === 'string') return new Map(claims.map((one) => [keyOf(one), access]));
+  // Garbage collection follows recovery points, and there are none while every clone is cancelled.
+  if (claims.some(({ choice }) => snapshotFor(choice) !== undefined))
+    await removeAbandonedClones(access.region, signal);
   const { maxPods } = access.settings;
   // A frozen or stopped application must not wait for the copies of other scenarios.
   const isUrgent = pass.firstPass !== undefined || regions.isSourceFenced === true;
