@@ -23,10 +23,11 @@ let lab: Lab;
 let csi: LabCsi;
 let world: MoverWorld;
 
+/** An edit applies from the next scheduled capture, so the RPO is short. */
 const protect = (driver: object, more: object = {}) =>
   world.protect(
     { strategy: 'Mover', drivers: [{ name: CSI_DRIVER, ...driver }], ...more },
-    { objectives: { rpo: '1h', rto: '10m' } },
+    { objectives: { rpo: '30s', rto: '10m' } },
   );
 const untilSnapshots = (count: number) =>
   waitFor(
