@@ -98,8 +98,11 @@ test('without atomic snapshots the copy is live, and lost owners are announced',
 });
 
 test('the API server rejects a path outside the volume', async () => {
+  const mover = { exclude: [{ claim: `${APP}/db`, paths: ['../x'] }] };
+  const patch = JSON.stringify({ spec: { replication: { volumes: { mover } } } });
+
   await expect(
-    protect({}, { mover: { exclude: [{ claim: `${APP}/db`, paths: ['../x'] }] } }),
+    lab.objective.kubectl(['-n', world.key.namespace, 'patch', 'drs', APP, '--type=merge', '-p', patch]),
   ).rejects.toThrow('from the top of the volume');
 });
 

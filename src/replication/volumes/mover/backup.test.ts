@@ -63,7 +63,7 @@ async function copyUnused({
     clock,
     log: silent,
     random: () => 0.5,
-    secrets: { read: async () => undefined },
+    secrets: async () => undefined,
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
     store: directoryStore(directory),
