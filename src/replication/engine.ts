@@ -32,13 +32,15 @@ export interface Regions {
   readonly recovery: Cluster | undefined;
   /** Whether the source is Healthy. Only then does an unready object become part of the readiness baseline. */
   readonly isSourceHealthy?: boolean;
-  /** Whether the application has been stopped for a planned move that is waiting for this capture. */
+  /**
+   * Whether the application has been stopped for a planned move. The capture must then contain every write, so it
+   * reuses no point or cached object and resumes no earlier capture. It runs no hooks, because no Pods are running.
+   */
   readonly isSourceFenced?: boolean;
 }
 
 export type CaptureResult =
-  /** `isResumed` means that an earlier call started the capture, so it reflects the source at that time. */
-  | { readonly kind: 'captured'; readonly point: PublishedPoint; readonly isResumed?: true }
+  | { readonly kind: 'captured'; readonly point: PublishedPoint }
   /** The newest point still matched the source at `asOf`, from which its age now counts. Nothing was published. */
   | { readonly kind: 'unchanged'; readonly point: PublishedPoint; readonly asOf: Instant }
   /** A hook or a volume copy failed, or the scenario exceeds a size limit. Nothing was published. */

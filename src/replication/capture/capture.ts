@@ -83,14 +83,16 @@ interface Capture {
 export async function capture(
   deps: CaptureDeps,
   scenario: CapturedScenario,
-  spec: DRScenarioSpec,
+  requested: DRScenarioSpec,
   regions: Regions,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
-  const { source } = regions;
+  const { source, isSourceFenced = false } = regions;
+  const spec = isSourceFenced ? withoutHooks(requested) : requested;
+  if (isSourceFenced) deps.cache.delete(scenarioKey(scenario));
   const cached = deps.cache.get(scenarioKey(scenario));
   if (cached === undefined) await checkStoreWritable(deps.store, scenario, signal);
-  const view = await viewOf(deps, { ...scenario, spec, source }, signal);
+  const view = await viewOf(deps, { ...scenario, spec, source, bypassCache: isSourceFenced }, signal);
   const { kinds } = view.reader;
   if (kinds.failed.length > 0) {
     const { store, log, manifests } = deps;
@@ -105,6 +107,11 @@ export async function capture(
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
   return captureNewPoint(current, signal);
 }
+
+const withoutHooks = (spec: DRScenarioSpec): DRScenarioSpec => ({
+  ...spec,
+  replication: { ...spec.replication, hooks: [] },
+});
 
 /** Whether the last point can be reused if the source has not changed. */
 function isReusable({ deps, scenario, key, inputsKey }: Capture, last: CachedCapture): boolean {

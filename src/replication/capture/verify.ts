@@ -46,11 +46,12 @@ export async function verify(
   deps: VerifyDeps,
   point: PublishedPoint,
   spec: DRScenarioSpec,
-  { source, recovery }: Regions,
+  { source, recovery, isSourceFenced = false }: Regions,
   signal: AbortSignal,
 ): Promise<VerifyResult> {
   const at = deps.clock.now();
-  const view: View = await viewOf(deps, { ...point.manifest.scenario, spec, source }, signal);
+  const request = { ...point.manifest.scenario, spec, source, bypassCache: isSourceFenced };
+  const view: View = await viewOf(deps, request, signal);
   const readAt = deps.clock.tick();
   // The store is read while the source's API server prepares its lists.
   const [now, damage] = await Promise.all([

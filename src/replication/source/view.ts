@@ -36,7 +36,7 @@ export interface ViewRequest {
   readonly name: string;
   readonly spec: DRScenarioSpec;
   readonly source: Cluster;
-  /** Bypasses the cache, because the objects must match snapshots that were just taken. */
+  /** Bypasses the cache, because the objects must match snapshots that were just taken, or a fenced region. */
   readonly bypassCache?: boolean;
   /** The objects are not retained, so they do not count towards the sum over all scenarios afterwards. */
   readonly isPreview?: boolean;

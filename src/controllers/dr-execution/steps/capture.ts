@@ -1,12 +1,10 @@
 /** The final capture of a planned move. The source region is fenced, so the capture contains every write. */
 
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import type { Millis } from '../../../domain/time.ts';
 import { millis, seconds } from '../../../domain/time.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
-import { type CaptureResult } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
 import { cancelRead, MAX_READ_DURATION, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
@@ -72,16 +70,16 @@ async function takeFinalCapture(
   const { acceptedSpec, placement } = cache.scenario?.status ?? {};
   const record = acceptedSpec && { spec: acceptedSpec, placement };
   const engine = engineFor(world, deps);
-  const spec = specForFencedRegion(inStoreOf(world.acceptedSpec, world.plan.store));
+  const spec = inStoreOf(world.acceptedSpec, world.plan.store);
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
   const regions = { source: cluster, recovery, isSourceFenced: true };
-  // Otherwise the engine might confirm the latest point, with its older timestamp, instead of capturing.
-  engine.forget(scenario);
-  const result = await captureFresh(
-    () => engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal),
-    () => deps.clock.sleep(NAME_RESOLUTION, signal),
-  );
+  const attempt = () =>
+    engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal);
+  const first = await attempt();
+  // An evicted mover Pod, or a name that an interrupted capture has taken, does not justify a rollback.
+  const result =
+    first.kind === 'incomplete' ? await deps.clock.sleep(NAME_RESOLUTION, signal).then(attempt) : first;
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   const verification = await engine.verify(result.point, spec, regions, signal);
   if (verification.kind === 'mismatch')
@@ -95,30 +93,3 @@ async function takeFinalCapture(
     };
   return { kind: 'copied', point: await engine.open(result.point.manifest.name, signal) };
 }
-
-/** Removes the hooks, because no Pods are running, and sets the RPO to zero so that no cached data is reused. */
-const specForFencedRegion = (spec: DRScenarioSpec): DRScenarioSpec => ({
-  ...spec,
-  objectives: { ...spec.objectives, rpo: '0s' },
-  replication: { ...spec.replication, hooks: [] },
-});
-
-/**
- * Captures, and retries once if the result is incomplete. The move interrupts the scenario's own capture, so the
- * engine may resume that one, which lacks the last writes, or find its name taken. Neither justifies a rollback.
- */
-export async function captureFresh(
-  attempt: () => Promise<CaptureResult>,
-  pause: () => Promise<void>,
-): Promise<CaptureResult> {
-  const first = unlessResumed(await attempt());
-  return first.kind === 'incomplete' ? unlessResumed(await pause().then(attempt)) : first;
-}
-
-const unlessResumed = (result: CaptureResult): CaptureResult =>
-  result.kind === 'captured' && result.isResumed === true
-    ? {
-        kind: 'incomplete',
-        messages: [`${result.point.manifest.name} may have started before the region was fenced`],
-      }
-    : result;

@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
 import { shop, specWith, type VeleroWorld, veleroWorld } from '../../../../test/support/velero/world.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, minutes } from '../../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
+import { nativeEngine } from '../../native.ts';
 import { manifestKey } from '../../points/layout.ts';
 
 let world: VeleroWorld;
@@ -282,4 +284,29 @@ test('a backup requested after the clock was set back is resumed instead of requ
 
   expect((await captured()).name).toBe(name);
   expect(backups()).toBe(2);
+});
+
+describe('the capture of a fenced source', () => {
+  const { signal } = new AbortController();
+  const fenced = () => ({ source: world.source.cluster, recovery: undefined, isSourceFenced: true });
+
+  test('does not resume a backup that started while the application was writing', async () => {
+    const { name } = await captured();
+    await world.store.remove(manifestKey(name), signal);
+    world.source.objects.push(anObject('ConfigMap', 'shop/last-write'));
+
+    const result = await world.engine().capture(shop, specWith(), fenced(), signal);
+
+    const objects = expect.arrayContaining([expect.objectContaining({ key: 'ConfigMap/shop/last-write' })]);
+    expect(result).toMatchObject({ kind: 'captured', point: { manifest: { objects } } });
+    expect(await world.store.get(manifestKey(name), signal)).toBeUndefined();
+  });
+
+  test.each(['velero', 'native'])('needs no Pods for its hooks with the %s engine', async (name) => {
+    const hook = { name: 'flush', when: 'BeforeCapture', namespace: 'shop', podSelector: { app: 'db' } };
+    const spec = specWith({ engine: name, hooks: [{ ...hook, command: ['sync'] }] });
+    const engine = name === 'velero' ? world.engine() : nativeEngine({ ...world, log: silent });
+
+    expect(await engine.capture(shop, spec, fenced(), signal)).toMatchObject({ kind: 'captured' });
+  });
 });

@@ -23,7 +23,7 @@ import { checkLocation } from '../location.ts';
 import type { VeleroSettings } from '../settings.ts';
 import type { Stage } from '../stage.ts';
 import { awaitAndPublish, type VeleroDeps, waitForBackup } from './publish.ts';
-import { type Requested, requestBackup } from './request.ts';
+import { createBackup, type Requested, requestBackup } from './request.ts';
 import { requestedClass } from './requested-volumes.ts';
 import { FROZEN_QUEUE_TIMEOUT, untilIdle } from './until-idle.ts';
 
@@ -32,7 +32,7 @@ export async function capture(
   deps: VeleroDeps,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
-  { source, recovery, isSourceHealthy = false }: Regions,
+  { source, recovery, isSourceHealthy = false, isSourceFenced = false }: Regions,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { settings, clock, store } = deps;
@@ -50,22 +50,23 @@ export async function capture(
   const backupRequest = { scenario, spec, settings, types, namespaces, snapshotClass, capturedAt };
   const owner = { ...scenario, objective: deps.objective };
   const requestedNames: string[] = [];
-  const request = async (): Promise<Requested> => {
-    const requested = await requestBackup(backupRequest, owner, source, store, signal);
+  const request = async (start = requestBackup): Promise<Requested> => {
+    const requested = await start(backupRequest, owner, source, store, signal);
     requestedNames.push(requested.name);
     deps.busy.add(requested.name);
     return requested;
   };
   try {
-    const copied = await copyBetweenHooks(request, scenario, spec, source, deps, signal);
+    const copied = isSourceFenced
+      ? await copyFenced(request, spec, source, deps, signal)
+      : await copyBetweenHooks(request, scenario, spec, source, deps, signal);
     if (copied.kind === 'done') {
       const { value: requested } = copied;
       const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
       const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy };
-      const result = await awaitAndPublish(run, deps, signal);
-      return result.kind === 'captured' && requested.isAdopted ? { ...result, isResumed: true } : result;
+      return await awaitAndPublish(run, deps, signal);
     }
     for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };
@@ -157,6 +158,21 @@ async function copyBetweenHooks(
     kind: 'failed',
     messages: [`${subject}, so its hooks may not have run; a new backup will be created`],
   };
+}
+
+/** A backup that started earlier may lack the last writes. It is not published, and is deleted later as an orphan. */
+async function copyFenced(
+  request: (start: typeof requestBackup) => Promise<Requested>,
+  { replication: { volumes } }: DRScenarioSpec,
+  source: Cluster,
+  deps: VeleroDeps,
+  signal: AbortSignal,
+): Promise<HookedResult<Requested>> {
+  const first = await request(requestBackup);
+  if (!first.isAdopted) return { kind: 'done', value: first, warnings: [] };
+  // Velero runs one backup at a time, and a request that it does not pick up counts as a failure.
+  await waitForBackup(first.name, { source, volumes, stopAt: isCopied }, deps, signal);
+  return { kind: 'done', value: await request(createBackup), warnings: [] };
 }
 
 const isCopied = (stage: Stage): boolean => stage.kind === 'running' && stage.part === 'volumes';

@@ -37,7 +37,19 @@ export async function requestBackup(
   signal: AbortSignal,
 ): Promise<Requested> {
   const pending = await pendingBackup(request, source, store, signal);
-  if (pending !== undefined) return renewed(pending, request, source, signal);
+  return pending === undefined
+    ? createBackup(request, owner, source, store, signal)
+    : renewed(pending, request, source, signal);
+}
+
+/** Requests a new backup even if another one is pending. @throws KubeError, StoreError */
+export async function createBackup(
+  request: Omit<BackupRequest, 'name'>,
+  owner: Owner,
+  source: Cluster,
+  store: Store,
+  signal: AbortSignal,
+): Promise<Requested> {
   const desired = pointName(request.scenario, request.capturedAt, MAX_NAME_LENGTH);
   const name = await freeName(store, desired, new Set(), signal);
   // The ownership marker identifies any files that a crash leaves under this name.
