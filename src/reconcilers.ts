@@ -108,6 +108,7 @@ export function createReconcilers(
     clock,
     log,
     events,
+    transfers,
     announcer: externalDnsPublisher(objective),
     replicatorServices: {
       secrets,
@@ -159,7 +160,7 @@ export function createReconcilers(
       observerLinks: deps.observerLinks,
       lifetime: leadership.signal,
     }),
-    scenarios: drScenarioReconciler({ ...common, metrics, jobs, transfers }),
+    scenarios: drScenarioReconciler({ ...common, metrics, jobs }),
     points: recoveryPointReconciler(common),
     drills: drTestCleanupReconciler({ clusters, objectiveUid, log }),
     executions: drExecutionReconciler({

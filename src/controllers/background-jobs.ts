@@ -14,6 +14,8 @@ export interface WorkerPool {
   readonly workers: number;
   /** The time limit for one run. Default: `RUN_DEADLINE`. */
   readonly deadline?: Millis;
+  /** While this is true for a key, its time limit starts again. */
+  readonly isProgressing?: (key: Key) => boolean;
 }
 
 /** Creates the queue of a pool, builds the job on it, and registers the job's `reconcile` with the pool's workers. */

@@ -8,7 +8,7 @@ import { type Clock, between as elapsedBetween, type Millis, millis, minutes } f
 import { FINISHED, onAbort, withDeadline } from './deadline.ts';
 import { describeError, type Log } from './log.ts';
 import type { ReconcileObserver } from './observers.ts';
-import { keyFromText, type Reconcile } from './reconciler.ts';
+import { type Key, keyFromText, type Reconcile } from './reconciler.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** A reconcile is aborted after this time. Longer steps are spread over several reconciles. */
@@ -31,6 +31,8 @@ export interface Controller {
   readonly observer: ReconcileObserver;
   /** Default {@link RUN_DEADLINE}. */
   readonly runDeadline?: Millis;
+  /** While this is true for a key, the deadline of its reconcile starts again. */
+  readonly isProgressing?: (key: Key) => boolean;
   /** Default {@link SLOW_AFTER}. */
   readonly slowAfter?: Millis;
 }
@@ -80,7 +82,7 @@ async function work(
 }
 
 async function reconcileOne(
-  { name, queue, reconcile, log, clock, observer, runDeadline = RUN_DEADLINE }: Controller,
+  { name, queue, reconcile, log, clock, observer, runDeadline = RUN_DEADLINE, isProgressing }: Controller,
   key: string,
   waited: Millis,
   signal: AbortSignal,
@@ -89,8 +91,12 @@ async function reconcileOne(
   const report = (result: 'succeeded' | 'failed'): void =>
     observer.reconciled({ queue: name, result, waited, took: elapsedBetween(start, clock.tick()) });
   try {
-    const next = await withDeadline(clock, runDeadline, signal, (bounded) =>
-      reconcile(keyFromText(key), bounded),
+    const next = await withDeadline(
+      clock,
+      runDeadline,
+      signal,
+      (bounded) => reconcile(keyFromText(key), bounded),
+      isProgressing && (() => isProgressing(keyFromText(key))),
     );
     queue.forget(key);
     if (next.kind === 'after') queue.addAfter(key, next.delay);

@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import type { Clock, Millis } from '../domain/time.ts';
-import { formatDuration } from '../domain/time.ts';
+import { between, formatDuration, seconds } from '../domain/time.ts';
 
 /** The work did not finish before its deadline. */
 export class DeadlineExceededError extends Error {
@@ -40,18 +40,24 @@ export const FINISHED = new Error('finished');
  * Runs `work` with a signal that aborts after `limit` (with a
  * {@link DeadlineExceededError} as reason) or when `signal` does. It waits for
  * the work to settle: work that ignores its signal is not abandoned.
+ * @param isProgressing polled while the work runs; `limit` starts again whenever it returns true
  */
 export async function withDeadline<T>(
   clock: Clock,
   limit: Millis,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<T>,
+  isProgressing?: () => boolean,
 ): Promise<T> {
   signal.throwIfAborted();
   const bounded = new AbortController();
   const finished = new AbortController();
   const unfollow = linkAbort(signal, bounded);
-  clock.sleep(limit, finished.signal).then(
+  const expired =
+    isProgressing === undefined
+      ? clock.sleep(limit, finished.signal)
+      : untilStalled(clock, limit, isProgressing, finished.signal);
+  expired.then(
     () => bounded.abort(new DeadlineExceededError(limit)),
     // The sleep rejects only because the work finished first.
     () => undefined,
@@ -61,6 +67,21 @@ export async function withDeadline<T>(
   } finally {
     unfollow();
     finished.abort(FINISHED);
+  }
+}
+
+const PROGRESS_POLL_INTERVAL = seconds(10);
+
+async function untilStalled(
+  clock: Clock,
+  limit: Millis,
+  isProgressing: () => boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  let progressedAt = clock.tick();
+  while (between(progressedAt, clock.tick()) < limit) {
+    await clock.sleep(PROGRESS_POLL_INTERVAL, signal);
+    if (isProgressing()) progressedAt = clock.tick();
   }
 }
 

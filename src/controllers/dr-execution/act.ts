@@ -109,15 +109,20 @@ async function run(context: Omit<StepContext, 'age'>, signal: AbortSignal): Prom
   endWatches(cache, step.id);
   const observation = await observe({ ...context, age: ageOf(cache, step.id, deps.clock.tick()) }, signal);
   cache.lastTried.set(step.id, deps.clock.tick());
-  if (extendsTimeout(step, observation)) cache.triedSince.set(step.id, deps.clock.tick());
+  if (observation.kind === 'waiting' && observation.isProgressing === true)
+    extendTimeout(step, cache, deps.clock.tick());
   return observation;
 }
 
-/** A restore that fails again and again also makes progress each time, and must still time out. */
+/** A copy that fails again and again also makes progress each time, and must still time out. */
 const ATTEMPTS_WITH_EXTENSION = 3;
 
-const extendsTimeout = ({ attempts = 0 }: StepStatus, observation: Observation): boolean =>
-  observation.kind === 'waiting' && observation.isProgressing === true && attempts < ATTEMPTS_WITH_EXTENSION;
+/** Attempts that failed before they moved any data do not count, or a brief outage would end a long copy. */
+function extendTimeout({ id, attempts = 0 }: StepStatus, cache: Cache, now: Tick): void {
+  const progressed = (cache.progressedIn.get(id) ?? new Set<number>()).add(attempts);
+  cache.progressedIn.set(id, progressed);
+  if (progressed.size <= ATTEMPTS_WITH_EXTENSION) cache.triedSince.set(id, now);
+}
 
 /** Returns the keys of the objects that these steps were still waiting for at their last check. */
 const pendingObjectKeys = (steps: readonly StepStatus[], { unready }: Cache): readonly string[] =>

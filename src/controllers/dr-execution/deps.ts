@@ -22,6 +22,7 @@ import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { Engine, Imported, OpenPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
+import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorServices } from '../../replicators/replicator.ts';
 import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
@@ -61,6 +62,8 @@ export interface ExecutionDeps {
   readonly turns?: Omit<FailoverQueue, 'reconcile'>;
   /** The objective cluster, read through its watches. It always shows this process's writes. Default: `objective`. */
   readonly cachedObjective?: Cluster;
+  /** Default: the final capture of a planned move shows no progress. */
+  readonly transfers?: Pick<Transfers, 'of'>;
   /** Default: restored objects are polled. */
   readonly readinessWatches?: ReadinessWatches;
   /** Default: workloads are applied regardless of priority. */
@@ -136,6 +139,8 @@ export interface Cache {
   network: readonly NetworkFigure[];
   /** The plan's readiness rules, compiled. */
   rules: readonly CompiledReadiness[] | undefined;
+  /** The numbers of the attempts in which each step has moved volume data. */
+  readonly progressedIn: Map<string, Set<number>>;
   /** When this process first tried each step. The step timeout counts from here. */
   readonly triedSince: Map<string, Tick>;
   readonly lastTried: Map<string, Tick>;
@@ -173,6 +178,7 @@ export const emptyCache = (): Cache => ({
   dataNotes: [],
   network: [],
   rules: undefined,
+  progressedIn: new Map(),
   triedSince: new Map(),
   lastTried: new Map(),
   servedBefore: new Map(),

@@ -22,6 +22,7 @@ test('each job has its own queue, under the name that metrics and dashboards use
     authority: { ask: unused, claims: unused },
     resolveHost: unused,
     events: { record: unused },
+    transfers: { of: () => [] },
     scenarios: { add: unused },
     assertLeading: unused,
     clock,

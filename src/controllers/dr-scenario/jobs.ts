@@ -3,10 +3,13 @@
  * unreachable region delays neither the scenario's reconcile nor the other jobs. Queue names are metric labels.
  */
 
+import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { millis, minutes } from '../../domain/time.ts';
 import type { Principal } from '../../kube/cluster.ts';
 import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
+import type { Key } from '../../kube/reconciler.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
+import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorDeps } from '../../replicators/replicator.ts';
 import type { DeclareJob, JobQueues } from '../background-jobs.ts';
 import { MAX_READ_DURATION } from '../background-read.ts';
@@ -35,6 +38,7 @@ export interface ScenarioJobsDeps
     Pick<DnsChecksDeps, 'authority' | 'resolveHost'> {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;
+  readonly transfers: Pick<Transfers, 'of'>;
 }
 
 /** For work that all scenarios share, and that needs no namespace. */
@@ -53,8 +57,14 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     queue,
     callers: deps.scenarios,
   });
+  // A transfer ends itself when it stalls, so the deadline counts from the last one.
+  const copying = (...operations: readonly Transfer['operation'][]) => ({
+    deadline: VOLUME_COPY_DEADLINE,
+    isProgressing: ({ namespace = '', name }: Key) =>
+      deps.transfers.of({ namespace, name }).some(({ operation }) => operations.includes(operation)),
+  });
   return {
-    captures: declareJob({ name: 'captures', workers: 8, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
+    captures: declareJob({ name: 'captures', workers: 8, ...copying('Snapshot', 'Backup') }, (queue) =>
       createCaptures({ ...withQueue(queue), run: (request, signal) => runCapture(request, deps, signal) }),
     ),
     namespacePoller: declareJob({ name: 'appearances', workers: 2 }, (queue) =>
@@ -84,7 +94,7 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
       createPreviews(withQueue(queue)),
     ),
     // These workers only wait for mover Pods, and each region has its own limit on those.
-    volumeMaintenance: declareJob({ name: 'volumes', workers: 64, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
+    volumeMaintenance: declareJob({ name: 'volumes', workers: 64, ...copying('Prefill') }, (queue) =>
       createMaintenance(withQueue(queue)),
     ),
     replicators: declareJob({ name: 'replicators', workers: 64 }, (queue) =>

@@ -45,7 +45,7 @@ export type Observation =
   | {
       readonly kind: 'waiting';
       readonly message: string;
-      /** Volume data is being restored, which does not count against the step's timeout. */
+      /** Volume data is being copied or restored, which does not count against the step's timeout. */
       readonly isProgressing?: true;
       /** Why the previous attempt failed, while the step waits for the next one. */
       readonly lastError?: string;

@@ -1,19 +1,23 @@
 /** The final capture of a planned move. The source region is fenced, so the capture contains every write. */
 
+import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../../domain/counted.ts';
+import type { Observation } from '../../../domain/execution/reducer.ts';
+import { describeProgress } from '../../../domain/mover/progress.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import type { Millis } from '../../../domain/time.ts';
 import { millis, seconds } from '../../../domain/time.ts';
+import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
 import { StoreError } from '../../../store/store.ts';
-import { cancelRead, MAX_READ_DURATION, readInBackground } from '../../background-read.ts';
+import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
-import { limitsOf } from '../decide.ts';
 import type { FinalCapture } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
 import type { StepContext } from './step.ts';
+import { joinMessages } from './unapplied.ts';
 
 /** Recovery point names have a resolution of one second. */
 const NAME_RESOLUTION = seconds(1);
@@ -33,8 +37,8 @@ export const capture = fenceStep({
       id: 'last',
       what: `the final capture of ${fence.side.region}`,
       read: (readSignal: AbortSignal) => takeFinalCapture(fence, context, readSignal),
-      // Later than the step's timeout, whose message names the setting to raise.
-      limit: millis(limitsOf(world.plan).step + MAX_READ_DURATION),
+      // Only the step's timeout applies, and a running mover extends it.
+      limit: millis(Number.POSITIVE_INFINITY),
     };
     const reading = await readInBackground(cache.finalCapture, request, deps, signal).catch(
       (error: unknown) => {
@@ -42,8 +46,7 @@ export const capture = fenceStep({
         return { kind: 'read', value: { kind: 'failed', message: error.message } } as const;
       },
     );
-    if (reading.kind === 'reading')
-      return { kind: 'waiting', message: reading.problem?.message ?? 'objects and data are being copied' };
+    if (reading.kind === 'reading') return progressOf(deps.transfers?.of(fence.scenario) ?? []);
     const copied = reading.value;
     const replanned = copied.kind === 'failed' ? copied : replan(world, fence.move, copied.point);
     if (replanned.kind === 'failed') {
@@ -60,6 +63,16 @@ export const capture = fenceStep({
     };
   },
 });
+
+/** A running mover counts as progress, because it stops itself when it stalls. */
+function progressOf(transfers: readonly Transfer[]): Observation {
+  const copies = transfers
+    .filter(({ operation }) => operation === 'Backup')
+    .map((copy) => `copying ${pvcNameFromKey(copy.claim)}: ${describeProgress(copy)}`);
+  return copies.length === 0
+    ? { kind: 'waiting', message: 'objects and data are being copied' }
+    : { kind: 'waiting', message: joinMessages(copies), isProgressing: true };
+}
 
 /** @throws KubeError, StoreError */
 async function takeFinalCapture(
