@@ -256,6 +256,13 @@ const volumeStatus = z.object({
     ),
   bytes: z.int().optional().describe('For Mover: size of all files.'),
   bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
+  fullRead: z
+    .object({
+      millis: z.int().describe('Its duration, in milliseconds.'),
+      bytes: z.int().describe('Size of all files at that time.'),
+    })
+    .optional()
+    .describe('For Mover: the last copy that read every file. It predicts the downtime of a planned move.'),
   restored: z
     .object({
       region: z.string().max(253).describe('The region that restored it.'),

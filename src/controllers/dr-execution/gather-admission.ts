@@ -115,6 +115,7 @@ export async function gatherAdmission(
               unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
               moved: lastEndedMove(others, scenario.uid),
               lastCaptureMillis: scenario.status.replication?.lastCaptureMillis,
+              volumes: scenario.status.volumes,
               vanished: unconfirmedDeletion(scenario.status),
               vanishedFrom: scenario.status.vanished?.point,
               replicators: scenario.status.replicators,

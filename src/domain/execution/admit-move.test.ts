@@ -56,6 +56,16 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
     { ...inPrimary, lastCaptureMillis: 301_000 },
   ],
   [
+    'a Switchover after a slow copy by the mover',
+    'admitted',
+    { kind: 'Switchover' },
+    {
+      ...inPrimary,
+      lastCaptureMillis: 301_000,
+      volumes: [{ claim: 'db', strategy: 'Mover', reason: '', repository: 'db' }],
+    },
+  ],
+  [
     'a Failover after a slow capture',
     'admitted',
     { kind: 'Failover' },

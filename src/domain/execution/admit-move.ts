@@ -7,7 +7,6 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
 import { describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
 import { describeUnreadyReplica } from '../replicators/admit.ts';
-import { formatDuration, millis, parseDuration } from '../time.ts';
 import {
   type Admission,
   type AdmissionFacts,
@@ -18,6 +17,7 @@ import {
   refuse,
   type ScenarioFacts,
 } from './admit.ts';
+import { describeSlowCapture } from './move-downtime.ts';
 import { isPlannedMove } from './move-kinds.ts';
 
 export function admitMove(facts: AdmissionFacts): Admission {
@@ -59,7 +59,7 @@ function checkDirection(
 
 function checkPlanned(
   { spec: { scenario: name }, source }: AdmissionFacts,
-  { activeRegion, moveObstacle, vanished, atRisk, replicators, lastCaptureMillis = 0 }: ScenarioFacts,
+  { activeRegion, moveObstacle, vanished, atRisk, replicators, lastCaptureMillis, volumes }: ScenarioFacts,
   spec: DRScenarioSpec,
 ): Refusal | undefined {
   const isReplicated = activeRegion === spec.source.region;
@@ -80,12 +80,8 @@ function checkPlanned(
   if (vanished !== undefined) return refuse('MuchVanished', describeUnconfirmedDeletion(vanished));
   const unready = describeUnreadyReplica(spec, replicators);
   if (unready !== undefined) return refuse('ReplicaNotReady', unready);
-  const { stepTimeout } = spec.failover;
-  if (lastCaptureMillis > (parseDuration(stepTimeout) ?? Number.POSITIVE_INFINITY))
-    return refuse(
-      'CaptureTooSlow',
-      `the last capture took ${formatDuration(millis(lastCaptureMillis))}, so the final capture would exceed failover.stepTimeout (${stepTimeout}) while the application is stopped. Raise the timeout, or wait for a faster capture`,
-    );
+  const slow = describeSlowCapture(spec, lastCaptureMillis, volumes);
+  if (slow !== undefined) return refuse('CaptureTooSlow', slow);
   const empty = emptyVolumes(atRisk, spec);
   return empty === undefined ? undefined : refuse('VolumeDataMissing', empty);
 }

@@ -8,6 +8,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../access/grant.ts';
@@ -77,6 +78,7 @@ export interface ScenarioFacts {
   /** PVCs that would unintentionally be restored empty. See data-at-risk.ts. */
   readonly atRisk?: readonly string[];
   readonly replicators?: readonly ReplicatorStatus[] | undefined;
+  readonly volumes?: readonly VolumeStatus[] | undefined;
   /** How long the last capture took. */
   readonly lastCaptureMillis?: number | undefined;
   /** Describes an unconfirmed mass deletion in the source. */

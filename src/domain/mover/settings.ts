@@ -8,6 +8,8 @@ export const MOVER_NAMESPACE = 'antipode-data';
 /** Name of the ConfigMap and of the Pods' ServiceAccount. */
 export const MOVER_NAME = 'antipode-mover';
 
+export const DEFAULT_MAX_PODS = 4;
+
 export interface MoverSettings {
   readonly image: string;
   readonly imagePullPolicy: string;
@@ -28,7 +30,7 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
   return {
     image,
     imagePullPolicy: value('imagePullPolicy') ?? 'IfNotPresent',
-    maxPods: Math.max(1, Number(value('maxPods')) || 4),
+    maxPods: Math.max(1, Number(value('maxPods')) || DEFAULT_MAX_PODS),
     bytesPerSecond: parseQuantity(value('bandwidth')),
     memory: value('memory') ?? '1Gi',
     cacheSize: value('cacheSize') ?? '4Gi',

@@ -90,3 +90,12 @@ it.each([
   expect(previewMove(facts).blocker).toContain('--skip-preflight');
   expect(previewMove(facts, true).blocker).toBeUndefined();
 });
+
+it('the preview shows the predicted downtime, and refuses a final capture that would time out', () => {
+  const status = { replication: { lastCaptureMillis: 600_000 }, rto: { predictedP50Millis: 30_000 } };
+
+  const { consequences, blocker } = previewMove(factsOf(aScenario(status, [closable])));
+
+  expect(consequences[0]).toContain('about 10m30s');
+  expect(blocker).toContain('failover.stepTimeout');
+});

@@ -6309,6 +6309,21 @@ spec:
                         description: 'For Mover: bytes that the last copy added to the bucket.'
                         type: integer
                         format: int64
+                      fullRead:
+                        description: 'For Mover: the last copy that read every file. It predicts the downtime of a planned move.'
+                        type: object
+                        properties:
+                          millis:
+                            description: Its duration, in milliseconds.
+                            type: integer
+                            format: int64
+                          bytes:
+                            description: Size of all files at that time.
+                            type: integer
+                            format: int64
+                        required:
+                          - millis
+                          - bytes
                       restored:
                         description: Evidence that data copied by this method can be restored. Without it the PVC is not protected.
                         type: object

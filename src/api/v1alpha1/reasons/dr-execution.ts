@@ -16,7 +16,7 @@ export const drExecutionReasons = {
     'The application is not active in the region that this execution would leave. Nothing was changed.',
   NotClosable: 'A Switchover or Failback requires permission to fence both regions. Nothing was changed.',
   CaptureTooSlow:
-    'The last capture took longer than `failover.stepTimeout`, which also limits the final copy of a Switchover or Failback. Nothing was changed.',
+    'The last capture took longer than `failover.stepTimeout`, which also limits the final copy of a Switchover or Failback if no PVC uses the mover. Nothing was changed.',
   LastMoveUnsettled:
     'The previous region is not fenced yet, or replication has not been reversed. Nothing was changed.',
   PreflightFailed:

@@ -101,6 +101,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
       ...(restic.excludedPaths && { excludedPaths: restic.excludedPaths.slice(0, MAX_LISTED_PATHS) }),
       bytes: restic.bytes,
       bytesUploaded: restic.bytesUploaded,
+      ...(restic.fullRead && { fullRead: restic.fullRead }),
       repository: restic.repository,
       snapshot: restic.snapshot,
     }),
