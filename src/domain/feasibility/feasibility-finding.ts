@@ -11,6 +11,8 @@ export interface Finding {
   readonly isForeign?: true;
   /** Set if the existing object differs in a field that cannot be changed. */
   readonly isImmutable?: true;
+  /** Set if the write to an existing object was refused, so that deleting that object may resolve the finding. */
+  readonly isUpdate?: true;
 }
 
 export const describeFinding = ({ object, message, remedy }: Omit<Finding, 'reason'>): string =>

@@ -1,16 +1,22 @@
 /** The last checks of a planned move before it stops the application. They change nothing in either region. */
 
+import { textAt } from '../../../api/fields.ts';
+import { objectKey } from '../../../api/object.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { firstFew } from '../../../domain/first-few.ts';
+import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
+import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
+import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
 import { deployerFindings } from '../../../gitops/find-deployers.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
+import { listOf, STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
 import { StoreError } from '../../../store/store.ts';
 import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-capacity.ts';
 import type { RestoreContext } from './in-region.ts';
@@ -43,6 +49,7 @@ export async function checkMovePreflight(
   const problems = [...progress.findings.filter(blocksMove(context)), ...deployers, ...capacity.findings].map(
     describeFinding,
   );
+  if (problems.length === 0) problems.push(...(await unprovisionablePvcs(context, signal)));
   if (problems.length === 0) return undefined;
   return {
     kind: 'failed',
@@ -56,8 +63,35 @@ function blocksMove({ point, cache, world, options }: RestoreContext): (finding:
   const clearing = move?.returns && clearingFor(point, cache.returning?.departed, move.to.namespaces);
   const deleted = new Set(clearing ? [...clearing.replaced, ...clearing.removed] : []);
   // Conflicts with other owners are reported for their units by the prepare step.
-  return ({ object, isForeign, isImmutable }) =>
-    isForeign !== true && !deleted.has(object) && !(isImmutable === true && options.conflicts === 'Recreate');
+  return ({ object, isForeign, isImmutable, isUpdate }) =>
+    isForeign !== true &&
+    !(isUpdate === true && deleted.has(object)) &&
+    !(isImmutable === true && options.conflicts === 'Recreate');
+}
+
+/**
+ * When the application returns to a region, the mover fills new volumes before any StorageClass is restored. The dry
+ * run accepts a PVC that never gets one.
+ * @throws KubeError
+ */
+async function unprovisionablePvcs(
+  { point, target, world }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const pvcs = (point.manifest.volumes ?? []).flatMap(
+    ({ claim, restic }) => (restic && point.object(claim)) ?? [],
+  );
+  if (world.plan.move?.fenced !== true || pvcs.length === 0) return [];
+  const classes = await listOf(target, STORAGE_CLASS, {}, signal);
+  return pvcs.flatMap((pvc) => {
+    const found = storageClassFor(pvc, classes, target.name);
+    if (found.kind === 'class' && textAt(found.object, 'provisioner') !== NO_PROVISIONER) return [];
+    return describeFinding({
+      object: objectKey(pvc),
+      message: `its data needs a new volume, but its StorageClass "${storageClassOf(pvc)?.name ?? ''}" is missing or has no provisioner`,
+      remedy: 'create the StorageClass with a provisioner, or fail back manually',
+    });
+  });
 }
 
 async function storeProblemOf(

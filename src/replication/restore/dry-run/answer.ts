@@ -24,7 +24,12 @@ type Verdict = ObjectDryRunResult['verdict'];
 /** The result of one request: the target's verdict, or a blocker. */
 export type DryRunAnswer =
   | (Exclude<Verdict, { kind: 'refused' }> & { readonly note?: string | undefined })
-  | { readonly kind: 'obstacle'; readonly obstacle: RestoreBlocker; readonly isImmutable?: true };
+  | {
+      readonly kind: 'obstacle';
+      readonly obstacle: RestoreBlocker;
+      readonly isImmutable?: true;
+      readonly isUpdate?: true;
+    };
 
 export const NO_NAMESPACE = 'namespace does not exist yet';
 export const NO_CRD = 'its CRD is part of the recovery';

@@ -79,7 +79,11 @@ export class ObjectDryRunner {
         verdict: { kind: 'refused' },
         findings: [
           ...missingDependencies,
-          { ...findingOf(answer.obstacle), ...(answer.isImmutable && { isImmutable: true }) },
+          {
+            ...findingOf(answer.obstacle),
+            ...(answer.isImmutable && { isImmutable: true }),
+            ...(answer.isUpdate && { isUpdate: true }),
+          },
         ],
         notes: [],
       };
@@ -108,6 +112,7 @@ export class ObjectDryRunner {
     );
     const inVersion = { ...adjusted, apiVersion: served.apiVersion };
     const written = await this.#write(key, { captured: inVersion, existing, type: served.type }, signal);
+    if (written.kind === 'obstacle' && existing !== undefined) return { ...written, isUpdate: true };
     if (written.kind !== 'accepted') return written;
     const pods = await this.#pods(key, captured, signal);
     return pods.kind === 'accepted' ? { ...written, note: written.note ?? note } : pods;
