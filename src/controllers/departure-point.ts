@@ -1,8 +1,13 @@
 /** The departure point: the recovery point that was restored when the application left a region. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../api/v1alpha1/placement.ts';
+import { reversalOf } from '../domain/fencing/reverse-replication.ts';
 import { inStoreOf } from '../domain/protection/point-store.ts';
 import type { Engine, OpenPoint } from '../replication/engine.ts';
+import { failbackPoint } from '../replication/points/failback-point.ts';
+import { withRunningTemplates } from '../replication/points/running-templates.ts';
+import type { TransformedPoint } from '../replication/points/transformed-point.ts';
+import { chosenPoint } from '../replication/points/wanted-point.ts';
 
 /**
  * @returns undefined if the point is no longer in its store; only labelled objects are then known to be the scenario's
@@ -21,6 +26,40 @@ export async function openDeparture(
   const { region: target } =
     point.manifest.sourceRegion === spec.recovery.region ? spec.source : spec.recovery;
   return { ...point, access: { ...point.access, target } };
+}
+
+/** Opens the part of the departure point that was restored. See {@link openDeparture}. */
+export async function openDeparted(
+  departure: Departure,
+  spec: DRScenarioSpec,
+  engineOf: (spec: DRScenarioSpec) => Engine,
+  signal: AbortSignal,
+): Promise<OpenPoint | undefined> {
+  const opened = await openDeparture(departure, spec, engineOf, signal);
+  return opened && chosenPoint(withRunningTemplates(opened), departure, departure.transforms ?? []);
+}
+
+/** The departure whose transforms a failback would revert. Undefined unless replication is reversed. */
+export const departureToRevert = ({ acceptedSpec, placement }: DRScenarioStatus): Departure | undefined =>
+  acceptedSpec && reversalOf(acceptedSpec, placement) && placement?.departure;
+
+/**
+ * Returns the point as a failback would restore it. Inverse transforms alone do not revert patches, or mappings of
+ * several names to one.
+ * @throws PointDamagedError, StoreError, InvalidTransformsError
+ */
+export async function asFailedBack(
+  point: TransformedPoint,
+  { departure, spec }: { readonly departure?: Departure | undefined; readonly spec: DRScenarioSpec },
+  engineOf: (spec: DRScenarioSpec) => Engine,
+  signal: AbortSignal,
+): Promise<TransformedPoint> {
+  const there = departure?.transforms ?? [];
+  if (departure === undefined || there.length === 0) return point;
+  const departed = await openDeparted(departure, spec, engineOf, signal);
+  return departed
+    ? failbackPoint(point, departed, { there, back: spec.replication.transforms }).point
+    : point;
 }
 
 /** The name of the departure point while it may be needed. It is not needed if the previous region is read-only. */

@@ -12,6 +12,7 @@ import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { ApplyOutcome, DryRunBudget, DryRunProgress, RestoreOptions } from './apply-outcome.ts';
 import type { KeptPoint, Pruned, PruneRequest } from './kept-points.ts';
+import type { TransformedPoint } from './points/transformed-point.ts';
 import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
 import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
@@ -126,6 +127,8 @@ export interface MaintenanceRequest
   readonly point: string;
   /** Names of all recovery points that the scenario lists. */
   readonly listed: ReadonlySet<string>;
+  /** Adjusts the transformed point to what an execution would restore. Default: no change. */
+  readonly asRestored?: (point: TransformedPoint, signal: AbortSignal) => Promise<OpenPoint>;
 }
 
 export interface Engine {

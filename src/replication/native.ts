@@ -140,7 +140,7 @@ export function nativeEngine({
       const maker = makerFor(scenario);
       return removeOrphanedSnapshots({ maker, store, busy, listed, removed, log, trials }, region, signal);
     },
-    maintainVolumes: async ({ scenario, point, listed, access, ...request }, region, signal) => {
+    maintainVolumes: async ({ scenario, point, listed, access, asRestored, ...request }, region, signal) => {
       const published = await publishedPoint(store, point, signal);
       if (published === undefined) return { restores: new Map(), warnings: [] };
       const { resources, replication } = request.spec;
@@ -151,8 +151,11 @@ export function nativeEngine({
         maker,
         region,
         mover,
-        open: async (opening: AbortSignal) =>
-          wantedPoint({ ...(await open(point, opening)), access }, resources, replication.transforms),
+        open: async (opening: AbortSignal) => {
+          const stored = { ...(await open(point, opening)), access };
+          const wanted = wantedPoint(stored, resources, replication.transforms);
+          return asRestored?.(wanted, opening) ?? wanted;
+        },
         pointsInUse: (listing: AbortSignal) => pointsInUse({ maker, store, busy, listed }, listing),
       };
       return maintainVolumes(context, signal);

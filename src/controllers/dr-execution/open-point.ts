@@ -13,11 +13,11 @@ import { pointToRestore } from '../../replication/points/dr-test-point.ts';
 import { failbackPoint } from '../../replication/points/failback-point.ts';
 import { withRunningTemplates } from '../../replication/points/running-templates.ts';
 import { InvalidTransformsError, type TransformedPoint } from '../../replication/points/transformed-point.ts';
-import { chosenPoint, keysNamed } from '../../replication/points/wanted-point.ts';
+import { keysNamed } from '../../replication/points/wanted-point.ts';
 import { StoreError } from '../../store/store.ts';
 import { storeSpecKey } from '../../store/stores.ts';
 import { type ReadProgress, ReadTimeoutError, readInBackground } from '../background-read.ts';
-import { openDeparture } from '../departure-point.ts';
+import { openDeparted } from '../departure-point.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';
@@ -155,10 +155,7 @@ async function readDeparture(
 ): Promise<ReadProgress<OpenPoint | undefined>> {
   const departure = plan.move?.departure;
   if (departure === undefined) return { kind: 'read', value: undefined };
-  const read = async (readSignal: AbortSignal) => {
-    const opened = await openDeparture(departure, acceptedSpec, deps.engine, readSignal);
-    return opened && chosenPoint(withRunningTemplates(opened), departure, departure.transforms ?? []);
-  };
+  const read = (readSignal: AbortSignal) => openDeparted(departure, acceptedSpec, deps.engine, readSignal);
   return readInBackground(
     cache.departure,
     { id: departure.recoveryPoint, what: DEPARTURE, read },

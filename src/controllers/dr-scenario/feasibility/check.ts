@@ -20,6 +20,7 @@ import type { OpenPoint } from '../../../replication/engine.ts';
 import { type TransformedPoint, withoutFailures } from '../../../replication/points/transformed-point.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { readWithDeadline } from '../../background-read.ts';
+import { asFailedBack } from '../../departure-point.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
@@ -136,9 +137,12 @@ async function openPoint(
   const before = checkInProgress(request, cache);
   if (before !== undefined) return before.opened;
   const { scenario, spec, point } = request;
-  const open = (limited: AbortSignal) => engine(spec, scenario).open(point, limited);
-  const captured = await readWithDeadline(`recovery point ${point}`, open, clock, signal);
-  return { ...wantedPoint(captured, spec.resources, spec.replication.transforms), stored: captured };
+  const open = async (limited: AbortSignal): Promise<OpenedPoint> => {
+    const stored = await engine(spec, scenario).open(point, limited);
+    const wanted = wantedPoint(stored, spec.resources, spec.replication.transforms);
+    return { ...(await asFailedBack(wanted, request, (other) => engine(other, scenario), limited)), stored };
+  };
+  return readWithDeadline(`recovery point ${point}`, open, clock, signal);
 }
 
 /** @throws KubeError */

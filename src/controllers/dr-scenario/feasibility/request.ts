@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../../../domain/access/grant.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
@@ -9,6 +10,7 @@ import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
 import type { RestoringScenario } from '../../../replication/scenario.ts';
+import { departureToRevert } from '../../departure-point.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import { isAwaitingFence, isPreviousRegion } from '../fencing/view.ts';
@@ -29,6 +31,7 @@ export interface FeasibilityRequest {
   readonly recoveryProvider?: string | undefined;
   /** True while replication is reversed, so that `spec` has the inverses of the user's transforms. */
   readonly isReversed?: boolean;
+  readonly departure?: Departure | undefined;
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
   /** The access rules of both regions. */
@@ -66,6 +69,7 @@ export function feasibilityRequestOf(
     provider: inputs.regions.get(effectiveSpec.source.region)?.providerRegion,
     recoveryProvider: recovery?.providerRegion,
     isReversed: reversalOf(status.acceptedSpec ?? effectiveSpec, status.placement) !== undefined,
+    departure: departureToRevert(status),
     autoscaling: recovery?.autoscaling,
     access: [inputs.regions.get(effectiveSpec.source.region)?.access, recovery?.access],
     outage: isDown

@@ -22,7 +22,7 @@ export async function checkSourceRegion(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<ReturnType<typeof describeSourceDependencies>> {
-  // Failback reverts patches with a merge that this point lacks, and a pasted transform would be inverted.
+  // The suggested transform would be inverted while replication is reversed.
   if (request.isReversed === true) return { findings: [], notes: [] };
   const { spec, provider, recoveryProvider, scenario } = request;
   const regions = { source: provider, recovery: recoveryProvider };

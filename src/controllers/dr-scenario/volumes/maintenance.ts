@@ -1,6 +1,7 @@
 /** The background job that pre-fills a scenario's volumes after each recovery point, and prunes their repositories. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import {
@@ -22,6 +23,7 @@ import { InvalidTransformsError } from '../../../replication/points/transformed-
 import type { Maintained, RestoreResults } from '../../../replication/volumes/methods/method.ts';
 import { StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { asFailedBack, departureToRevert } from '../../departure-point.ts';
 import type { Decision } from '../decide.ts';
 import { isAwaitingFence } from '../fencing/view.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
@@ -29,6 +31,7 @@ import { identityOf, type ScenarioInputs } from '../inputs.ts';
 interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'> {
   /** Instant of the recovery point (RFC 3339). */
   readonly asOf: string;
+  readonly departure: Departure | undefined;
 }
 
 export interface MaintenanceResult {
@@ -47,7 +50,7 @@ export interface MaintenanceResult {
 export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
 
 export interface MaintenanceDeps extends JobQueues {
-  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'maintainVolumes'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
   readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly clock: Pick<Clock, 'tick'>;
   readonly log: Log;
@@ -77,6 +80,7 @@ export function maintenanceRequestOf(
     point: point.name,
     asOf: point.capturedAt,
     listed,
+    departure: departureToRevert(inputs.parsed.status),
   };
 }
 
@@ -132,14 +136,17 @@ const EXPECTED_ERRORS = [KubeError, StoreError, PointDamagedError, InvalidTransf
 
 /** @returns the message of an expected error */
 async function attempt(
-  request: MaintenanceRequest,
+  request: MaintenanceRequest & Request,
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<Maintained | string> {
   const access = deps.clusters.region(request.spec.recovery.region, request.scenario);
   if (access.kind === 'unavailable') return access.message;
+  const engineOf = (spec: DRScenarioSpec) => deps.engine(spec, request.scenario);
+  const asRestored: MaintenanceRequest['asRestored'] = (point, opening) =>
+    asFailedBack(point, request, engineOf, opening);
   try {
-    return await deps.engine(request.spec, request.scenario).maintainVolumes(request, access.cluster, signal);
+    return await engineOf(request.spec).maintainVolumes({ ...request, asRestored }, access.cluster, signal);
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof Error && EXPECTED_ERRORS.some((type) => error instanceof type)) return error.message;
