@@ -82,6 +82,7 @@ describe('antipode restic', () => {
     expect(code).toBe(0);
     expect(stdout).toContain(`export RESTIC_PASSWORD=${repositoryPassword(key, 'dr.shop/shop.db')}\n`);
     expect(stdout).toContain("export AWS_DEFAULT_REGION='eu-central-1'");
+    expect(stdout).toMatch(/snapshots --tag .*POINT.*\n.*restore SNAPSHOT/);
   });
 
   it.each(["it's", 'server.test/'])(

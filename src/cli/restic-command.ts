@@ -14,6 +14,7 @@ import {
 } from '../domain/mover/repository.ts';
 import type { Keyring } from '../domain/recovery-key.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
+import { POINT_TAG } from '../mover/backup.ts';
 import type { CliContext } from './context.ts';
 import { readKeyFile } from './key-file.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -108,8 +109,14 @@ function describe(
     ...Object.entries(locationVariables(location)).map(([name, value]) => `export ${name}=${quoted(value)}`),
     `export RESTIC_PASSWORD=${repositoryPassword(keyOfRepository(repository, key).secret, repository)}`,
     `# Also set ${credentialVariables(store)}. Then, as root to keep owners:`,
-    `#   ${restic} snapshots`,
-    `#   ${restic} restore ${snapshot ?? 'latest'} --sparse --target DIRECTORY`,
+    // The newest snapshot may belong to a capture that failed, and then does not match the other PVCs.
+    ...(snapshot === undefined
+      ? [
+          '#   antipode points --store URL --key FILE    # POINT is the newest intact point of the scenario',
+          `#   ${restic} snapshots --tag ${POINT_TAG}POINT    # SNAPSHOT is the last one; if there is none, try the point before`,
+        ]
+      : []),
+    `#   ${restic} restore ${snapshot ?? 'SNAPSHOT'} --sparse --target DIRECTORY`,
   ];
   return { kind: 'done', text: `${text.join('\n')}\n`, notes: [] };
 }
