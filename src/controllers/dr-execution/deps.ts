@@ -199,10 +199,11 @@ export function recordAttempt({ triedSince }: Cache, stepId: string, tick: Tick)
 
 /** Resets a step so that its timeout restarts with the next attempt. */
 export function resetAttempts(
-  { triedSince, lastTried, unready }: Cache,
+  { triedSince, progressedIn, lastTried, unready }: Cache,
   step: Pick<StepStatus, 'id' | 'kind'>,
 ): void {
   triedSince.delete(step.id);
+  progressedIn.delete(step.id);
   lastTried.delete(step.id);
   unready.delete(subjectOf(step));
 }
