@@ -107,6 +107,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       bytes: 10 * 2 ** 30,
       excludedPaths: ['cache'],
       bytesUploaded: 4096,
+      fullRead: { millis: 1500, bytes: 8192 },
       restored: { region: 'eu-north', at: time },
       prefill: { state: 'Failed', asOf: time, message: 'the volume is too small for the data' },
     },
