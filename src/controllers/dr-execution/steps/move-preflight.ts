@@ -15,6 +15,8 @@ import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
 import { deployerFindings } from '../../../gitops/find-deployers.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
 import { listOf, STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
 import { StoreError } from '../../../store/store.ts';
@@ -49,7 +51,8 @@ export async function checkMovePreflight(
   const problems = [...progress.findings.filter(blocksMove(context)), ...deployers, ...capacity.findings].map(
     describeFinding,
   );
-  if (problems.length === 0) problems.push(...(await unprovisionablePvcs(context, signal)));
+  if (problems.length === 0 && world.plan.move?.fenced === true)
+    problems.push(...(await unprovisionablePvcs(point, target, signal)));
   if (problems.length === 0) return undefined;
   return {
     kind: 'failed',
@@ -74,14 +77,15 @@ function blocksMove({ point, cache, world, options }: RestoreContext): (finding:
  * run accepts a PVC that never gets one.
  * @throws KubeError
  */
-async function unprovisionablePvcs(
-  { point, target, world }: RestoreContext,
+export async function unprovisionablePvcs(
+  point: OpenPoint,
+  target: Cluster,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const pvcs = (point.manifest.volumes ?? []).flatMap(
     ({ claim, restic }) => (restic && point.object(claim)) ?? [],
   );
-  if (world.plan.move?.fenced !== true || pvcs.length === 0) return [];
+  if (pvcs.length === 0) return [];
   const classes = await listOf(target, STORAGE_CLASS, {}, signal);
   return pvcs.flatMap((pvc) => {
     const found = storageClassFor(pvc, classes, target.name);

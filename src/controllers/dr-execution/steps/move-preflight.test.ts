@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
+import { unprovisionablePvcs } from './move-preflight.ts';
+
+const root = { uid: 0, gid: 0, mode: 0o755 };
+const restic = { repository: 'db', snapshot: '', key: '', root, bytes: 0, bytesUploaded: 0, fullReadAt: '' };
+const volumes = [{ claim: 'PersistentVolumeClaim/shop/db', strategy: 'Mover', reason: '', restic } as const];
+const aClass = (name: string, provisioner: string) =>
+  anObject('StorageClass', name, { apiVersion: 'storage.k8s.io/v1', provisioner });
+
+test.each([
+  ['dynamic', 0],
+  ['local', 1],
+  ['missing', 1],
+  ['', 1],
+])('a PVC that returns to the class "%s" has %i findings', async (storageClassName, count) => {
+  const home = memoryCluster('eu-west', { 'storage.k8s.io': ['StorageClass'] });
+  home.put(aClass('dynamic', 'disk.example'), aClass('local', NO_PROVISIONER));
+  const pvc = anObject('PersistentVolumeClaim', 'shop/db', { spec: { storageClassName } });
+  const point = { manifest: { ...manifestOf(), volumes }, digest: '', object: () => pvc };
+
+  expect(await unprovisionablePvcs(point, home.cluster, new AbortController().signal)).toHaveLength(count);
+});
