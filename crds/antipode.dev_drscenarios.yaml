@@ -1047,6 +1047,16 @@ spec:
                             fullReadOnMove:
                               description: 'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.'
                               type: boolean
+                            checkPeriod:
+                              description: 'All data in the repositories and pre-filled volumes is read back within this time, in slices. Default: 168h.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                  message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                  message: must be 1s or longer
+                              type: string
+                              minLength: 2
+                              maxLength: 16
                             pruneInterval:
                               description: 'How often the data of deleted recovery points is removed from the bucket. Default: 1h.'
                               x-kubernetes-validations:
@@ -4050,6 +4060,12 @@ spec:
                                 fullReadOnMove:
                                   description: 'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.'
                                   type: boolean
+                                checkPeriod:
+                                  description: 'All data in the repositories and pre-filled volumes is read back within this time, in slices. Default: 168h.'
+                                  type: string
+                                  minLength: 2
+                                  maxLength: 16
+                                  pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                 pruneInterval:
                                   description: 'How often the data of deleted recovery points is removed from the bucket. Default: 1h.'
                                   type: string
@@ -5203,7 +5219,7 @@ spec:
                       format: date-time
                       maxLength: 40
                     confirmedAt:
-                      description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
+                      description: The last time the source was confirmed to match this point. It advances while the source is unchanged. If a PVC could not be copied, it is the time of that data.
                       type: string
                       format: date-time
                       maxLength: 40
@@ -5213,7 +5229,7 @@ spec:
                       format: date-time
                       maxLength: 40
                     damage:
-                      description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                      description: Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.
                       type: string
                       maxLength: 4096
                     sourceCluster:
@@ -5443,7 +5459,7 @@ spec:
                         format: date-time
                         maxLength: 40
                       confirmedAt:
-                        description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
+                        description: The last time the source was confirmed to match this point. It advances while the source is unchanged. If a PVC could not be copied, it is the time of that data.
                         type: string
                         format: date-time
                         maxLength: 40
@@ -5453,7 +5469,7 @@ spec:
                         format: date-time
                         maxLength: 40
                       damage:
-                        description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                        description: Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.
                         type: string
                         maxLength: 4096
                       sourceCluster:
@@ -5687,7 +5703,7 @@ spec:
                         format: date-time
                         maxLength: 40
                       confirmedAt:
-                        description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
+                        description: The last time the source was confirmed to match this point. It advances while the source is unchanged. If a PVC could not be copied, it is the time of that data.
                         type: string
                         format: date-time
                         maxLength: 40
@@ -5697,7 +5713,7 @@ spec:
                         format: date-time
                         maxLength: 40
                       damage:
-                        description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                        description: Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.
                         type: string
                         maxLength: 4096
                       sourceCluster:
@@ -6307,6 +6323,38 @@ spec:
                         description: 'For Mover: bytes that the last copy added to the bucket.'
                         type: integer
                         format: int64
+                      repositoryBytes:
+                        description: 'For Mover: size of its repository after the last prune.'
+                        type: integer
+                        format: int64
+                      copyError:
+                        description: Why the last capture could not copy it. Its data is from an earlier one.
+                        type: string
+                        maxLength: 4096
+                      readBack:
+                        description: 'For Mover: the checks of its repository and pre-filled volume.'
+                        type: object
+                        properties:
+                          at:
+                            description: When a pass over all data last ended. Absent during the first pass.
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          nextAt:
+                            description: When the next slice is due.
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          problem:
+                            description: Why the PVC is not protected, if so.
+                            type: string
+                            enum:
+                              - Damaged
+                              - Overdue
+                          message:
+                            description: The cause of the problem, and the fix.
+                            type: string
+                            maxLength: 4096
                       fullRead:
                         description: 'For Mover: the last copy that read every file. It predicts the downtime of a planned move.'
                         type: object

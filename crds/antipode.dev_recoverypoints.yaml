@@ -109,7 +109,7 @@ spec:
                   format: date-time
                   maxLength: 40
                 confirmedAt:
-                  description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
+                  description: The last time the source was confirmed to match this point. It advances while the source is unchanged. If a PVC could not be copied, it is the time of that data.
                   type: string
                   format: date-time
                   maxLength: 40
@@ -119,7 +119,7 @@ spec:
                   format: date-time
                   maxLength: 40
                 damage:
-                  description: Why the stored point failed a later integrity check. It no longer counts as verified.
+                  description: Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.
                   type: string
                   maxLength: 4096
                 sourceCluster:

@@ -11,6 +11,8 @@ test('status shows each PVC with its consistency, why it is not protected, and i
       claim: db,
       consistency: 'Crash',
       restored,
+      repositoryBytes: 2 ** 29,
+      readBack: { at: '2026-03-01T10:02:00Z' },
       prefill: { state: 'Ready', asOf: '2026-03-01T12:01:00Z' },
     },
     { ...copy, claim: files, consistency: 'Stopped' },
@@ -26,12 +28,12 @@ test('status shows each PVC with its consistency, why it is not protected, and i
   });
 
   expect(stdout.split('\n\n').find((block) => block.startsWith('PVC'))).toMatchInlineSnapshot(`
-    "PVC         METHOD  CONSISTENCY  SIZE     COPY AGE  PRE-FILL AGE
-    shop/db     Mover   Crash        1.0 GiB  30s       1m
-    shop/files  Mover   Stopped      1.0 GiB  30s       -
+    "PVC         METHOD  CONSISTENCY  SIZE     COPY AGE  PRE-FILL AGE  READ BACK  IN BUCKET
+    shop/db     Mover   Crash        1.0 GiB  30s       1m            2h         512.0 MiB
+    shop/files  Mover   Stopped      1.0 GiB  30s       -             -          -
       not protected: eu-north has not yet restored data that was copied by Mover. The first restore is running; see status.transfers
       Prefill in eu-north: 256.0 MiB of 1.0 GiB, 8.0 MiB/s, 1m36s left
-    shop/logs   -       -            -        -         -
-      Snapshot in eu-west: waiting for the first snapshot to become ready"
+    shop/logs   -       -            -        -         -             -          -
+      Snapshot in eu-west: waiting for the snapshot to become ready"
   `);
 });

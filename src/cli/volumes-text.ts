@@ -8,21 +8,25 @@ import { since } from './durations.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 
-const TITLES = ['PVC', 'METHOD', 'CONSISTENCY', 'SIZE', 'COPY AGE', 'PRE-FILL AGE'];
+const TITLES = ['PVC', 'METHOD', 'CONSISTENCY', 'SIZE', 'COPY AGE', 'PRE-FILL AGE', 'READ BACK', 'IN BUCKET'];
 
 export function volumesText(
   volumes: readonly VolumeLine[],
   { style, now }: { readonly style: Style; readonly now: Instant },
 ): readonly string[] {
   if (volumes.length === 0) return [];
-  const rows = volumes.map(({ claim, strategy = '-', consistency = '-', bytes, instant, prefill }) => [
-    pvcNameFromKey(claim),
-    strategy,
-    consistency,
-    bytes === undefined ? '-' : formatBytes(bytes),
-    since(instant, now),
-    since(prefill?.asOf, now),
-  ]);
+  const rows = volumes.map(
+    ({ claim, strategy = '-', consistency = '-', bytes, instant, prefill, readBack, repositoryBytes }) => [
+      pvcNameFromKey(claim),
+      strategy,
+      consistency,
+      bytes === undefined ? '-' : formatBytes(bytes),
+      since(instant, now),
+      since(prefill?.asOf, now),
+      since(readBack?.at, now),
+      repositoryBytes === undefined ? '-' : formatBytes(repositoryBytes),
+    ],
+  );
   const [head = '', ...lines] = table([TITLES, ...rows]);
   return [
     style.dim(head),

@@ -3,7 +3,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenar
 import type { Departure } from '../api/v1alpha1/placement.ts';
 import { reversalOf } from '../domain/fencing/reverse-replication.ts';
 import { inStoreOf } from '../domain/protection/point-store.ts';
-import type { Engine, OpenPoint } from '../replication/engine.ts';
+import { type Engine, type OpenPoint, PointDamagedError } from '../replication/engine.ts';
 import { failbackPoint } from '../replication/points/failback-point.ts';
 import { withRunningTemplates } from '../replication/points/running-templates.ts';
 import type { TransformedPoint } from '../replication/points/transformed-point.ts';
@@ -46,7 +46,7 @@ export const departureToRevert = ({ acceptedSpec, placement }: DRScenarioStatus)
 /**
  * Returns the point as a failback would restore it. Inverse transforms alone do not revert patches, or mappings of
  * several names to one.
- * @throws PointDamagedError, StoreError, InvalidTransformsError
+ * @throws StoreError, InvalidTransformsError
  */
 export async function asFailedBack(
   point: TransformedPoint,
@@ -56,7 +56,11 @@ export async function asFailedBack(
 ): Promise<TransformedPoint> {
   const there = departure?.transforms ?? [];
   if (departure === undefined || there.length === 0) return point;
-  const departed = await openDeparted(departure, spec, engineOf, signal);
+  // The failback itself reports a damaged departure point. Pre-filling and checks go on without it.
+  const departed = await openDeparted(departure, spec, engineOf, signal).catch((error: unknown) => {
+    if (error instanceof PointDamagedError) return undefined;
+    throw error;
+  });
   return departed
     ? failbackPoint(point, departed, { there, back: spec.replication.transforms }).point
     : point;

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
+import { findMissingPacks } from './check.ts';
 import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
@@ -27,11 +28,17 @@ export interface BackupPlace {
 
 export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
   const { restic, volume } = place;
+  // Runs beside the preparations, which need little memory.
+  const checking = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
+
   const { exclude = [] } = operation;
   const source = asSource(volume, exclude);
   const { bytes, files, recent } = survey(source, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
+
   const isSmall = bytes <= SMALL.bytes && files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
+  const damage = await checking;
+  if (damage !== undefined) return damage;
   const cwd = topLevel(source).length === 0 ? placeholderIn(place.scratch) : volume;
   const args = [
     'backup',
@@ -80,7 +87,10 @@ async function resultOf(
       3,
       '; ',
     );
-    return { ...failure('Unreadable', detail || run.output), discard: [...discard, snapshot] };
+    return {
+      ...(run.damage ?? failure('Unreadable', detail || run.output)),
+      discard: [...discard, snapshot],
+    };
   }
   const { uid, gid, mode } = statSync(volume);
   const attributes = await readAttributes(volume).catch((error: unknown) => {

@@ -3,7 +3,8 @@
  *
  * A prune lock blocks all backups, so it is removed as soon as the operator knows that its Pod has ended.
  * A backup lock only delays pruning, and pruning beside a backup that still runs would damage the
- * repository, so it is left until restic considers it stale (30 minutes).
+ * repository, so it is left until restic considers it stale (30 minutes). A repair does not wait for that,
+ * because it deletes no intact data and nothing is protected meanwhile.
  */
 import { at, textAt } from '../api/fields.ts';
 import { EXIT, query, type Restic, type ResticRun } from './restic.ts';
@@ -13,19 +14,25 @@ export async function withUnlock(
   restic: Restic,
   endedHosts: readonly string[],
   command: () => Promise<ResticRun>,
+  { overridesBackups = false }: { readonly overridesBackups?: boolean } = {},
 ): Promise<ResticRun> {
   const first = await command();
   if (first.code !== EXIT.locked) return first;
-  const removeAll = await areAllAbandoned(restic, endedHosts);
+  const removeAll = await areAllAbandoned(restic, endedHosts, overridesBackups);
   const unlocked = await restic(['unlock', ...(removeAll ? ['--remove-all'] : [])]);
   return unlocked.code === EXIT.ok ? command() : unlocked;
 }
 
-async function areAllAbandoned(restic: Restic, endedHosts: readonly string[]): Promise<boolean> {
+async function areAllAbandoned(
+  restic: Restic,
+  endedHosts: readonly string[],
+  overridesBackups: boolean,
+): Promise<boolean> {
   const ids: string[] = [];
   await restic(['list', 'locks', '--no-lock', '--quiet'], { onLine: (id) => ids.push(id) });
   for (const id of ids) {
     const { value: lock } = await query(restic, ['cat', 'lock', id]);
+    if (overridesBackups && at(lock, 'exclusive') === false) continue;
     if (at(lock, 'exclusive') !== true || !endedHosts.includes(textAt(lock, 'hostname') ?? '')) return false;
   }
   return ids.length > 0;

@@ -1,14 +1,15 @@
 /** Removes the snapshots of deleted recovery points from a repository, and the data that only they used. */
-import { arrayAt, textAt } from '../api/fields.ts';
+import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { expiredSnapshots, type StoredSnapshot } from '../domain/mover/expired-snapshots.ts';
 import type { ForgetOperation, MoverResult, PruneOperation } from '../domain/mover/task.ts';
+import { parseQuantity } from '../domain/quantity.ts';
 import { fromRfc3339 } from '../domain/time.ts';
 import { OWNER_TAG, POINT_TAG } from './backup.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, query, type Restic } from './restic.ts';
 
-/** Backups wait while pruning runs, so one run does a limited amount of work. */
-const MAX_REPACK = '1G';
+/** Backups wait while pruning runs, so one run repacks this much, plus twice what its expired snapshots uploaded. */
+const BASE_REPACK_BYTES = 2 ** 30;
 const MAX_FORGET = 5_000;
 
 export async function prune(
@@ -19,16 +20,28 @@ export async function prune(
   if (run.code === EXIT.noRepository) return { kind: 'Pruned', forgotten: 0, remaining: 0 };
   if (run.code !== EXIT.ok || !Array.isArray(value)) return failureOf(run);
   const ids = expiredSnapshots(value.flatMap(parseSnapshot), operation).slice(0, MAX_FORGET);
+  const expired = new Set(ids);
+  const limit = value
+    .filter((snapshot) => expired.has(textAt(snapshot, 'id') ?? ''))
+    .reduce<number>(
+      (sum, snapshot) => sum + 2 * (numberAt(snapshot, 'summary', 'data_added_packed') ?? 0),
+      BASE_REPACK_BYTES,
+    );
+  let bytes: number | undefined;
+  const onLine = (line: string): void => {
+    const [, size, unit] = /^remaining: .* ([\d.]+) (\w*)B$/.exec(line) ?? [];
+    if (size !== undefined) bytes = Math.round(parseQuantity(`${size}${unit}`) ?? 0);
+  };
   // A repository without snapshots may still have the data of an interrupted backup or prune.
   if (ids.length > 0 || value.length === 0) {
     const command = ids.length > 0 ? ['forget', ...ids, '--prune'] : ['prune'];
     // Only stale locks are removed: if this Pod is late, any other may belong to a prune that is running.
     const pruned = await withUnlock(restic, [], () =>
-      restic([...command, `--max-repack-size=${MAX_REPACK}`]),
+      restic([...command, `--max-repack-size=${limit}`], { onLine }),
     );
     if (pruned.code !== EXIT.ok) return failureOf(pruned);
   }
-  return { kind: 'Pruned', forgotten: ids.length, remaining: value.length - ids.length };
+  return { kind: 'Pruned', forgotten: ids.length, remaining: value.length - ids.length, bytes };
 }
 
 function parseSnapshot(snapshot: unknown): readonly StoredSnapshot[] {

@@ -9,6 +9,7 @@ import { type Fields, isFields, numberAt, parseJson, textAt } from '../api/field
 import { locationVariables } from '../domain/mover/repository.ts';
 import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '../domain/mover/task.ts';
 import { between, type Clock, formatDuration, millis, minutes, seconds } from '../domain/time.ts';
+import { damageIn } from './damage.ts';
 import { ifAccessible } from './files.ts';
 
 export const EXIT = {
@@ -42,6 +43,8 @@ export interface ResticRun {
   readonly fileErrors: readonly FileError[];
   /** Whether the storage refused to set an owner. Every file may have that error, so it is not in `fileErrors`. */
   readonly wasChownRefused: boolean;
+  /** The first error that shows damage to the repository. */
+  readonly damage: MoverFailure | undefined;
   /** The last lines of standard error. */
   readonly output: string;
   /** Set when it was stopped from here. */
@@ -126,6 +129,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   const fileErrors: FileError[] = [];
   let lastLines: readonly string[] = [];
   let wasChownRefused = false;
+  let damage: MoverFailure | undefined;
   let position = '';
   let movedAt = clock.tick();
   let samples = [{ at: clock.tick(), bytes: 0 }];
@@ -163,13 +167,14 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       else if (error !== undefined && fileErrors.length < FILE_ERROR_LIMIT)
         fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
       const text = (error ?? textAt(message, 'message') ?? line).trim();
+      damage ??= damageIn(text.replaceAll('\n', ' '));
       if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
     },
     moved: (): void => {
       movedAt = clock.tick();
     },
     idleFor: () => between(movedAt, clock.tick()),
-    read: () => ({ summary, fileErrors, wasChownRefused, output: lastLines.join('; ') }),
+    read: () => ({ summary, fileErrors, wasChownRefused, damage, output: lastLines.join('; ') }),
   };
 }
 
@@ -220,7 +225,8 @@ function flagsOf({ connection, bytesPerSecond }: MoverTask, scratch: string): re
 }
 
 /** Explains a run that did not succeed. */
-export function failureOf({ code, output, stopped, fileErrors }: ResticRun): MoverFailure {
+export function failureOf({ code, output, stopped, fileErrors, damage }: ResticRun): MoverFailure {
+  if (damage !== undefined && stopped?.reason !== 'Interrupted') return damage;
   if (stopped !== undefined) return stopped;
   if (code === EXIT.wrongPassword) return failure('WrongKey', output);
   if (code === EXIT.noRepository) return failure('NoRepository', output);

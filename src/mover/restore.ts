@@ -3,9 +3,12 @@ import { execFile } from 'node:child_process';
 import { chmodSync, chownSync, lutimesSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { crc32 } from 'node:zlib';
 import { numberAt, parseJson, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
-import { failure, type MoverResult, type RestoreOperation } from '../domain/mover/task.ts';
+import { WHOLE } from '../domain/mover/rotation.ts';
+import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/mover/task.ts';
+import { confirmingDamage } from './damage.ts';
 import {
   type Entry,
   excludeOption,
@@ -18,6 +21,7 @@ import {
   type Volume,
   walk,
 } from './files.ts';
+import { fingerprintOf } from './fingerprint.ts';
 import { EXIT, type FileError, failureOf, type Restic, type ResticRun } from './restic.ts';
 import { writeAttributes } from './root-attributes.ts';
 import { asNewVolume, asTarget } from './server-folders.ts';
@@ -40,14 +44,19 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   if (found.length > 0)
     return failure('VolumeNotEmpty', `the new volume contains ${firstFew(found, 3, ', ')}`);
   const target = asTarget(volume, serverFolders);
+  const { fingerprint, reread } = operation;
+  if (reread === undefined && fingerprint !== undefined && fingerprint === fingerprintOf(target))
+    return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint };
+  const isEmpty = topLevel(target).length === 0;
   // The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read.
-  if (topLevel(target).length > 0) {
-    const listed = await restic(['ls', snapshot, '--no-lock'], { progress: {} });
+  if (!isEmpty) {
+    const listed = await confirmingDamage(() => restic(['ls', snapshot, '--no-lock'], { progress: {} }));
     if (listed.code !== EXIT.ok) return failureOf(listed);
   }
   if (operation.hasSeed) await place.seed();
   const canTrustTimestamps = await applyDiff(operation, restic, target);
   unlinkForRecreation(target, canTrustTimestamps);
+  if (canTrustTimestamps && reread !== undefined) markSlice(target, reread);
   const download = (overwrite: 'always' | 'if-changed'): Promise<ResticRun> =>
     restic(
       [
@@ -65,8 +74,14 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
       { progress: {} },
     );
   let run = await download(canTrustTimestamps ? 'if-changed' : 'always');
-  if (run.code !== EXIT.ok && run.stopped === undefined && removeObstacles(run.fileErrors, target))
+  // Damage is confirmed by comparing content, because restic also sets the times of files that it failed to write.
+  if (
+    run.code !== EXIT.ok &&
+    run.stopped === undefined &&
+    (run.damage !== undefined || removeObstacles(run.fileErrors, target))
+  )
     run = await download('always');
+  markUnwritten(run, target);
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
   if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
@@ -87,7 +102,22 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
     snapshot,
     bytesWritten: numberAt(run.summary, 'bytes_restored') ?? 0,
     ...(lacksOwners && { lacksOwners }),
+    reread: canTrustTimestamps ? reread : WHOLE,
+    wasDownloaded: isEmpty && !operation.hasSeed,
+    fingerprint: fingerprintOf(target),
   };
+}
+
+/** restic hashes a marked file, and downloads the parts that differ. */
+function markSlice(volume: Volume, { index, count }: Slice): void {
+  for (const { path, stats } of walk(volume))
+    if (stats.isFile() && crc32(path) % count === index)
+      lutimesSync(joined(volume.root, path), CHANGED_MTIME_SECONDS, CHANGED_MTIME_SECONDS);
+}
+
+/** A file that restic failed to write has the right size and time, so a later comparison would accept it. */
+function markUnwritten({ code, fileErrors }: ResticRun, volume: Volume): void {
+  if (code !== EXIT.ok && fileErrors.length > 0) markSlice(volume, WHOLE);
 }
 
 /** restic prints its summary only if it got through the whole snapshot. */

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parseJson } from '../api/fields.ts';
 import { bucketTask, failure, type MoverResult, moverTask, PATHS, TASK_FILE } from '../domain/mover/task.ts';
 import { backUp } from './backup.ts';
+import { checkSlice, repairAround } from './check.ts';
 import { copyBucket } from './copy-bucket.ts';
 import { prune } from './prune.ts';
 import { createRestic, type MoverContext } from './restic.ts';
@@ -25,9 +26,15 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
   const scratch = pathOf('scratch');
   const restic = createRestic(parsed.data, scratch, context);
   if (operation.kind === 'Forget' || operation.kind === 'Prune') return prune(operation, restic);
+  if (operation.kind === 'Check') return checkSlice(operation.slice, restic);
   const volume = pathOf('volume');
   const { onWarning } = context;
-  if (operation.kind === 'Backup') return backUp(operation, { restic, volume, scratch, onWarning });
+  if (operation.kind === 'Backup') {
+    const place = { restic, volume, scratch, onWarning, endedHosts: operation.endedHosts };
+    return operation.integrity === 'Repair'
+      ? repairAround(() => backUp({ ...operation, parent: undefined }, place), place)
+      : backUp(operation, place);
+  }
   const seed = (): Promise<void> =>
     copySeed(asSource(pathOf('seed'), operation.serverFolders), volume, context.signal).catch(
       (error: unknown) =>

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../api/object.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
-import type { Clock, Millis } from '../domain/time.ts';
+import type { Clock, Instant, Millis } from '../domain/time.ts';
 
 /** Why an object was not applied and how to fix it. The outcome's `message` contains both. */
 export interface FailureExplanation {
@@ -78,6 +78,8 @@ export interface RestoreOptions {
   readonly conflicts: 'Report' | 'Recreate';
   /** The current `spec.replication.volumes`. Defaults to the settings at capture time. */
   readonly volumes?: VolumesSpec;
+  /** A damaged volume copy may be replaced by an earlier one that is no older than this. Default: by none. */
+  readonly oldestData?: Instant | undefined;
   /**
    * Set when restoring into the active region: existing objects are left unchanged, whoever owns them, except for
    * these keys, which are reverted. If unset, all objects that Antipode owns are updated to match the point.

@@ -16,6 +16,8 @@ import type { TransformedPoint } from './points/transformed-point.ts';
 import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
 import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
+import type { ComparisonRequest } from './volumes/mover/compare.ts';
+import type { StagingProgress } from './volumes/mover/staging.ts';
 
 /** A manifest with the digest it was published under. */
 export interface PublishedPoint {
@@ -188,10 +190,20 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<string | undefined>;
   /**
-   * Pre-fills volumes in the recovery region, or prunes their repositories.
+   * Pre-fills volumes in the recovery region, or checks or prunes their repositories.
    * @throws KubeError, StoreError, PointDamagedError, InvalidTransformsError
    */
   maintainVolumes(request: MaintenanceRequest, recovery: Cluster, signal: AbortSignal): Promise<Maintained>;
+  /**
+   * Does the next step of comparing the whole content of the pre-filled volumes with a point, and repairs what differs.
+   * @returns undefined once all have been compared
+   * @throws KubeError, StoreError
+   */
+  compareVolumes?(
+    request: ComparisonRequest & { readonly scenario: ScenarioIdentity },
+    recovery: Cluster,
+    signal: AbortSignal,
+  ): Promise<StagingProgress | undefined>;
   /**
    * Exempts a point from retention, whichever operator prunes the store.
    * @param reason undefined releases the hold

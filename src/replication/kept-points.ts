@@ -22,6 +22,8 @@ export interface PointSummary extends PointData {
   readonly objective?: string;
   /** Earlier points that contain objects which the user has since excluded. */
   readonly lastWith?: readonly string[];
+  /** Earlier points whose volume data it uses. That data outlives them. */
+  readonly carriedFrom?: readonly string[];
   /** Why the point is exempt from retention. See {@link Engine.hold}. */
   readonly held?: string;
 }

@@ -17,7 +17,7 @@ import type { Engine } from './engine.ts';
 import { createManifestCache } from './points/list.ts';
 import { missingPoints } from './points/missing.ts';
 import { mayRemove } from './points/ownership-marker.ts';
-import { checkPoint, collectHalfWritten, publishedPoint } from './points/points.ts';
+import { checkPoint, collectHalfWritten, publishedPoint, volumesBefore } from './points/points.ts';
 import { flagForeignPoints, pruneSurveyed } from './points/prune.ts';
 import { erasePoint } from './points/publish.ts';
 import { retainer } from './points/retain.ts';
@@ -37,6 +37,7 @@ import type { Mirrors } from './source/mirrors.ts';
 import { pointsInUse, removeOrphanedSnapshots } from './volumes/clean/clean.ts';
 import { maintainVolumes } from './volumes/maintain.ts';
 import type { Mover } from './volumes/mover/access.ts';
+import { comparePrefilled } from './volumes/mover/compare.ts';
 import { createPvcPreparer } from './volumes/place/prepare-pvcs.ts';
 import { createDriverKnowledge } from './volumes/snapshot/driver-knowledge.ts';
 import { verifyRestoredPvcs } from './volumes/verify/restored-pvcs.ts';
@@ -138,7 +139,7 @@ export function nativeEngine({
     },
     collectGarbage: (scenario, region, listed, signal) => {
       const maker = makerFor(scenario);
-      return removeOrphanedSnapshots({ maker, store, busy, listed, removed, log, trials }, region, signal);
+      return removeOrphanedSnapshots({ ...deps, maker, listed, removed }, region, signal);
     },
     maintainVolumes: async ({ scenario, point, listed, access, asRestored, ...request }, region, signal) => {
       const published = await publishedPoint(store, point, signal);
@@ -156,10 +157,12 @@ export function nativeEngine({
           const wanted = wantedPoint(stored, resources, replication.transforms);
           return asRestored?.(wanted, opening) ?? wanted;
         },
-        pointsInUse: (listing: AbortSignal) => pointsInUse({ maker, store, busy, listed }, listing),
+        pointsInUse: (listing: AbortSignal) => pointsInUse({ ...deps, maker, listed }, listing),
       };
       return maintainVolumes(context, signal);
     },
+    compareVolumes: ({ scenario, ...request }, region, signal) =>
+      comparePrefilled({ ...request, region, maker: makerFor(scenario) }, mover, signal),
     hold: (name, reason, signal) => holdPoint(store, name, reason, signal),
     remove: async (scenario, name, signal) => {
       const isOurs = await mayRemove(store, name, { ...scenario, objective }, signal);
@@ -178,7 +181,12 @@ export function nativeEngine({
       const maker = makerFor(scenario);
       const data = session.claims(maker);
       const placing = { point, scenario, target: session.target.cluster, lists: session.lists, data };
-      const volumes = createPvcPreparer({ ...placing, maker, mover, request: options.volumes });
+      const { oldestData } = options;
+      const earlier =
+        oldestData === undefined
+          ? undefined
+          : (reading: AbortSignal) => volumesBefore(point.manifest, oldestData, deps, reading);
+      const volumes = createPvcPreparer({ ...placing, maker, mover, earlier, request: options.volumes });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);
     },
     handOver: (point, target, signal) =>

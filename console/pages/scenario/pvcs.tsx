@@ -50,7 +50,7 @@ export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: In
 );
 
 function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
-  const { claim, instant, reason, consistency, prefill, unprotected, transfers } = volume;
+  const { claim, instant, reason, consistency, prefill, readBack, unprotected, transfers } = volume;
   const { namespace, name } = partsOf(claim);
   const why = unprotected?.message ?? reason;
   return (
@@ -67,6 +67,11 @@ function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
         {prefill?.asOf !== undefined && (
           <div class="quiet">
             Pre-filled: <Ago at={prefill.asOf} now={now} />
+          </div>
+        )}
+        {readBack?.at !== undefined && (
+          <div class="quiet">
+            Read back: <Ago at={readBack.at} now={now} />
           </div>
         )}
       </Cell>

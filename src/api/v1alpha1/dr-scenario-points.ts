@@ -19,12 +19,14 @@ export const pointStatus = z.object({
   confirmedAt: timestamp
     .optional()
     .describe(
-      'The last time the source was confirmed to match this point. It advances while the source is unchanged.',
+      'The last time the source was confirmed to match this point. It advances while the source is unchanged. If a PVC could not be copied, it is the time of that data.',
     ),
   provenAt: timestamp.optional().describe('When a DR test of this point last succeeded.'),
   damage: messageText
     .optional()
-    .describe('Why the stored point failed a later integrity check. It no longer counts as verified.'),
+    .describe(
+      'Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.',
+    ),
   sourceCluster: z
     .string()
     .max(64)

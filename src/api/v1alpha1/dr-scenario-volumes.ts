@@ -126,6 +126,11 @@ const mover = z.object({
     .describe(
       'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.',
     ),
+  checkPeriod: durationText('1s')
+    .optional()
+    .describe(
+      'All data in the repositories and pre-filled volumes is read back within this time, in slices. Default: 168h.',
+    ),
   pruneInterval: durationText('1s')
     .optional()
     .describe('How often the data of deleted recovery points is removed from the bucket. Default: 1h.'),
@@ -214,6 +219,13 @@ const prefill = z.object({
 });
 export type PrefillStatus = z.infer<typeof prefill>;
 
+const readBack = z.object({
+  at: timestamp.optional().describe('When a pass over all data last ended. Absent during the first pass.'),
+  nextAt: timestamp.optional().describe('When the next slice is due.'),
+  problem: z.enum(['Damaged', 'Overdue']).optional().describe('Why the PVC is not protected, if so.'),
+  message: messageText.optional().describe('The cause of the problem, and the fix.'),
+});
+export type ReadBackStatus = z.infer<typeof readBack>;
 export const MAX_LISTED_PATHS = 16;
 
 const volumeStatus = z.object({
@@ -256,6 +268,11 @@ const volumeStatus = z.object({
     ),
   bytes: z.int().optional().describe('For Mover: size of all files.'),
   bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
+  repositoryBytes: z.int().optional().describe('For Mover: size of its repository after the last prune.'),
+  copyError: messageText
+    .optional()
+    .describe('Why the last capture could not copy it. Its data is from an earlier one.'),
+  readBack: readBack.optional().describe('For Mover: the checks of its repository and pre-filled volume.'),
   fullRead: z
     .object({
       millis: z.int().describe('Its duration, in milliseconds.'),

@@ -9,6 +9,7 @@ import { rpoState } from '../../domain/protection/capture-schedule.ts';
 import type { PvcDataSummary } from '../../domain/protection/data-at-risk.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/time.ts';
+import { copyErrorsOf } from '../../domain/volumes/carry-forward.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { type Decision, findRefusal } from './decide.ts';
 import type { ScenarioInputs } from './inputs.ts';
@@ -134,6 +135,14 @@ export function replicatedCondition(
 ): ConditionUpdate | undefined {
   if (capture?.kind === 'succeeded') {
     const { manifest } = capture.point;
+    const errors = copyErrorsOf(manifest);
+    if (errors.length > 0)
+      return condition(
+        'Replicated',
+        'False',
+        'CaptureFailed',
+        `everything was captured except ${firstFew(errors, 5, '; ')}`,
+      );
     const message = `${counted(manifest.objects.length, 'object')} in ${counted(manifest.units.length, 'unit')} captured and verified`;
     return condition('Replicated', 'True', 'CaptureSucceeded', message);
   }

@@ -228,6 +228,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       captures,
       namespacePoller: appearances,
       feasibility: reviews,
+      volumeInspection: { start: () => undefined, cancel: () => undefined },
       objectLock: { start: () => undefined, cancel: () => undefined },
       replicators: { start: () => [], cancel: () => undefined },
       garbageCollection: {

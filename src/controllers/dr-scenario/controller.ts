@@ -47,6 +47,7 @@ import { requeueDelay } from './requeue.ts';
 import { standbyRequestOf } from './standby/standby.ts';
 import { standbyView } from './standby/standby-view.ts';
 import { type JobResults, statusFor } from './status.ts';
+import { inspectionRequestOf } from './volumes/inspection.ts';
 import { maintenanceRequestOf } from './volumes/maintenance.ts';
 
 export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsDeps, ReportDeps {
@@ -225,6 +226,7 @@ function startJobs(
   const capture = ended?.capture;
   const feasibility = jobs.feasibility.start(key, feasibilityRequestOf(inputs, decision, capture));
   const standby = jobs.standby.start(key, standbyRequestOf(inputs, decision, capture));
+  const maintenance = jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision));
   const previewRequest = previewRequestOf(inputs, decision);
   return {
     capture,
@@ -237,7 +239,8 @@ function startJobs(
     integrity: jobs.integrity.start(key, integrityRequestOf(inputs, decision)),
     immutable: jobs.objectLock.start(key, objectLockRequestOf(inputs, decision))?.condition,
     replication: jobs.captures.state(key),
-    maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision)),
+    maintenance,
+    inspection: jobs.volumeInspection.start(key, inspectionRequestOf(inputs, decision, maintenance)),
     transfers: transfers.of(identityOf(inputs)),
     replicators: jobs.replicators.start(key, replicatorRequestsOf(inputs, decision)),
   };

@@ -9,7 +9,7 @@ import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
-import { nextCapture, soonestCapture } from '../../domain/protection/capture-schedule.ts';
+import { nextCapture, repairCapture, soonestCapture } from '../../domain/protection/capture-schedule.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
 import {
   type Acceptance,
@@ -123,7 +123,8 @@ function decideWithSpec(
   // After a change of recovery region, that region has no volume data until the next capture.
   const hasNoRecoveryData =
     explainDataElsewhere(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
-  const plan = isUntried || hasNoRecoveryData ? soonestCapture : nextCapture;
+  const usual = inputs.parsed.status.recoveryPoint?.damage === undefined ? nextCapture : repairCapture;
+  const plan = isUntried || hasNoRecoveryData ? soonestCapture : usual;
   return {
     ...base,
     activeRegion,

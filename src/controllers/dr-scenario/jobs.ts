@@ -28,6 +28,7 @@ import { createObjectLocks } from './points/object-lock.ts';
 import { createPreviews } from './preview/preview.ts';
 import { createReplicatorJobs } from './replicators/job.ts';
 import { createStandbys, type StandbyDeps } from './standby/standby.ts';
+import { createInspections } from './volumes/inspection.ts';
 import { createMaintenance } from './volumes/maintenance.ts';
 
 export interface ScenarioJobsDeps
@@ -96,6 +97,10 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     // These workers only wait for mover Pods, and each region has its own limit on those.
     volumeMaintenance: declareJob({ name: 'volumes', workers: 64, ...copying('Prefill') }, (queue) =>
       createMaintenance(withQueue(queue)),
+    ),
+    volumeInspection: declareJob(
+      { name: 'inspections', workers: 4, deadline: STORE_READ_DEADLINE },
+      (queue) => createInspections(withQueue(queue)),
     ),
     replicators: declareJob({ name: 'replicators', workers: 64 }, (queue) =>
       createReplicatorJobs(withQueue(queue)),

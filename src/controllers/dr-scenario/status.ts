@@ -42,11 +42,13 @@ import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './fe
 import type { ScenarioInputs } from './inputs.ts';
 import type { Discovered } from './points/discovery.ts';
 import type { IntegrityResult } from './points/integrity.ts';
+import { unlessDamaged } from './points/object-lock.ts';
 import { pointsAfter } from './points/points-after.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type Preview, type SourceView, sourceViewOf } from './preview/preview.ts';
 import { whyReplicatorsPause } from './replicators/request.ts';
 import type { StandbyView } from './standby/standby-view.ts';
+import type { Inspection } from './volumes/inspection.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
 
@@ -66,6 +68,7 @@ export interface JobResults extends DnsOutcome {
   /** Updates to the fencing conditions. */
   readonly gates?: readonly ConditionUpdate[];
   readonly maintenance?: MaintenanceResult | undefined;
+  readonly inspection?: Inspection | undefined;
   readonly transfers?: readonly Transfer[];
   readonly replicators?: readonly ReplicatorStatus[];
   /** Whether a capture is waiting or running. */
@@ -96,6 +99,7 @@ export function statusFor(
     source,
     sampled,
     maintenance: outcome.maintenance,
+    inspected: outcome.inspection?.get(recoveryPoint?.digest ?? ''),
     executions: inputs.executions,
   };
   const volumes = volumeStatuses(before.volumes, observations, decision.effectiveSpec, now);
@@ -129,7 +133,7 @@ export function statusFor(
     acceptedGeneration: decision.acceptedGeneration,
     acceptedSpec: decision.accepted,
     activeRegion: decision.activeRegion,
-    phase: phaseOf(inputs, decision, updates, claims, vanished),
+    phase: phaseOf(inputs, decision, updates, { claims, vanished, recoveryPoint }),
     recoveryPoint,
     recoveryPoints: points,
     vanished,
@@ -218,7 +222,7 @@ function conditionUpdates(
     ),
     replicatorsCondition(replicators),
     encryptedCondition(outcome.capture),
-    outcome.immutable,
+    outcome.immutable && unlessDamaged(outcome.immutable, point),
     operatorCondition(inputs, decision),
     dnsCondition(inputs, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
@@ -262,8 +266,7 @@ function phaseOf(
   { regions }: ScenarioInputs,
   decision: Decision,
   updates: readonly ConditionUpdate[],
-  claims: PvcDataSummary | undefined,
-  vanished: DRScenarioStatus['vanished'],
+  { claims, vanished, recoveryPoint }: Pick<Points, 'claims' | 'vanished' | 'recoveryPoint'>,
 ): DRScenarioStatus['phase'] {
   if (decision.effectiveSpec === undefined) return 'Pending';
   if (decision.running !== undefined) return 'FailingOver';
@@ -274,6 +277,7 @@ function phaseOf(
   const isFullyProtected =
     claims?.atRisk.length === 0 &&
     claims.unprotected.length === 0 &&
+    recoveryPoint?.damage === undefined &&
     vanished?.point === undefined &&
     regions.get(decision.effectiveSpec.recovery.region)?.verdict !== 'Failed';
   if (protection?.status === 'True') return isFullyProtected ? 'Protected' : 'AtRisk';

@@ -103,7 +103,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
       'replication.volumes.drivers',
       'name atomicSnapshots minSnapshotInterval keepSnapshot clone setsOwners',
     ),
-    ...below('replication.volumes.mover', 'allowLiveCopy fullReadOnMove pruneInterval'),
+    ...below('replication.volumes.mover', 'allowLiveCopy fullReadOnMove checkPeriod pruneInterval'),
     ...below(
       'failover',
       'mode maxDataLoss waitPeriod allowEmptyVolumes reprotect retiredRegions keepDivergence stepTimeout',

@@ -14,7 +14,8 @@ import type { PointManifest } from '../protection/point.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { baselineWarnings } from '../readiness-baseline/warnings.ts';
 import { replicatorResultsOf, replicatorWarnings } from '../replicators/report.ts';
-import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../time.ts';
+import { elapsed, formatDuration, fromRfc3339, type Instant, instant, type Millis, millis } from '../time.ts';
+import { oldestDataOf } from '../volumes/carry-forward.ts';
 import type { PvcDataState } from '../volumes/pvc-data-state.ts';
 import { pvcStates } from '../volumes/pvc-states.ts';
 import { emptyPvcs, pvcWarnings } from '../volumes/pvc-warnings.ts';
@@ -61,7 +62,13 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const begunAt = verdictAt ?? startedAt;
   const { until, isGrowing } = lossOf(facts, begunAt);
   const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
-  const current = currentAsOf(point) ?? until;
+  const olderData = [
+    manifest && oldestDataOf(manifest),
+    ...[...verifications.values()].map((state) => (state.kind === 'proven' ? state.asOf : undefined)),
+  ];
+  const current = instant(
+    Math.min(currentAsOf(point) ?? until, ...olderData.flatMap((time) => fromRfc3339(time ?? '') ?? [])),
+  );
   // The final capture of a planned move is taken after all writes have stopped.
   const isLossless = plan.move?.planned === true;
   const describe = (time: Millis | undefined): string =>

@@ -5,7 +5,7 @@
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { currentAsOf } from '../protection/point-age.ts';
+import { sourceReadAt } from '../protection/point-age.ts';
 import { isVerified } from '../protection/point-data.ts';
 import { fromRfc3339 } from '../time.ts';
 import type { PointFacts } from './choose-point.ts';
@@ -57,7 +57,7 @@ export function pointToResumeWith(
   points: readonly PointFacts[],
 ): string | undefined {
   const began = fromRfc3339(startedAt) ?? 0;
-  const isNewer = points.some((point) => isVerified(point) && (currentAsOf(point) ?? 0) > began);
+  const isNewer = points.some((point) => isVerified(point) && (sourceReadAt(point) ?? 0) > began);
   return isNewer ? undefined : plan.recoveryPoint;
 }
 

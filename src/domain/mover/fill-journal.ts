@@ -12,6 +12,9 @@ export const COMPARED_ANNOTATION = 'antipode.dev/compared';
 /** Set if the storage refused to set owners. */
 export const LACKS_OWNERS_ANNOTATION = 'antipode.dev/lacks-owners';
 
+/** On a PersistentVolume that got an earlier copy because the point's own was damaged: the time of its data. */
+export const OLDER_DATA_ANNOTATION = 'antipode.dev/data-as-of';
+
 /** A hand-over follows its comparison within seconds, unless the execution was interrupted. */
 const COMPARISON_LIFETIME = minutes(2);
 
@@ -70,6 +73,11 @@ export const handOverRecord = (journal: Journal) =>
   );
 
 export const handOverWarnings = (record: Journal): readonly string[] => [
+  ...(record?.[OLDER_DATA_ANNOTATION] === undefined
+    ? []
+    : [
+        `its copy in the recovery point is damaged, so it has the data of ${record[OLDER_DATA_ANNOTATION]}. Check that this fits the data of the other PVCs`,
+      ]),
   ...(record?.[COMPARED_ANNOTATION] === 'skip'
     ? [
         "its pre-filled volume was not compared with the recovery point, on request or because the region's mover image is too old. Check its files",

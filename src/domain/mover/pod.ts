@@ -191,6 +191,11 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
     'Install the original key with kubectl dr key install',
   ],
   NoRepository: ['its repository is not in the bucket', 'Restore the folder antipode/volumes/ of the bucket'],
+  RepositoryDamaged: ['its repository is damaged', 'The next capture repairs it from the source'],
+  RepositoryLost: [
+    'its repository can no longer be opened',
+    'The next capture copies the PVC into a new one',
+  ],
   Locked: [
     'its repository is locked by another mover',
     'It is retried, and an abandoned lock expires after 30 minutes',

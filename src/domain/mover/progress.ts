@@ -12,7 +12,7 @@ export function formatBytes(bytes: number): string {
 /** For example `1.2 GiB of 10.0 GiB, 80.0 MiB/s, 1m52s left`. */
 export function describeProgress(transfer: Omit<Transfer, 'claim' | 'region'>): string {
   const { operation, bytesDone, bytesTotal = 0, bytesPerSecond = 0, secondsRemaining } = transfer;
-  if (operation === 'Snapshot') return 'waiting for the first snapshot to become ready';
+  if (operation === 'Snapshot') return 'waiting for the snapshot to become ready';
   if (bytesDone === undefined) return 'in progress';
   const left =
     secondsRemaining === undefined ? '' : `, ${formatDuration(seconds(Math.max(1, secondsRemaining)))} left`;

@@ -44,6 +44,10 @@ export function rotatedRepository(repository: string, keyring: Keyring): string 
   return `${key === undefined ? repository : repository.slice(0, -suffixOf(key).length)}${suffixOf(keyring.keys[0])}`;
 }
 
+/** The repository that replaces one that cannot be opened. No namespace ends with a hyphen, so no PVC has this name. */
+export const replacementOf = (repository: string): string =>
+  repository.replace(/\/(?:r(\d+)-\.)?/, (_, generation = '1') => `/r${Number(generation) + 1}-.`);
+
 export const snapshotKey = (repository: string, snapshot: string): string =>
   `${REPOSITORIES}${repository}/snapshots/${snapshot}`;
 

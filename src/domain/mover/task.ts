@@ -55,8 +55,14 @@ const connection = z.object({
 });
 export type Connection = z.infer<typeof connection>;
 
+/** One of `count` parts of a repository or a volume. `index` starts at 0. */
+const slice = z.object({ index: z.int(), count: z.int() });
+export type Slice = z.infer<typeof slice>;
+
 const backup = z.object({
   kind: z.literal('Backup'),
+  /** Check: fail if pack files are missing. Repair: read the whole repository, and replace its damaged data. */
+  integrity: z.enum(['Check', 'Repair']).optional(),
   point: z.string(),
   /** UID of the scenario. */
   owner: z.string(),
@@ -91,6 +97,10 @@ const restore = z.object({
   mustBeEmpty: z.boolean(),
   /** An older volume of the same PVC is mounted. Its files are copied first, to download less. */
   hasSeed: z.boolean(),
+  /** The content of these files is compared even if they look unchanged. */
+  reread: slice.optional(),
+  /** The volume's fingerprint when it was last equal to the snapshot. If it still has it, the bucket is not needed. */
+  fingerprint: z.string().optional(),
   /** Names in the top directory that belong to the storage. */
   serverFolders: z.array(z.string()).optional(),
 });
@@ -119,10 +129,13 @@ const forget = z.object({
 });
 export type ForgetOperation = z.infer<typeof forget>;
 
+/** Checks the structure of a repository and reads a slice of its data. It changes nothing and takes no lock. */
+const check = z.object({ kind: z.literal('Check'), slice });
+
 export const moverTask = z.object({
   version: z.literal(1),
   connection,
-  operation: z.discriminatedUnion('kind', [backup, restore, prune, forget]),
+  operation: z.discriminatedUnion('kind', [backup, restore, prune, forget, check]),
   /** restic is stopped when it makes no progress for this long. */
   stallMillis: z.number(),
   bytesPerSecond: z.number().optional(),
@@ -159,6 +172,8 @@ export type BucketTask = z.infer<typeof bucketTask>;
 const failureReason = z.enum([
   'WrongKey',
   'NoRepository',
+  'RepositoryDamaged',
+  'RepositoryLost',
   'Locked',
   'Unreadable',
   'VolumeFull',
@@ -185,6 +200,7 @@ export const moverResult = z.discriminatedUnion('kind', [
     bytes: z.int(),
     bytesUploaded: z.int(),
     wasFullRead: z.boolean(),
+    wasRepaired: z.boolean().optional(),
     /** The task had paths to exclude, and the image supports that. */
     hasExcluded: z.boolean().optional(),
     discard,
@@ -195,9 +211,21 @@ export const moverResult = z.discriminatedUnion('kind', [
     bytesWritten: z.int(),
     /** The storage refused to set owners. */
     lacksOwners: z.boolean().optional(),
+    /** The files whose content was compared or written. */
+    reread: slice.optional(),
+    /** All data came from the repository. */
+    wasDownloaded: z.boolean().optional(),
+    fingerprint: z.string().optional(),
   }),
   z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),
-  z.object({ kind: z.literal('Pruned'), forgotten: z.int(), remaining: z.int() }),
+  z.object({ kind: z.literal('Checked') }),
+  z.object({
+    kind: z.literal('Pruned'),
+    forgotten: z.int(),
+    remaining: z.int(),
+    /** The size of the repository, if it was pruned. */
+    bytes: z.int().optional(),
+  }),
   z.object({ kind: z.literal('Failed'), reason: failureReason, detail: z.string(), discard }),
 ]);
 export type MoverResult = z.infer<typeof moverResult>;

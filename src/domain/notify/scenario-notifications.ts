@@ -28,13 +28,15 @@ export function scenarioNotifications(scenario: KubeObject): readonly StatusNoti
   ];
 }
 
-/** The conditions that only an administrator can clear, most urgent first. Each message ends with the remedy. */
+/** The conditions whose cause only an administrator can remove, most urgent first. Each message ends with the remedy. */
 const NEEDS_ACTION: readonly (readonly [type: string, reason: DRScenarioReason])[] = [
   ['Fenced', 'PersonDecides'],
   ['SourceIntact', 'MuchVanished'],
   ['DNSReady', 'NamesElsewhere'],
   ['Fenced', 'EarlierRegionNotFenced'],
   ['Fenced', 'NodesUnconfirmed'],
+  ['VolumeDataProtected', 'VolumeDataDamaged'],
+  ['VolumeDataProtected', 'CheckOverdue'],
 ];
 
 /** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */

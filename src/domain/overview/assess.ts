@@ -172,7 +172,9 @@ const volumeDataUnprotected: Rule = (facts) => {
   // These messages already end with the remedy, so `next` is not set.
   const why = volumes?.message ?? '';
   if (hasReason(volumes, 'RestoreFailed')) return { urgency: 'Broken', state: 'Data restore failed', why };
-  if (hasReason(volumes, 'RestoreNotVerified', 'LiveCopyNotAllowed'))
+  if (hasReason(volumes, 'VolumeDataDamaged')) return { urgency: 'Broken', state: 'Data damaged', why };
+  if (hasReason(volumes, 'VolumeDataStale')) return { urgency: 'Broken', state: 'Data out of date', why };
+  if (hasReason(volumes, 'RestoreNotVerified', 'CheckOverdue', 'LiveCopyNotAllowed'))
     return { urgency: 'Look', state: 'Data not verified', why };
   return volumes?.status === 'False'
     ? {

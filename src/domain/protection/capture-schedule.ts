@@ -33,6 +33,8 @@ const SPREAD = 0.1;
 const CROWDED_SPREAD = 0.4;
 /** Longest pause between failing attempts; shorter when the RPO is. */
 const MAX_BACKOFF = seconds(300);
+/** Each retry for a PVC publishes a point, so more of them would push older points out of retention. */
+const PARTIAL_RETRIES = 2;
 
 export interface NextCapture {
   /** From `now`; 0 when it is due. */
@@ -61,6 +63,9 @@ export function nextCapture(history: CaptureHistory): NextCapture {
     const because = `the last ${consecutiveFailures === 1 ? 'run' : `${consecutiveFailures} runs`} failed`;
     return { delay: waitFor(Math.max(pause, rest), sinceEnd), because };
   }
+  const { consecutivePartials = 0 } = history;
+  if (consecutivePartials > 0 && consecutivePartials <= PARTIAL_RETRIES)
+    return { delay: waitFor(rest, sinceEnd), because: 'the last run could not copy every PVC' };
   const { interval, because } = intervalForRpo(history, last);
   const jitter = Math.max(SPREAD * interval, Math.min(last.waited ?? 0, CROWDED_SPREAD * interval));
   const holding = waitFor(interval - jitter * spread, between(last.startedAt, now));
@@ -77,6 +82,12 @@ export function soonestCapture(history: CaptureHistory): NextCapture {
   const delay = waitFor(pauseAfterAttempt(last), between(last.endedAt, now));
   return { delay, because: 'the edited spec needs a trial capture' };
 }
+
+/** Damaged volume data is copied again at once, unless the last attempt has just failed to. */
+export const repairCapture = (history: CaptureHistory): NextCapture =>
+  history.consecutiveFailures + (history.consecutivePartials ?? 0) > 0
+    ? nextCapture(history)
+    : { ...soonestCapture(history), because: 'damaged volume data is copied again' };
 
 /** Delays a capture until the storage allows another snapshot. A failed attempt may have taken one too. */
 export function withinLimit(

@@ -25,6 +25,8 @@ export interface PastCaptures {
   readonly durations: readonly Millis[];
   /** The number of failed attempts since the last success. */
   readonly consecutiveFailures: number;
+  /** The number of attempts in a row that published a point but could not copy every PVC. Default: 0. */
+  readonly consecutivePartials?: number;
   /** The selected namespaces that the last attempt did not find in the source. Default: none. */
   readonly missing?: readonly string[];
   /** Whether the source became unreachable after the last attempt, and whether it is back. Absent if it stayed up. */
@@ -53,6 +55,7 @@ const MAX_SAMPLES = 20;
 /** The result of an attempt. */
 export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | 'isInitialCopy'> {
   readonly kind: 'succeeded' | 'unchanged' | 'failed';
+  readonly isPartial?: boolean;
   /** See {@link PastCaptures.missing}. */
   readonly missing?: readonly string[] | undefined;
 }
@@ -62,15 +65,20 @@ export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | '
  * single slow capture would affect the schedule for as long as the source stays unchanged.
  */
 export function afterAttempt(
-  { durations, consecutiveFailures }: PastCaptures,
-  { kind, startedAt, took, waited, missing = [], isInitialCopy = false }: Ended,
+  { durations, consecutiveFailures, consecutivePartials = 0 }: PastCaptures,
+  { kind, startedAt, took, waited, missing = [], isInitialCopy = false, isPartial = false }: Ended,
   endedAt: Tick,
 ): PastCaptures {
   const last = { startedAt, endedAt, took, waited };
-  if (isInitialCopy) return { last: { ...last, isInitialCopy }, durations, consecutiveFailures: 0, missing };
+  const published = {
+    consecutiveFailures: 0,
+    missing,
+    ...(isPartial && { consecutivePartials: consecutivePartials + 1 }),
+  };
+  if (isInitialCopy) return { last: { ...last, isInitialCopy }, durations, ...published };
   switch (kind) {
     case 'succeeded':
-      return { last, durations: [...durations, took].slice(-MAX_SAMPLES), consecutiveFailures: 0, missing };
+      return { last, durations: [...durations, took].slice(-MAX_SAMPLES), ...published };
     case 'unchanged':
       return {
         last,

@@ -26,3 +26,9 @@ const CLOCK_TOLERANCE = minutes(1);
 
 /** True if the point is dated in the future beyond the tolerance, in which case its real age is unknown. */
 export const isAhead = (age: Millis): boolean => age + CLOCK_TOLERANCE < 0;
+
+/** When the source was last read for this point. Unlike its age, that ignores volume data that was carried forward. */
+export function sourceReadAt(point: DatedPoint): Instant | undefined {
+  const [captured, current] = [fromRfc3339(point.capturedAt), currentAsOf(point)];
+  return captured !== undefined && current !== undefined && captured > current ? captured : current;
+}

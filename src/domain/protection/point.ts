@@ -81,7 +81,7 @@ const sourceVolume = z.object({
 export type SourceVolume = z.infer<typeof sourceVolume>;
 
 /** A snapshot in a restic repository of the store. */
-const resticCopy = z.object({
+export const resticCopy = z.object({
   /** Path below `antipode/volumes/`. */
   repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
@@ -137,6 +137,9 @@ const pointVolume = z.object({
   /** For VolSync: the VolumeSnapshot that it created in the recovery region, as `namespace/name`. */
   image: z.string().optional(),
   restic: resticCopy.optional(),
+  /** Why this capture could not copy the PVC. Any data is then that of the earlier point `carriedFrom`. */
+  copyError: z.string().optional(),
+  carriedFrom: z.string().optional(),
   /** Defaults to Crash if the data is replicated. */
   consistency: consistency.optional(),
   /** Absent if the PVC was unbound, and in format 1. */

@@ -24,6 +24,8 @@ export interface RetainedPoint {
   readonly verified: boolean;
   /** Earlier points that contain objects the user has excluded since. */
   readonly lastWith?: readonly string[] | undefined;
+  /** The last points that copied the PVCs which this one could not. */
+  readonly carriedFrom?: readonly string[] | undefined;
   /** The number of objects in the point, if known. */
   readonly objects?: number | undefined;
   /** The number of PVCs with data in the point, which incurs storage costs. Default: assumed to be above zero. */
@@ -150,6 +152,9 @@ function wantedBy(
   };
   const lastWith = new Set(bestOf(newestFirst)?.lastWith);
   for (const point of newestFirst) if (lastWith.has(point.name)) want(point, { kind: 'excluded-since' });
+  const { name: by = '', carriedFrom = [] } = bestOf(newestFirst) ?? {};
+  for (const point of newestFirst.filter(({ name }) => carriedFrom.includes(name)))
+    want(point, { kind: 'in-use', by });
   const largest = largestRecentPoint(newestFirst, now);
   if (largest !== undefined) want(largest, { kind: 'fullest' });
   const count = Math.max(keep, 1);

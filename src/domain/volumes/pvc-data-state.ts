@@ -15,7 +15,8 @@ export const NOT_MOVED_ANNOTATION = 'antipode.dev/data-not-moved';
 export const WAITED_FOR_LABEL = 'antipode.dev/volume';
 
 export type PvcDataState =
-  | { readonly kind: 'proven' }
+  /** `asOf` (RFC 3339) is set if it has earlier data, because the point's own copy is damaged. */
+  | { readonly kind: 'proven'; readonly asOf?: string }
   /** The PVC has its own volume, which the recovery point has no copy of. `isShared`: the source uses it too. */
   | { readonly kind: 'kept'; readonly message: string; readonly isShared: boolean }
   /** The PVC has a new volume. `message` explains why no data was copied. */

@@ -23,7 +23,7 @@ export function pvcStates(
       const dataState = dataStates.get(volume.claim);
       // Velero records no snapshot time for moved data. The snapshot is taken after the capture starts.
       const asOf = isRestoredByVelero(volume) ? capturedAt : volume.instant;
-      const restoredAsOf = dataState?.kind === 'proven' ? asOf : undefined;
+      const restoredAsOf = dataState?.kind === 'proven' ? (dataState.asOf ?? asOf) : undefined;
       const lost = restoredAsOf === undefined ? undefined : lostSince(restoredAsOf);
       const state = { claim: volume.claim, ...stateOf(volume, dataState) };
       return lost === undefined ? state : { ...state, lost };
@@ -37,7 +37,7 @@ function stateOf(volume: PointVolume, dataState: PvcDataState | undefined): Omit
     case 'proven':
       return {
         state: 'HasData',
-        message: `restored with data as of ${volume.instant ?? 'the recovery point'}`,
+        message: `restored with data as of ${dataState.asOf ?? volume.instant ?? 'the recovery point'}`,
       };
     case 'kept':
       return { state: 'HasData', message: `${dataState.message}, with the data that was last written there` };

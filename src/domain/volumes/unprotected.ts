@@ -7,12 +7,19 @@ import { traitsOf } from './methods.ts';
 export interface Unprotected {
   /** `namespace/name`. */
   readonly claim: string;
-  readonly reason: 'RestoreFailed' | 'LiveCopyNotAllowed' | 'RestoreNotVerified';
+  readonly reason: (typeof ORDER)[number];
   /** The cause and the fix. */
   readonly message: string;
 }
 
-const ORDER: readonly Unprotected['reason'][] = ['RestoreFailed', 'LiveCopyNotAllowed', 'RestoreNotVerified'];
+const ORDER = [
+  'VolumeDataDamaged',
+  'VolumeDataStale',
+  'RestoreFailed',
+  'CheckOverdue',
+  'LiveCopyNotAllowed',
+  'RestoreNotVerified',
+] as const;
 
 type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>;
 
@@ -29,12 +36,13 @@ export function whyUnprotected(
   volume: VolumeStatus,
   { replication, recovery, suspend }: Spec,
 ): Unprotected | undefined {
-  const { prefill, restored, consistency, strategy } = volume;
+  const { restored, consistency, strategy } = volume;
   const traits = traitsOf(volume);
   const claim = pvcNameFromKey(volume.claim);
   // For a suspended scenario the status shows only which method would be used.
   if (traits === undefined || suspend) return undefined;
-  if (prefill?.state === 'Failed') return { claim, reason: 'RestoreFailed', message: prefill.message ?? '' };
+  const problem = observedProblem(volume);
+  if (problem !== undefined) return { claim, ...problem };
   const allowed = replication.volumes.mover?.allowLiveCopy ?? [];
   if (consistency === 'None' && !allowed.some((pattern) => matchesWildcard(pattern, claim)))
     return {
@@ -51,4 +59,18 @@ export function whyUnprotected(
       : 'See status.graph.warnings for why the sample restore could not run';
   const message = `${recovery.region} has not yet restored data that was copied by ${strategy}. ${next}`;
   return { claim, reason: 'RestoreNotVerified', message };
+}
+
+function observedProblem({
+  readBack = {},
+  copyError,
+  instant,
+  prefill,
+}: VolumeStatus): Omit<Unprotected, 'claim'> | undefined {
+  const { problem, message = '' } = readBack;
+  if (problem === 'Damaged') return { reason: 'VolumeDataDamaged', message };
+  if (copyError !== undefined)
+    return { reason: 'VolumeDataStale', message: `its last copy is from ${instant}, because ${copyError}` };
+  if (prefill?.state === 'Failed') return { reason: 'RestoreFailed', message: prefill.message ?? '' };
+  return problem === 'Overdue' ? { reason: 'CheckOverdue', message } : undefined;
 }

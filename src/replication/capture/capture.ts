@@ -10,6 +10,7 @@ import type { PointManifest } from '../../domain/protection/point.ts';
 import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
 import type { RecoveryKey } from '../../domain/recovery-key.ts';
 import { instant } from '../../domain/time.ts';
+import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import type { Log } from '../../kube/log.ts';
 import { currentKey, type Store } from '../../store/store.ts';
@@ -206,8 +207,12 @@ async function conclude(
     ...excluded.warnings,
     ...order.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
+    ...carriedWarnings(data),
     ...(data.warnings ?? []),
-    ...snapshotSkewWarnings(data.volumes, orderOf(order.graph)),
+    ...snapshotSkewWarnings(
+      data.volumes.filter(({ carriedFrom }) => carriedFrom === undefined),
+      orderOf(order.graph),
+    ),
     ...hookWarnings,
   ];
   const capturedAt = instant(Math.min(view.asOf(), dataAt ?? view.asOf()));

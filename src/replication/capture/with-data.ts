@@ -6,6 +6,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
+import type { LastCopies } from '../../domain/volumes/carry-forward.ts';
 import { previouslyCopiedPvcs } from '../../domain/volumes/previously-copied.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
@@ -19,7 +20,7 @@ import type { VolumeCapture } from '../volumes/capture-volumes.ts';
 import { captureVolumesWithHooks } from '../volumes/capture-with-hooks.ts';
 import { excluded, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
 import { hasVolume } from '../volumes/kinds.ts';
-import type { VolumeCaptureRequest, VolumeDeps } from '../volumes/plan-capture.ts';
+import type { VolumeDeps } from '../volumes/plan-capture.ts';
 import { type Collection, collectFrom } from './collect.ts';
 
 export interface DataCapture {
@@ -105,15 +106,18 @@ async function reserveName(
  * the next point. After a restart, also relearns which CSI drivers have provisioned a volume in the recovery region.
  */
 async function learnFromNewest(
-  { store, scenario, spec, regions, manifests, volumes: { trials, log }, last }: DataCapture,
+  { store, scenario, spec, regions, manifests, volumes: { trials, log, maker }, last }: DataCapture,
   signal: AbortSignal,
-): Promise<Pick<VolumeCaptureRequest, 'copiedBefore' | 'previous'>> {
+): Promise<LastCopies> {
   const newest = last?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
   const copied = previouslyCopiedPvcs(newest?.manifest, spec);
   const pair = regionPairOf(spec, regions);
   for (const { claim, snapshot } of last === undefined ? (newest?.manifest.volumes ?? []) : [])
     if (copied.has(claim) && snapshot?.sampled === true) trials.learn(pair, snapshot.driver, { kind: 'yes' });
-  return { copiedBefore: copied, previous: newest?.manifest.volumes };
+  // Another operator that shares the store may have a different application under this name.
+  const previousPoint =
+    newest?.manifest.objective === maker.owner.objective ? newest?.manifest.name : undefined;
+  return { copiedBefore: copied, previous: newest?.manifest.volumes, previousPoint };
 }
 
 type AttemptResult =
@@ -122,13 +126,13 @@ type AttemptResult =
   | { readonly kind: 'missed'; readonly claims: readonly KubeObject[]; readonly unseen: readonly string[] };
 
 async function captureOnce(
-  capture: DataCapture & Pick<VolumeCaptureRequest, 'copiedBefore' | 'previous'>,
+  capture: DataCapture & LastCopies,
   name: string,
   pvcs: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<AttemptResult> {
-  const { spec, regions, volumes, previous } = capture;
-  const request = { point: name, claims: pvcs, spec, regions, copiedBefore: capture.copiedBefore, previous };
+  const { spec, regions, volumes, previous, previousPoint, copiedBefore } = capture;
+  const request = { point: name, claims: pvcs, spec, regions, copiedBefore, previous, previousPoint };
   const result = await captureVolumesWithHooks(request, volumes, signal);
   if (result.kind === 'incomplete') return result;
   const { cut, warnings } = result;

@@ -135,6 +135,7 @@ const belongsTo = (
 
 export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
   const { name, sequence, capturedAt, scenario, sourceRegion, objective, lastWith } = manifest;
+  const carriedFrom = manifest.volumes?.flatMap((volume) => volume.carriedFrom ?? []) ?? [];
   return {
     name,
     ...(sequence === undefined ? {} : { sequence }),
@@ -147,6 +148,7 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
     ...pointData(manifest),
     ...(objective === undefined ? {} : { objective }),
     ...(lastWith === undefined ? {} : { lastWith }),
+    ...(carriedFrom.length > 0 && { carriedFrom }),
   };
 }
 

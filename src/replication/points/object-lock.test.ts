@@ -56,3 +56,15 @@ test("shared data is locked again before less than the period remains, and other
     [pack, 151],
   ]);
 });
+
+test('an overwritten pack file is locked and brought back in its original version', () => {
+  const key = `antipode/volumes/dr.shop/shop.db/data/aa/${'a'.repeat(64)}`;
+  const versions = [2000, 1000].map((at) => ({
+    key,
+    id: `${at}`,
+    at: instant(at),
+    isDeleteMarker: false,
+    isLatest: at === 2000,
+  }));
+  expect(versionsAt(versions, instant(3000)).get(key)?.id).toBe('1000');
+});

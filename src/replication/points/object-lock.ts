@@ -23,6 +23,9 @@ import {
 
 export const CONCURRENT_REQUESTS = 16;
 
+const isWrittenOnce = ({ key }: Version): boolean =>
+  key.startsWith(REPOSITORIES) && /\/[0-9a-f]{64}$/.test(key);
+
 /** Returns the version that each key had at a moment, by key. Keys that did not exist then are absent. */
 export function versionsAt(versions: readonly Version[], moment: Instant): ReadonlyMap<string, Version> {
   const current = new Map<string, Version>();
@@ -34,6 +37,10 @@ export function versionsAt(versions: readonly Version[], moment: Instant): Reado
   // Servers round times to seconds. A deletion in the same second as the moment may have followed it.
   for (const { key, at, isDeleteMarker } of versions)
     if (isDeleteMarker && at < moment && at >= (current.get(key)?.at ?? at)) current.delete(key);
+  // restic names these files after their content, so a later version is either the same or damaged.
+  for (const version of versions)
+    if (!version.isDeleteMarker && isWrittenOnce(version) && version.at < (current.get(version.key)?.at ?? 0))
+      current.set(version.key, version);
   return current;
 }
 

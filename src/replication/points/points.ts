@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { type PointManifest } from '../../domain/protection/point.ts';
-import { elapsed, type Instant, type Millis, minutes } from '../../domain/time.ts';
+import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
+import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/time.ts';
 import type { Log } from '../../kube/log.ts';
 import { DecryptionError, decryptChunks } from '../../store/age.ts';
 import type { Store } from '../../store/store.ts';
@@ -46,6 +46,29 @@ export async function newestPoint(
   const { points } = await listPoints(store, scenario, cache, log, signal);
   const [newest] = points;
   return newest && publishedPoint(store, newest.name, signal);
+}
+
+/**
+ * Returns the volumes of the points that the same operator captured in the same region before this one, newest first.
+ * @param oldest volumes with earlier data are omitted
+ * @throws StoreError
+ */
+export async function volumesBefore(
+  { scenario, sourceRegion, objective, sequence = 0 }: PointManifest,
+  oldest: Instant,
+  { store, manifests, log }: { readonly store: Store; readonly manifests: ManifestCache; readonly log: Log },
+  signal: AbortSignal,
+): Promise<readonly PointVolume[]> {
+  const isRecent = (time = ''): boolean => (fromRfc3339(time) ?? 0) >= oldest;
+  const { points } = await listPoints(store, scenario, manifests, log, signal);
+  const volumes: PointVolume[] = [];
+  for (const point of points.filter(
+    (other) => other.objective === objective && (other.sequence ?? sequence) < sequence,
+  )) {
+    if (point.sourceRegion !== sourceRegion || !isRecent(point.capturedAt)) break;
+    volumes.push(...((await publishedPoint(store, point.name, signal))?.manifest.volumes ?? []));
+  }
+  return volumes.filter((volume) => isRecent(volume.instant));
 }
 
 /** Reads a point's manifest; undefined if it is missing, invalid or unsigned. @throws StoreError */

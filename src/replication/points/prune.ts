@@ -119,7 +119,7 @@ const holdOf = ({ name, held }: RetainedPoint, { holds }: PointUse): string | un
 
 /** A point with an invalid timestamp is treated as the oldest. */
 const candidate = (
-  { name, sequence, capturedAt, lastWith, objects, claimsWithData, held }: PointSummary,
+  { name, sequence, capturedAt, lastWith, carriedFrom, objects, claimsWithData, held }: PointSummary,
   { verified }: PruneRequest,
 ): RetainedPoint => ({
   name,
@@ -127,6 +127,7 @@ const candidate = (
   capturedAt: fromRfc3339(capturedAt) ?? instant(0),
   verified: verified.has(name),
   lastWith,
+  carriedFrom,
   objects,
   claimsWithData,
   held,

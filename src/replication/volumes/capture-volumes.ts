@@ -6,6 +6,7 @@
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume } from '../../domain/protection/point.ts';
 import { between, type Instant, instant, seconds, type Tick } from '../../domain/time.ts';
+import { carriedForward } from '../../domain/volumes/carry-forward.ts';
 import { firstSnapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { hasCaptureHooks } from '../hooks/hook-order.ts';
@@ -21,8 +22,14 @@ import {
 import { removeSnapshots } from './clean/clean.ts';
 import { removeVolumeSnapshots } from './clean/remove-snapshots.ts';
 import { describeFailed } from './clean/try-each.ts';
-import { problemsIn, type StartedCopy } from './methods/method.ts';
-import { assignedBy, type Incomplete, incomplete, type VolumeCapturePlan } from './plan-capture.ts';
+import { type Problems, problemsIn, type StartedCopy } from './methods/method.ts';
+import {
+  assignedBy,
+  type Incomplete,
+  incomplete,
+  mustAbandon,
+  type VolumeCapturePlan,
+} from './plan-capture.ts';
 import { protectGroups, readGroupSnapshots } from './snapshot/groups.ts';
 import { type RequestedSnapshots, requestAllSnapshots } from './snapshot/request-snapshots.ts';
 import {
@@ -64,19 +71,28 @@ export async function captureVolumes(
   return discardOnFailure(capture, () => takeSnapshots(capture, signal), signal);
 }
 
-async function takeSnapshots(capture: CaptureRun, signal: AbortSignal): Promise<VolumeCaptureResult> {
-  const { regions, choices, prepared } = capture;
-  const { requested, refused } = await requestAllSnapshots(capture, signal);
-  if (refused.size > 0) return incomplete(refused);
+/** Takes PVCs out of the capture. Each keeps its first problem. */
+const without = (capture: CaptureRun, problems: Problems): CaptureRun => ({
+  ...capture,
+  failed: new Map([...problems, ...capture.failed]),
+  wanted: capture.wanted.filter(({ claim }) => !problems.has(pvcKey(claim))),
+});
+
+async function takeSnapshots(whole: CaptureRun, signal: AbortSignal): Promise<VolumeCaptureResult> {
+  const { regions, choices, prepared } = whole;
+  const { requested, refused } = await requestAllSnapshots(whole, signal);
+  let capture = without(whole, refused);
+  if (mustAbandon(capture)) return incomplete(capture.failed);
   const { reached, problems } = await waitFor('cut', capture, requested, signal);
-  if (problems.size > 0) return incomplete(problems);
+  capture = without(capture, problems);
+  if (mustAbandon(capture)) return incomplete(capture.failed);
   const taken = await readSnapshotDetails(reached, regions.source, signal);
   const started = new Map<MethodName, StartedCopy>();
   for (const [name, copy] of prepared) started.set(name, await copy.start(signal));
   // An application that hooks have frozen stays frozen until every method has its data. Without hooks nothing waits.
   for (const copy of hasCaptureHooks(capture.spec.replication.hooks) ? started.values() : []) {
-    const inconsistent = await copy.untilConsistent?.(signal);
-    if (inconsistent !== undefined && inconsistent.size > 0) return incomplete(inconsistent);
+    capture = without(capture, (await copy.untilConsistent?.(signal)) ?? new Map());
+    if (mustAbandon(capture)) return incomplete(capture.failed);
   }
   const instants = [
     ...[...taken.values()].map(({ cutAt }) => cutAt),
@@ -88,8 +104,8 @@ async function takeSnapshots(capture: CaptureRun, signal: AbortSignal): Promise<
       at: instants.length === 0 ? undefined : instant(Math.min(...instants)),
       claims: pvcsWithVolume(choices),
       settle: (settleSignal) =>
-        discardOnFailure(capture, () => settle(capture, requested, started, settleSignal), settleSignal),
-      discard: (discardSignal) => discard(capture, discardSignal),
+        discardOnFailure(whole, () => settle(capture, requested, started, settleSignal), settleSignal),
+      discard: (discardSignal) => discard(whole, discardSignal),
     },
   };
 }
@@ -127,22 +143,25 @@ async function waitFor(
 }
 
 async function settle(
-  capture: CaptureRun,
+  cut: CaptureRun,
   requested: RequestedSnapshots,
   started: ReadonlyMap<MethodName, StartedCopy>,
   signal: AbortSignal,
 ): Promise<Settled> {
-  const { point, maker, regions, spec, wanted, facts, trials } = capture;
-  const { reached, problems } = await waitFor('ready', capture, requested, signal);
-  if (problems.size > 0) return incomplete(problems);
+  const { point, maker, regions, spec, facts, trials } = cut;
+  const { reached, problems } = await waitFor('ready', cut, requested, signal);
+
   const taken = await readSnapshotDetails(reached, regions.source, signal);
-  const withoutHandle = wanted.map(({ claim }) => pvcKey(claim)).filter((key) => !taken.has(key));
-  if (withoutHandle.length > 0)
-    return incomplete(new Map(withoutHandle.map((key) => [key, 'its snapshot has no handle'] as const)));
+  const withoutHandle = cut.wanted.map(({ claim }) => pvcKey(claim)).filter((key) => !taken.has(key));
+  let capture = without(
+    cut,
+    new Map(withoutHandle.map((key) => [key, problems.get(key) ?? 'its snapshot has no handle'])),
+  );
+  if (mustAbandon(capture)) return incomplete(capture.failed);
   await retainContents([...taken.values()], point, maker, regions.source, signal);
   await protectGroups(requested.groups, point, maker, regions.source, signal);
   const pair = regionPairOf(spec, regions);
-  const byHandle = wanted.filter(
+  const byHandle = capture.wanted.filter(
     ({ claim }) => capture.choices.get(pvcKey(claim))?.choice.kind === 'snapshot',
   );
   const trial = { ...capture, pair, recovery: regions.recovery, transforms: spec.replication.transforms };
@@ -150,18 +169,22 @@ async function settle(
   if (untestable !== undefined) return { kind: 'incomplete', messages: [untestable] };
   // Choose again, now that the drivers have been tested.
   const choices = chooseAll(facts, spec, pair, trials);
-  const impossible = unmetRequests(choices);
-  if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
+  capture = without({ ...capture, choices }, unmetRequests(choices));
+  if (mustAbandon(capture)) return incomplete(capture.failed);
   const kept = [...taken.values()].filter(({ claim }) => choices.get(claim)?.choice.kind === 'snapshot');
   const isInKeptGroup = ({ namespace, group }: TakenSnapshot): boolean =>
     group !== undefined && kept.some((other) => other.group === group && other.namespace === namespace);
   const copies = new Map<string, PointVolume | string>();
-  for (const { name, items } of assignedBy(choices))
+  for (const { name, items } of assignedBy(
+    new Map([...choices].filter(([claim]) => !capture.failed.has(claim))),
+  ))
     for (const [claim, copy] of (await started.get(name)?.finish(items, { taken, isInKeptGroup }, signal)) ??
       [])
       copies.set(claim, copy);
-  const failed = problemsIn(copies);
-  if (failed.size > 0) return incomplete(failed);
+  capture = without(capture, problemsIn(copies));
+  if (mustAbandon(capture)) return incomplete(capture.failed);
+  for (const [claim, problem] of capture.failed)
+    copies.set(claim, carriedForward(claim, problem, capture) ?? problem);
   // The driver test showed that no method can use these snapshots.
   const needed = new Set(snapshotRequestsOf(choices).map(({ claim }) => pvcKey(claim)));
   const unused = [...taken.values()].filter(

@@ -57,7 +57,7 @@ const STORE_ANNOTATION = 'antipode.dev/store';
  * filled. `volsync`: a VolSync object, reused for successive recovery points.
  * `backup`, `prune`: one run of the mover. `staging`: a volume that the mover fills, until it is handed over.
  */
-export type Purpose = 'point' | 'check' | 'restore' | 'volsync' | 'backup' | 'prune' | 'staging';
+export type Purpose = 'point' | 'check' | 'restore' | 'volsync' | 'backup' | 'prune' | 'check' | 'staging';
 /** The recovery point's name, truncated to fit a label. Use it to select objects, not to tell points apart. */
 const POINT_LABEL = 'antipode.dev/volume-point';
 const LABEL_LIMIT = 63;
@@ -114,6 +114,10 @@ export const isFromDeletedScenario = (
   { metadata: { annotations } }: KubeObject,
   { owner }: PointOwner,
 ): boolean => annotations?.[UID_ANNOTATION] !== owner.uid;
+
+/** Also true for an object that this scenario created while it had another store. */
+export const isOwnInAnyStore = (object: KubeObject, maker: PointOwner): boolean =>
+  pointOf(object, maker) !== undefined || !isFromDeletedScenario(object, maker);
 
 /** The maximum length of a Kubernetes object name. */
 const NAME_LIMIT = 253;

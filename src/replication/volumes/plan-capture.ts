@@ -4,6 +4,7 @@
  */
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Clock, Millis } from '../../domain/time.ts';
+import { carriedForward, type LastCopies } from '../../domain/volumes/carry-forward.ts';
 import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
 import { chosenMethod } from '../../domain/volumes/strategy.ts';
 import type { Log } from '../../kube/log.ts';
@@ -17,7 +18,7 @@ import {
 } from './choose/choose.ts';
 import { type FactsRequest, type VolumeFacts, volumeFacts } from './choose/facts.ts';
 import type { PointOwner } from './kinds.ts';
-import type { PreparedCopy } from './methods/method.ts';
+import type { PreparedCopy, Problems } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';
 import type { Mover } from './mover/access.ts';
 import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
@@ -31,7 +32,7 @@ export interface VolumeDeps {
   readonly mover?: Mover | undefined;
 }
 
-export interface VolumeCaptureRequest extends Omit<FactsRequest, 'maker' | 'mover'> {
+export interface VolumeCaptureRequest extends Omit<FactsRequest, 'maker' | 'mover'>, LastCopies {
   /** Name of the recovery point being captured. */
   readonly point: string;
 }
@@ -49,6 +50,8 @@ export interface VolumeCapturePlan extends VolumeCaptureRequest, VolumeDeps {
   readonly facts: VolumeFacts;
   readonly choices: Choices;
   readonly wanted: readonly SnapshotRequest[];
+  /** The PVCs that have failed so far. The capture goes on without them. */
+  readonly failed: Problems;
   readonly timeout: Millis;
   readonly prepared: ReadonlyMap<MethodName, PreparedCopy>;
 }
@@ -63,14 +66,15 @@ export async function planVolumeCapture(
   const facts = await volumeFacts({ ...request, ...deps }, signal);
   const regions = { ...request.regions, recovery: facts.recovery };
   const choices = chooseAll(facts, spec, regionPairOf(spec, regions), deps.trials);
-  const impossible = unmetRequests(choices);
-  if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
+  let failed = unmetRequests(choices);
+  if (mustAbandon({ ...request, choices, failed })) return incomplete(failed);
   const timeout = snapshotTimeoutOf(spec.replication.volumes);
   const context = { ...request, ...deps, regions };
   const prepared = new Map<MethodName, PreparedCopy>();
   for (const { name, method, items } of assignedBy(choices)) {
     const copy = await method.prepare(items, { ...context, timeout }, signal);
-    if (copy.problems.size > 0) return incomplete(copy.problems);
+    failed = new Map([...failed, ...copy.problems]);
+    if (mustAbandon({ ...request, choices, failed })) return incomplete(failed);
     prepared.set(name, copy);
   }
   return {
@@ -78,10 +82,30 @@ export async function planVolumeCapture(
     ...context,
     facts,
     choices,
+    failed,
     wanted: snapshotRequestsOf(choices),
     timeout,
     prepared,
   };
+}
+
+/**
+ * A point is published despite failed PVCs only if it has new data, because it pushes an older one out of retention.
+ * The final capture of a planned move must have everything.
+ */
+export function mustAbandon(
+  capture: VolumeCaptureRequest & Pick<VolumeCapturePlan, 'choices' | 'failed'>,
+): boolean {
+  const { choices, failed, regions } = capture;
+  if (failed.size === 0) return false;
+  const hasNewData = [...choices].some(
+    ([claim, { choice }]) => !failed.has(claim) && chosenMethod(choice) !== undefined,
+  );
+  return (
+    regions.isSourceFenced === true ||
+    !hasNewData ||
+    [...failed].some(([claim, problem]) => carriedForward(claim, problem, capture) === undefined)
+  );
 }
 
 export const assignedBy = (choices: Choices) =>

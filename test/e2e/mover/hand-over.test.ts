@@ -25,7 +25,7 @@ beforeAll(async () => {
   lab = await getLab();
   await addOnPrograms(['restic']);
   world = await moverWorld(lab, APP, []);
-  for (const name of ['emptied', 'last-copy']) {
+  for (const name of ['emptied', 'last-copy', 'intact']) {
     await apply(lab.source, [aClaim({ namespace: APP, name }, { storageClass: 'standard' })]);
     const files = await pathOf(lab.source, APP, name);
     writeTree(files);
@@ -36,17 +36,20 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
-test('an emptied volume is repaired, and one whose repository is lost can be used unchecked', async () => {
+test('an emptied volume is repaired, an intact one needs no repository, and one of an earlier release can be used unchecked', async () => {
   const emptied = await pathOf(lab.recovery, 'antipode-data', await stagedName('emptied'));
   execFileSync('find', [emptied, '-mindepth', '1', '-delete']);
   const repositories = join(world.s3.directory, APP, 'antipode/volumes', `${world.key.namespace}.${APP}`);
   rmSync(join(repositories, `${APP}.last-copy`, 'index'), { recursive: true });
+  rmSync(join(repositories, `${APP}.intact`), { recursive: true });
   const staged = await stagedName('last-copy');
+  await lab.recovery.kubectl(['-n', 'antipode-data', 'annotate', 'pvc', staged, 'antipode.dev/read-back-']);
 
   await world.start('fire', { kind: 'Failover' });
   await world.untilExecution('fire', ({ steps = [] }) =>
     steps.some(
-      ({ message = '' }) => message.includes('restic failed') && message.includes(`${staged} ${SKIP}`),
+      ({ message = '' }) =>
+        message.includes('repository is damaged') && message.includes(`${staged} ${SKIP}`),
     ),
   );
   await lab.recovery.kubectl(['-n', 'antipode-data', 'annotate', '--overwrite', 'pvc', staged, SKIP]);

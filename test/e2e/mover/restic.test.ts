@@ -14,6 +14,7 @@ import {
 } from '../../../hack/harness/mover-process.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { MoverResult } from '../../../src/domain/mover/task.ts';
+import { changeSilently, dataPacks } from '../../support/restic-repository.ts';
 import { listTree, writeTree } from './tree.ts';
 
 const home = fs.mkdtempSync(join(tmpdir(), 'antipode-mover-'));
@@ -54,16 +55,6 @@ async function expectRestored(copy: Copy, more?: object, options?: MoverOptions)
   if (result.kind !== 'Restored') throw new Error(JSON.stringify(result));
   expect(listTree(target)).toBe(listTree(source));
   return result.bytesWritten;
-}
-
-/** Changes a file's content but not its size or mtime, as a second write through mmap does. */
-function changeSilently(path: string): void {
-  execFileSync('sh', [
-    '-c',
-    'touch -r "$0" "$1" && printf X | dd of="$0" conv=notrunc 2>&1 && touch -r "$1" "$0"',
-    path,
-    join(fresh(), 'time'),
-  ]);
 }
 
 const untilLocked = () =>
@@ -347,4 +338,38 @@ test('the top directory keeps its ACLs and extended attributes, and loses those 
   for (const name of ['run', 'run-too']) fs.rmSync(join(target, name));
   await expectRestored(await backUp());
   expect(attributesIn(target)).toBe(attributesIn(source));
+});
+
+test('the slices of a volume together compare all of its content, and each only its own part', async () => {
+  const copy = await backUp();
+  await expectRestored(copy);
+  for (const name of fs.readdirSync(join(target, 'photos/2026')))
+    changeSilently(join(target, 'photos/2026', name));
+  const slice = (index: number) => ({ base: copy.snapshot, reread: { index, count: 2 } });
+  await start(restoreOf(copy, slice(0)), { volume: target }).result();
+  expect(listTree(target)).not.toBe(listTree(source));
+  await expectRestored(copy, slice(1));
+});
+
+test('a repair heals the snapshots whose data the source has, and lets pruning go on beside the others', async () => {
+  const healed = await backUp({ point: 'a' });
+  fs.writeFileSync(join(source, 'gone'), randomBytes(300_000));
+  const lost = await backUp({ point: 'b' });
+  fs.rmSync(join(source, 'gone'));
+  for (const pack of dataPacks(repository)) fs.rmSync(pack);
+  expect(await start(backupOf({ integrity: 'Check' }), { volume: source }).result()).toMatchObject({
+    reason: 'RepositoryDamaged',
+  });
+
+  expect(await backUp({ point: 'c', integrity: 'Repair' })).toMatchObject({ wasRepaired: true });
+
+  expect(fs.readdirSync(join(repository, 'snapshots'))).not.toContain(lost.snapshot);
+  const pruned = await start(pruneOf('a', 'b')).result();
+  expect(pruned).toMatchObject({
+    forgotten: 1,
+    remaining: 2,
+    bytes: expect.toSatisfy((bytes) => bytes > healed.bytesUploaded / 2),
+  });
+  expect(await start({ kind: 'Check', slice: { index: 0, count: 1 } }).result()).toEqual({ kind: 'Checked' });
+  await expectRestored(healed);
 });

@@ -108,6 +108,10 @@ export const drScenarioReasons = {
     'The data is in the recovery point, but the recovery region has not yet restored data by that method.',
   RestoreFailed:
     'The recovery region could not restore the newest data of a PVC. The message gives the cause.',
+  VolumeDataDamaged: 'The stored data of a PVC is damaged. The next capture repairs it from the source.',
+  VolumeDataStale:
+    'A PVC could not be copied, so the newest recovery point has its earlier data. The message gives the cause.',
+  CheckOverdue: 'The stored data of a PVC has not been read back as mover.checkPeriod requires.',
   LiveCopyNotAllowed:
     'A PVC is copied while in use, without a snapshot or hooks, and is not listed in mover.allowLiveCopy.',
   // DNSReady

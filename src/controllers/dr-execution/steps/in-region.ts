@@ -5,6 +5,8 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';
+import { allowedDataLoss } from '../../../domain/protection/allowed-data-loss.ts';
+import { fromRfc3339, type Instant, instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { RestoreOptions } from '../../../replication/apply-outcome.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -55,11 +57,23 @@ export async function inRegion(
     options: {
       conflicts,
       volumes,
+      oldestData: oldestFallbackOf(world),
       ...(overwrites && { overwrites }),
       ...(plan.move?.returns && { returnsTo: plan.move.to.namespaces }),
     },
     rules: rulesOf(plan, cache),
   });
+}
+
+/** A DR test exists to find damage, a planned move must lose nothing, and a user who names a point wants that one. */
+function oldestFallbackOf({
+  execution: { spec, status },
+  plan,
+  acceptedSpec,
+}: ActWorld): Instant | undefined {
+  if (spec.kind !== 'Failover' || spec.recoveryPoint !== 'latest') return undefined;
+  const writesEnd = fromRfc3339(plan.lostAt ?? status.startedAt ?? '');
+  return writesEnd === undefined ? undefined : instant(writesEnd - allowedDataLoss(acceptedSpec));
 }
 
 function identityOf({

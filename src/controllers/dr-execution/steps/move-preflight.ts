@@ -1,4 +1,4 @@
-/** The last checks of a planned move before it stops the application. They change nothing in either region. */
+/** The last checks of a planned move before it stops the application. They change only pre-filled volumes. */
 
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
@@ -9,7 +9,7 @@ import { describeFinding } from '../../../domain/feasibility/feasibility-finding
 import { firstFew } from '../../../domain/first-few.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
-import { seconds } from '../../../domain/time.ts';
+import { fromRfc3339, instant, seconds } from '../../../domain/time.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
@@ -53,11 +53,31 @@ export async function checkMovePreflight(
   );
   if (problems.length === 0 && world.plan.move?.fenced === true)
     problems.push(...(await unprovisionablePvcs(point, target, signal)));
-  if (problems.length === 0) return undefined;
+  if (problems.length === 0) {
+    // The comparison takes many passes, which need not repeat the dry run.
+    cache.dryRun = progress;
+    return comparePrefills(context, signal);
+  }
   return {
     kind: 'failed',
     message: `${target.name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
   };
+}
+
+/** The hand-over compares only names, sizes and times, to keep the downtime short. @throws KubeError, StoreError */
+async function comparePrefills(
+  { engine, identity, target, point, world, options }: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const since = fromRfc3339(world.execution.status.startedAt ?? '') ?? instant(0);
+  const state = await engine.compareVolumes?.(
+    { scenario: identity, point, volumes: options.volumes, since },
+    target,
+    signal,
+  );
+  if (state?.kind !== 'failed') return state;
+  // Captures pause during a move, so waiting would not repair a repository.
+  return { kind: state.isDamaged === true ? 'failed' : 'blocked', message: state.message };
 }
 
 /** The dry run compares with the objects as they are now, but the move deletes some of them first. */

@@ -8,6 +8,7 @@ import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { pointData } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import type { Instant } from '../../../domain/time.ts';
+import { copyErrorsOf } from '../../../domain/volumes/carry-forward.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { readClusterUid } from '../../../kube/cluster-uid.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -45,6 +46,7 @@ export type CaptureAttempt =
       readonly verifiedAt: Instant;
       readonly restored: readonly string[];
       readonly isInitialCopy: boolean;
+      readonly isPartial: boolean;
       /** Checks that verification could not perform. */
       readonly warnings: readonly string[];
       readonly stored: StoreContents;
@@ -124,6 +126,7 @@ async function captureAndVerify(
     verifiedAt,
     restored,
     isInitialCopy,
+    isPartial: copyErrorsOf(point.manifest).length > 0,
     warnings,
     stored,
     vanished,

@@ -11,7 +11,7 @@ import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
 import { hasEnded } from '../../../domain/execution/ended.ts';
 import { dnsStepId } from '../../../domain/execution/step-kinds.ts';
 import { firstFew } from '../../../domain/first-few.ts';
-import { currentAsOf } from '../../../domain/protection/point-age.ts';
+import { sourceReadAt } from '../../../domain/protection/point-age.ts';
 import { fromRfc3339 } from '../../../domain/time.ts';
 import type { ExecutionView } from '../../executions.ts';
 import type { ScenarioInputs } from '../inputs.ts';
@@ -71,7 +71,7 @@ function stillApplies(execution: ExecutionView, { object, parsed: { status } }: 
   const isOwn = execution.status.plan?.scenarioUid === object.metadata.uid;
   if (!hasEnded(execution) || !(isOwn || status.activeRegion === undefined)) return false;
   // Captures are paused while a record points elsewhere, so a later capture shows that it was switched back.
-  const captured = status.recoveryPoint === undefined ? undefined : currentAsOf(status.recoveryPoint);
+  const captured = status.recoveryPoint === undefined ? undefined : sourceReadAt(status.recoveryPoint);
   const ended = fromRfc3339(execution.status.finishedAt ?? '');
   return captured === undefined || ended === undefined || captured <= ended;
 }

@@ -1,5 +1,6 @@
 /** Applies and extends S3 Object Lock in the background, and builds the `Immutable` condition. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
@@ -78,6 +79,10 @@ const immutable = (status: 'True' | 'False', reason: DRScenarioReason, message: 
   reason,
   message,
 });
+
+/** Only what exists can be locked. */
+export const unlessDamaged = (locked: ConditionUpdate, point: PointStatus | undefined): ConditionUpdate =>
+  point?.damage === undefined ? locked : immutable('False', 'VolumeDataDamaged', point.damage);
 
 async function lock(
   request: ObjectLockRequest,

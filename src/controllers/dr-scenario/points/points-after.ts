@@ -15,8 +15,10 @@ import { currentAsOf, isAhead } from '../../../domain/protection/point-age.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/protection/point-store.ts';
 import { elapsed, type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
+import { oldestDataOf } from '../../../domain/volumes/carry-forward.ts';
 import { type KnownPoints, withoutDeleted, withoutVerification } from '../../recovery-point/known-points.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
+import { type Inspection, withVolumeDamage } from '../volumes/inspection.ts';
 import type { Discovered } from './discovery.ts';
 import type { IntegrityResult } from './integrity.ts';
 import type { PointInStore, StoreContents } from './store-contents.ts';
@@ -28,6 +30,7 @@ interface StoreResults {
   /** The points found in the store while none were known. */
   readonly discovered?: Discovered | undefined;
   readonly integrity?: IntegrityResult | undefined;
+  readonly inspection?: Inspection | undefined;
 }
 
 /**
@@ -36,14 +39,16 @@ interface StoreResults {
  */
 export function pointsAfter(
   known: KnownPoints,
-  { capture, discovered, integrity }: StoreResults,
+  { capture, discovered, integrity, inspection }: StoreResults,
   accepted: DRScenarioSpec | undefined,
   current: DRScenarioSpec | undefined,
   now: Instant,
 ): PointsAfter {
   const placed = pointStoreUpdater(accepted, current);
   const before = {
-    offered: known.offered.map(placed).map((point) => withDamage(point, integrity)),
+    offered: known.offered
+      .map(placed)
+      .map((point) => withDamage(withVolumeDamage(point, inspection), integrity)),
     missing: known.missing.map(placed),
   };
   if (capture?.stored !== undefined) {
@@ -121,7 +126,7 @@ function withVerification(listed: PointStatus, capture: CaptureOutcome, now: Ins
   if (capture.kind === 'failed') return listed;
   if (!isSame(listed, { name: capture.point.manifest.name, digest: capture.point.digest })) return listed;
   if (capture.kind === 'unchanged') return confirmed(listed, capture.asOf, now);
-  const confirmedAt = listed.confirmedAt ?? listed.capturedAt;
+  const confirmedAt = listed.confirmedAt ?? oldestDataOf(capture.point.manifest) ?? listed.capturedAt;
   const { damage: _damage, ...intact } = listed;
   const { verifiedAt, sourceCluster } = capture;
   return {

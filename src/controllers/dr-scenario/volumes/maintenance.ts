@@ -1,8 +1,9 @@
-/** The background job that pre-fills a scenario's volumes after each recovery point, and prunes their repositories. */
+/** The background job that pre-fills a scenario's volumes after each recovery point, and checks and prunes their repositories. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import {
   between,
@@ -45,6 +46,11 @@ export interface MaintenanceResult {
   /** When data was last restored without a problem. */
   readonly restoredAt: Tick | undefined;
   readonly pruneAt: Tick;
+  readonly checkedAt: Tick | undefined;
+  /** Why the last check of a repository failed. */
+  readonly checkProblem?: string | undefined;
+  /** The last task. */
+  readonly task: MaintenanceRequest['task'];
 }
 
 export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
@@ -52,11 +58,13 @@ export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
 export interface MaintenanceDeps extends JobQueues {
   readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
   readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Pick<Clock, 'tick'>;
+  readonly clock: Pick<Clock, 'tick' | 'now'>;
   readonly log: Log;
 }
 
 const RETRY_DELAY = seconds(30);
+/** How often to look for slices that are due. It also limits the cost of catching up. */
+const CHECK_PAUSE = minutes(2);
 /** Without pre-filling, one PVC is restored this often as a check. */
 const CHECK_INTERVAL = minutes(24 * 60);
 /** The delay after the operator starts. It is short, so that an operator that restarts often still prunes. */
@@ -102,18 +110,52 @@ async function work(
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<MaintenanceResult | undefined> {
+  if (last === undefined) return restore(request, last, deps, signal);
+  const { clock } = deps;
+  const period = checkPeriodOf(request.spec.replication.volumes);
+  const pause = Math.min(CHECK_PAUSE, period / 8);
+  const sinceRestore = between(last.attemptedAt, clock.tick());
+  const isRereadDue =
+    sinceRestore >= pause &&
+    [...last.restores.values()].some(
+      ({ rotation }) => rotation !== undefined && dueAt(rotation, period) <= clock.now(),
+    );
+  const isRestoreDue =
+    last.point !== request.point || isRereadDue || (hasFailed(last) && sinceRestore >= RETRY_DELAY);
+  // Each run does one task, so that its result is published. Refreshes and the other tasks take turns.
+  const hasRepositories = last.restoredAt !== undefined || last.restores.size > 0;
+  const checkAt = hasRepositories ? (last.checkedAt ?? -pause) + pause : Number.POSITIVE_INFINITY;
+  const isUpkeepDue = clock.tick() >= Math.min(last.pruneAt, checkAt);
+  if (isRestoreDue && !(isUpkeepDue && last.task === 'Restore')) return restore(request, last, deps, signal);
+  if (!isUpkeepDue) return last;
+
+  const task = last.pruneAt <= checkAt ? 'Prune' : 'Check';
+  const result = await attempt({ ...request, task, isCheckDue: false }, deps, signal);
+  const problems = typeof result === 'string' ? [result] : result.warnings;
+  for (const problem of problems)
+    deps.log.warn(
+      { scenario: keyText(request.scenario), problem },
+      `cannot ${task.toLowerCase()} volume data, will retry`,
+    );
+  return task === 'Prune'
+    ? { ...last, task, pruneAt: tick(clock.tick() + pruneInterval(request.spec)) }
+    : { ...last, task, checkedAt: clock.tick(), checkProblem: problems[0] };
+}
+
+const hasFailed = ({ problem, restores }: MaintenanceResult): boolean =>
+  problem !== undefined || hasProblem(restores);
+
+async function restore(
+  request: Request,
+  last: MaintenanceResult | undefined,
+  deps: MaintenanceDeps,
+  signal: AbortSignal,
+): Promise<MaintenanceResult> {
   const { spec, point, asOf } = request;
-  const now = deps.clock.tick();
-  if (last !== undefined && now >= last.pruneAt) {
-    const pruned = await attempt({ ...request, task: 'Prune', isCheckDue: false }, deps, signal);
-    for (const problem of typeof pruned === 'string' ? [pruned] : pruned.warnings)
-      deps.log.warn({ scenario: keyText(request.scenario), problem }, 'cannot prune volume data, will retry');
-    return work(request, { ...last, pruneAt: tick(deps.clock.tick() + pruneInterval(spec)) }, deps, signal);
-  }
-  const hasFailed = last !== undefined && (last.problem !== undefined || hasProblem(last.restores));
-  if (last?.point === point && !(hasFailed && between(last.attemptedAt, now) >= RETRY_DELAY)) return last;
   const isCheckDue =
-    hasFailed || last?.restoredAt === undefined || between(last.restoredAt, now) >= CHECK_INTERVAL;
+    last?.restoredAt === undefined ||
+    hasFailed(last) ||
+    between(last.restoredAt, deps.clock.tick()) >= CHECK_INTERVAL;
   const result = await attempt({ ...request, task: 'Restore', isCheckDue }, deps, signal);
   const restores: RestoreResults = typeof result === 'string' ? new Map() : result.restores;
   const attemptedAt = deps.clock.tick();
@@ -125,6 +167,9 @@ async function work(
     problem: typeof result === 'string' ? result : undefined,
     attemptedAt,
     restoredAt: restores.size > 0 && !hasProblem(restores) ? attemptedAt : last?.restoredAt,
+    task: 'Restore',
+    checkedAt: last?.checkedAt,
+    checkProblem: last?.checkProblem,
     pruneAt: last?.pruneAt ?? tick(attemptedAt + Math.min(FIRST_PRUNE_DELAY, pruneInterval(spec))),
   };
 }

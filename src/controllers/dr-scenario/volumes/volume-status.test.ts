@@ -20,7 +20,13 @@ const copied: VolumeStatus[] = [{ claim, strategy: 'Mover', reason: '', consiste
 
 /** @param problem of a pre-fill in north; null if there was none */
 function after(before: VolumeStatus[], problem: string | undefined | null, region = 'north') {
-  const times = { attemptedAt: tick(0), restoredAt: undefined, pruneAt: tick(0) };
+  const times = {
+    attemptedAt: tick(0),
+    restoredAt: undefined,
+    task: 'Restore' as const,
+    checkedAt: tick(0),
+    pruneAt: tick(0),
+  };
   const maintenance =
     problem === null
       ? undefined

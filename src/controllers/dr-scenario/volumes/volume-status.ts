@@ -7,13 +7,16 @@ import {
   type PrefillStatus,
   type VolumeStatus,
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { isRestoredByVelero, traitsOf } from '../../../domain/volumes/methods.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { ExecutionView } from '../../executions.ts';
 import type { SourceView } from '../preview/preview.ts';
+import type { InspectedCopy } from './inspection.ts';
 import type { MaintenanceResult } from './maintenance.ts';
+import { readBackOf } from './read-back.ts';
 
 export interface VolumeObservations {
   /** From a capture that just succeeded, or a preview. */
@@ -21,6 +24,8 @@ export interface VolumeObservations {
   /** Keys of the PVCs for which its verification restored a sample. Undefined without a capture. */
   readonly sampled: readonly string[] | undefined;
   readonly maintenance: MaintenanceResult | undefined;
+  /** The copies in the newest recovery point, once it has been inspected. */
+  readonly inspected?: readonly InspectedCopy[] | undefined;
   readonly executions: readonly ExecutionView[];
 }
 
@@ -48,8 +53,33 @@ export function volumeStatuses(
       (wasTested && isRestoredByVelero(volume));
     const fresh = isRestored ? { region, at: toRfc3339(now) } : undefined;
     const restored = isSame && known.restored?.region === region ? known.restored : fresh;
-    return { ...volume, ...(restored && { restored }), ...(prefill && { prefill }) };
+    const checks = volume.repository !== undefined && checksOf(volume, known, observations, spec, now);
+    return { ...volume, ...(restored && { restored }), ...(prefill && { prefill }), ...checks };
   });
+}
+
+function checksOf(
+  volume: VolumeStatus,
+  before: VolumeStatus | undefined,
+  observations: VolumeObservations,
+  spec: DRScenarioSpec | undefined,
+  now: Instant,
+): Pick<VolumeStatus, 'readBack' | 'repositoryBytes'> {
+  const known = before?.repository === volume.repository ? before : undefined;
+  const inspected = observations.inspected?.find(({ snapshot }) => snapshot === volume.snapshot);
+  const { restores, checkProblem } = observations.maintenance ?? {};
+  const { volumes } = spec?.replication ?? {};
+  const readBack = readBackOf({
+    known: known?.readBack,
+    isNewCopy: known?.snapshot !== volume.snapshot,
+    inspected,
+    prefilled:
+      volumes?.mover?.prefill === false ? undefined : (restores?.get(volume.claim)?.rotation ?? 'unknown'),
+    checkProblem,
+    period: checkPeriodOf(volumes),
+    now,
+  });
+  return { readBack, repositoryBytes: inspected?.health.bytes ?? known?.repositoryBytes };
 }
 
 /** With the velero engine all PVCs have one method, so any restored PVC is evidence for it. */
@@ -69,14 +99,14 @@ function prefillOf(
   const result = maintenance.restores.get(volume.claim);
   const message = maintenance.problem ?? result?.problem;
   if (message !== undefined) return { state: 'Failed', message };
-  return result?.isPrefilled === true ? { state: 'Ready', asOf: maintenance.asOf } : undefined;
+  return result?.isPrefilled === true ? { state: 'Ready', asOf: result.asOf ?? maintenance.asOf } : undefined;
 }
 
 /** Lists PVCs without a copy first, because the list is truncated. */
 function describeAll({ volumes, record: { volumesWithoutData } }: SourceView): readonly VolumeStatus[] {
   const missing = new Set(volumesWithoutData);
-  const rank = ({ claim, consistency }: PointVolume): number =>
-    missing.has(claim) ? 0 : consistency === 'None' ? 1 : 2;
+  const rank = ({ claim, consistency, copyError }: PointVolume): number =>
+    missing.has(claim) || copyError !== undefined ? 0 : consistency === 'None' ? 1 : 2;
   return volumes
     .toSorted((a, b) => rank(a) - rank(b))
     .slice(0, MAX_VOLUME_STATUSES)
@@ -94,6 +124,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     reason,
     ...(strategy === 'Exclude' && !isMissing && { hasData: false }),
     ...(instant !== undefined && { instant }),
+    ...(volume.carriedFrom !== undefined && { copyError: volume.copyError }),
     ...(isCaptured && { consistency: volume.consistency ?? 'Crash' }),
     ...(snapshotDriver !== undefined && { snapshotDriver }),
     ...(volume.snapshot?.location !== undefined && { snapshotLocation: volume.snapshot.location }),

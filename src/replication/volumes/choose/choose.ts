@@ -14,7 +14,7 @@ import {
   snapshotFor,
 } from '../../../domain/volumes/strategy.ts';
 import type { Regions } from '../../engine.ts';
-import type { Assignment, Copies } from '../methods/method.ts';
+import type { Assignment, Copies, Problems } from '../methods/method.ts';
 import type { DriverKnowledge, RegionPair } from '../snapshot/driver-knowledge.ts';
 import type { SnapshotRequest } from '../snapshot/snapshots.ts';
 import type { SurveyedPvc, VolumeFacts } from './facts.ts';
@@ -44,9 +44,13 @@ export function chooseAll(
   );
 }
 
-/** Returns a message for each request that cannot be met. */
-export const unmetRequests = (choices: Choices): readonly string[] =>
-  [...choices.values()].flatMap(({ choice }) => (choice.kind === 'impossible' ? [choice.message] : []));
+/** Returns by PVC why its request cannot be met. */
+export const unmetRequests = (choices: Choices): Problems =>
+  new Map(
+    [...choices].flatMap(([claim, { choice }]) =>
+      choice.kind === 'impossible' ? [[claim, choice.message.replace(`${claim}: `, '')]] : [],
+    ),
+  );
 
 /** Returns the refKeys of the PVCs that have a volume, whether or not it is copied. */
 export const pvcsWithVolume = (choices: Choices): ReadonlySet<string> =>
@@ -84,7 +88,8 @@ export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
     const entry =
       typeof copy === 'object' ? withDriverConsistency(copy, surveyed.properties) : notCopied(claim, choice);
     const { source } = surveyed;
-    const volume = source === undefined ? entry : { ...entry, volume: source };
+    const volume =
+      source === undefined || entry.carriedFrom !== undefined ? entry : { ...entry, volume: source };
     const isMissing = volume.strategy === 'Exclude' && !(choice.kind === 'exclude' && !choice.hasData);
     return { volume, isMissing };
   });

@@ -8,6 +8,7 @@ import { at } from '../../../api/fields.ts';
 import { minutes } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import { createManifestCache } from '../../points/list.ts';
 import { GROUP, type KindName, ownerMetadataFor } from '../kinds.ts';
 import { createDriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import { REPLICATION_SOURCE } from '../volsync/kinds.ts';
@@ -106,6 +107,7 @@ test('keeps the snapshots of listed recovery points while the store is not mount
   const deps = {
     maker: storeOwner,
     store,
+    manifests: createManifestCache(),
     busy: none,
     removed: none,
     log: silent,
@@ -162,7 +164,15 @@ test('a kind that may not be deleted does not block other kinds, and is reported
     }),
   );
   const none = new Set<string>();
-  const deps = { maker: storeOwner, store, busy: none, listed: none, removed: none, log: silent };
+  const deps = {
+    maker: storeOwner,
+    store,
+    manifests: createManifestCache(),
+    busy: none,
+    listed: none,
+    removed: none,
+    log: silent,
+  };
   const cluster = forbidding(region.cluster, GROUP, REPLICATION_SOURCE);
 
   const left = await removeOrphanedSnapshots(

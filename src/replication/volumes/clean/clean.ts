@@ -10,6 +10,7 @@ import type { Log } from '../../../kube/log.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { MANIFESTS, nameOfKey, nameStem } from '../../points/layout.ts';
+import { listPoints, type ManifestCache } from '../../points/list.ts';
 import { isFromDeletedScenario, listOf, type PointOwner, pointOf, selectorOf } from '../kinds.ts';
 import { METHODS } from '../methods/methods.ts';
 import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
@@ -84,6 +85,7 @@ async function removeFamily(
 export interface SweepDeps {
   readonly maker: PointOwner;
   readonly store: Store;
+  readonly manifests: ManifestCache;
   /** Names of the recovery points that this process is capturing. */
   readonly busy: ReadonlySet<string>;
   /** Names of the recovery points listed as available or missing. Their absence from the store may be an accident. */
@@ -94,15 +96,21 @@ export interface SweepDeps {
   readonly trials: Pick<DriverKnowledge, 'lateContents'>;
 }
 
-/** Names of the recovery points that are published, listed or being captured. @throws StoreError */
+/** Names of the recovery points that are published, listed or being captured, or whose data those carry forward. @throws StoreError */
 export async function pointsInUse(
-  { maker, store, busy, listed }: Pick<SweepDeps, 'maker' | 'store' | 'busy' | 'listed'>,
+  { maker, store, busy, listed, manifests, log }: Omit<SweepDeps, 'removed' | 'trials'>,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   // Read first: a point that is published during the listing was busy before it.
   const capturing = [...busy];
   const published = await store.list(`${MANIFESTS}${nameStem(maker.owner)}`, signal);
-  return new Set([...capturing, ...published.map(nameOfKey), ...listed]);
+  const { points } = await listPoints(store, maker.owner, manifests, log, signal);
+  return new Set([
+    ...capturing,
+    ...points.flatMap(({ carriedFrom = [] }) => carriedFrom),
+    ...published.map(nameOfKey),
+    ...listed,
+  ]);
 }
 
 /**
@@ -112,12 +120,12 @@ export async function pointsInUse(
  * @returns why some snapshots may remain
  */
 export async function removeOrphanedSnapshots(
-  { maker, store, busy, listed, removed: deletedPoints, log, trials }: SweepDeps,
+  { maker, store, busy, listed, removed: deletedPoints, manifests, log, trials }: SweepDeps,
   region: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
-    const inUse = await pointsInUse({ maker, store, busy, listed }, signal);
+    const inUse = await pointsInUse({ maker, store, busy, listed, manifests, log }, signal);
     const isInUse = (point: string): boolean => inUse.has(point) || busy.has(point);
     const isNeeded: IsNeeded = (point, object) =>
       isInUse(point) || (isFromDeletedScenario(object, maker) && !deletedPoints.has(point));

@@ -5,6 +5,7 @@
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Rotation } from '../../../domain/mover/rotation.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Instant, Millis } from '../../../domain/time.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
@@ -18,6 +19,7 @@ import type { NameConflict } from '../fill/name-conflict.ts';
 import type { PvcDataSources } from '../fill/pvc-data-sources.ts';
 import type { PointOwner } from '../kinds.ts';
 import type { Mover } from '../mover/access.ts';
+import type { EarlierVolumes } from '../mover/fallback.ts';
 import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 import type { SampleSchedule } from '../verify/sample-schedule.ts';
@@ -142,7 +144,7 @@ export const confirmation = (problems: readonly string[] = []): Confirmation => 
 });
 
 export interface MaintainContext {
-  readonly task: 'Restore' | 'Prune';
+  readonly task: 'Restore' | 'Check' | 'Prune';
   /** Of the newest verified recovery point. */
   readonly manifest: PointManifest;
   /** Opens that point, transformed for the region. */
@@ -157,11 +159,17 @@ export interface MaintainContext {
   readonly pointsInUse: (signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
 
+export interface RestoreResult {
+  readonly problem: string | undefined;
+  readonly isPrefilled: boolean;
+  /** How far the content of the pre-filled volume has been compared. */
+  readonly rotation?: Rotation;
+  /** The time of its data (RFC 3339), if that is older than the point. */
+  readonly asOf?: string | undefined;
+}
+
 /** By key of the PVC in the source. */
-export type RestoreResults = ReadonlyMap<
-  string,
-  { readonly problem: string | undefined; readonly isPrefilled: boolean }
->;
+export type RestoreResults = ReadonlyMap<string, RestoreResult>;
 
 export interface Maintained {
   readonly restores: RestoreResults;
@@ -175,6 +183,8 @@ export interface ProvideContext extends VerificationTarget {
   /** Imports the snapshots of the recovery point. */
   readonly data: PvcDataSources;
   readonly mover?: Mover | undefined;
+  /** Set if a damaged copy may be replaced by an earlier one. */
+  readonly earlier?: EarlierVolumes | undefined;
   /** The current spec. Default: the spec at the time of the capture. */
   readonly request?: VolumesSpec | undefined;
 }

@@ -8,6 +8,7 @@ import { omit } from '../../objects/editing.ts';
 import { tryEach } from '../clean/try-each.ts';
 import { getOne, PVC, pointOf, selectorOf } from '../kinds.ts';
 import { moverAccess, settingsIn } from '../mover/access.ts';
+import { checkRepositories } from '../mover/check.ts';
 import { prepareCopies } from '../mover/copy.ts';
 import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
 import { prefill } from '../mover/prefill.ts';
@@ -38,12 +39,20 @@ export const moverMethod: ReplicationMethod = {
         restores: new Map(volumes.map(({ claim }) => [claim, { problem: access, isPrefilled: false }])),
         warnings: [],
       };
+    if (context.task === 'Check')
+      return { restores: new Map(), warnings: await checkRepositories(volumes, access, context, signal) };
     return context.task === 'Restore'
       ? { restores: await prefill(volumes, access, context, signal), warnings: [] }
       : { restores: new Map(), warnings: await pruneRepositories(access, context, signal) };
   },
 
-  provide: async ({ restic }, captured, existing, { mover, maker, target, point, request }, signal) => {
+  provide: async (
+    { restic },
+    captured,
+    existing,
+    { mover, maker, target, point, request, earlier },
+    signal,
+  ) => {
     const spec = omit(fieldsAt(captured, 'spec') ?? {}, ['dataSource', 'dataSourceRef', 'selector']);
     const claim = { ...captured, spec };
     if (existing !== undefined)
@@ -60,7 +69,7 @@ export const moverMethod: ReplicationMethod = {
       volumes: request,
       operation: 'Restore',
     } as const;
-    const state = await handOverStep(staging, signal);
+    const state = await handOverStep(staging, earlier, signal);
     return state.kind === 'reserved'
       ? { object: boundTo(claim, state.volume), ...noteOn(state.volume) }
       : notYet(claim, state);

@@ -6,6 +6,7 @@ import {
   keyOfRepository,
   NEEDS_BUCKET,
   REPOSITORY_MARKERS,
+  replacementOf,
   repositoryLocation,
   repositoryPassword,
   rotatedRepository,
@@ -31,6 +32,7 @@ import type { SecretReader } from '../../../store/secrets.ts';
 import type { Store } from '../../../store/store.ts';
 import { CONFIG_MAP, getOne } from '../kinds.ts';
 import type { Transfers } from '../transfers.ts';
+import { readHealth } from './health.ts';
 import type { Slots } from './slots.ts';
 
 /** Shared by the movers of all stores. */
@@ -130,7 +132,7 @@ async function recoveryKeys(secrets: SecretReader, signal: AbortSignal): Promise
     : parseKeySecret(data);
 }
 
-/** Returns the repository that the current key writes to instead of `repository`. @throws StoreError */
+/** Returns the repository that gets the copies of `repository` after key rotations and losses. @throws StoreError */
 export async function currentRepository(
   repository: string,
   { mover, keyring }: MoverAccess,
@@ -141,5 +143,7 @@ export async function currentRepository(
   const isRotated =
     keyring.keys.length > 1 ||
     (await mover.store.get(`${REPOSITORY_MARKERS}${rotated}`, signal)) !== undefined;
-  return isRotated ? rotated : repository;
+  let current = isRotated ? rotated : repository;
+  while ((await readHealth(mover.store, current, signal)).isLost === true) current = replacementOf(current);
+  return current;
 }

@@ -20,10 +20,11 @@ import { listOf, NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
+import { withHealing } from './healing.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { runPod, type Watching } from './pods.ts';
 import { withCleanup } from './remove.ts';
-import { endedPruneHosts, exclusively } from './repository-lock.ts';
+import { endedPruneHosts, exclusively, pruneHost } from './repository-lock.ts';
 import { type CloneSource, createAlias, createClone } from './source-volumes.ts';
 
 export interface EarlierCopy {
@@ -83,8 +84,10 @@ export function backUp(
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
     const [startedAt, since] = [toRfc3339(mover.clock.now()), mover.clock.tick()];
-    const result = await withCleanup(access, selector, signal, () =>
-      run(request, placement, access, context, signal),
+    const result = await withHealing(mover, repository, signal, (integrity) =>
+      withCleanup(access, selector, signal, () =>
+        run({ ...request, integrity }, placement, access, context, signal),
+      ),
     );
     if (typeof result === 'string') return result;
     // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
@@ -115,7 +118,7 @@ export function backUp(
 }
 
 async function run(
-  request: BackupRequest,
+  request: BackupRequest & Pick<BackupOperation, 'integrity'>,
   { guard, ...placement }: Placement,
   access: MoverAccess,
   { maker, point, timeout, regions, spec }: CopyContext,
@@ -135,6 +138,7 @@ async function run(
   const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
   const operation: BackupOperation = {
     kind: 'Backup',
+    integrity: request.integrity,
     point,
     owner: maker.owner.uid,
     parent: parentOf(request, mover.clock.now()),
@@ -142,8 +146,17 @@ async function run(
     hasNewInodes: clone?.properties.clone === 'FileCopy',
     endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
   };
+  // A repair takes exclusive locks, which must not outlive its Pod.
+  const host = request.integrity === 'Repair' && { hostname: pruneHost(maker, region) };
+
   const isSourceReadOnly = clone === undefined || clone.properties.clone === 'ReadOnly';
-  const pod = { name, marks, volume: { claim: name, readOnly: true, isSourceReadOnly }, ...placement };
+  const pod = {
+    name,
+    marks,
+    volume: { claim: name, readOnly: true, isSourceReadOnly },
+    ...placement,
+    ...host,
+  };
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const watching = {
     reporting: { scenario: maker.owner, transfer },

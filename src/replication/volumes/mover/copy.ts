@@ -52,7 +52,10 @@ export async function prepareCopies(
       return {
         at: direct.length === 0 ? undefined : at,
         untilConsistent: async (frozen) => {
-          secondPass = await copyAll(quiesced, { at, firstPass }, context, frozen);
+          const copied = quiesced.filter(
+            ({ surveyed }) => typeof firstPass.get(objectKey(surveyed.claim)) !== 'string',
+          );
+          secondPass = await copyAll(copied, { at, firstPass }, context, frozen);
           return problemsIn(secondPass);
         },
         finish: async (assigned, snapshots, finishing) => {

@@ -1,13 +1,10 @@
 /** Brings a staging volume to a snapshot. Each call does the next step and returns, so it can resume anywhere. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import {
-  afterFill,
-  afterRejection,
   COMPARED_ANNOTATION,
   FILLING_ANNOTATION,
   isComparisonSkipped,
   isFilled,
-  LACKS_OWNERS_ANNOTATION,
   needsOnlyComparison,
 } from '../../../domain/mover/fill-journal.ts';
 import { explainFailure, podState } from '../../../domain/mover/pod.ts';
@@ -17,13 +14,16 @@ import { failure, type MoverResult } from '../../../domain/mover/task.ts';
 import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { getOne, POD, PVC, patchOne, removeOne } from '../kinds.ts';
+import { getOne, POD, PVC, removeOne } from '../kinds.ts';
+import { recordInJournal } from './fill-result.ts';
+import { isDamage } from './health.ts';
 import { lacksTask, REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import {
   createStagedClaim,
   goalOf,
   refuseSharedFolder,
+  rereadOf,
   type Staging,
   type StagingProgress,
   stagedClaims,
@@ -77,7 +77,11 @@ export async function fillStep(staging: Staging, signal: AbortSignal): Promise<F
   }
   const refusal = volume && (await refuseSharedFolder(staged, volume, region, signal));
   if (refusal !== undefined) return { kind: 'failed', message: refusal };
-  if (volume !== undefined && isFilled(staged.metadata.annotations, goalOf(staging), mover.clock.now()))
+  if (
+    volume !== undefined &&
+    rereadOf(staged, staging) === undefined &&
+    isFilled(staged.metadata.annotations, goalOf(staging), mover.clock.now())
+  )
     return { kind: 'filled', staged, volume };
   const started = await startFill(staged, staging, signal);
   return started.kind === 'failed'
@@ -147,25 +151,7 @@ async function recordResult(
   const { mover, region } = staging;
   const { scenario, transfer } = reportingOf(staging);
   mover.transfers.end(scenario, transfer);
-  if (result.kind === 'Restored') {
-    const { snapshot, bytesWritten, lacksOwners } = result;
-    const annotations = {
-      ...afterFill(staged.metadata.annotations, { ...goalOf(staging), snapshot }, mover.clock.now()),
-      [LACKS_OWNERS_ANNOTATION]: lacksOwners === true ? 'true' : null,
-    };
-    await patchOne(region, staged, { metadata: { annotations } }, signal);
-    mover.log.info(
-      { cluster: region.name, claim: transfer.claim, snapshot, bytesWritten, lacksOwners },
-      'filled a volume',
-    );
-  }
-  // Nothing was written, so the next attempt must refuse those files too.
-  if (result.kind === 'Failed' && result.reason === 'VolumeNotEmpty')
-    await patchOne(region, staged, { metadata: { annotations: { [FILLING_ANNOTATION]: null } } }, signal);
-  const isRejected = result.kind === 'Failed' && result.reason === 'InvalidTask';
-  const unchecked = isRejected ? afterRejection(staged.metadata.annotations, goalOf(staging)) : undefined;
-  if (unchecked !== undefined)
-    await patchOne(region, staged, { metadata: { annotations: unchecked } }, signal);
+  const failed = await recordInJournal(result, staged, staging, signal);
   const seed = await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal);
   if (seed !== undefined)
     await removeMoverObjects(
@@ -175,7 +161,11 @@ async function recordResult(
       ({ metadata }) => metadata.name === seedName(staged),
     );
   await removeOne(region, pod, signal);
-  if (result.kind === 'Failed' && unchecked === undefined)
-    return { kind: 'failed', message: withWayOut(explainFailure(result, region.name), staged, staging) };
+  if (failed !== undefined) {
+    const message = withWayOut(explainFailure(failed, region.name), staged, staging);
+    // The Pod may have been started for another snapshot.
+    const isCurrent = staged.metadata.annotations?.[FILLING_ANNOTATION] === staging.restic.snapshot;
+    return { kind: 'failed', message, isDamaged: isCurrent && isDamage(failed) };
+  }
   return { kind: 'waiting', message: 'its data is restored', isProgressing: true };
 }

@@ -8,7 +8,11 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { HOLDS_ANNOTATION, handOverRecord } from '../../../domain/mover/fill-journal.ts';
+import {
+  HOLDS_ANNOTATION,
+  handOverRecord,
+  OLDER_DATA_ANNOTATION,
+} from '../../../domain/mover/fill-journal.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
@@ -16,7 +20,8 @@ import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, listOf, PVC, patchOne, removeOne, VOLUME } from '../kinds.ts';
-import { fillStep, withStagingLock } from './fill.ts';
+import { type EarlierVolumes, fillOrFallBack } from './fallback.ts';
+import { withStagingLock } from './fill.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
@@ -48,7 +53,11 @@ export async function handOversIn(
 }
 
 /** Does the next step towards a volume with the snapshot's data that is reserved for the PVC. @throws KubeError, StoreError */
-export const handOverStep = (staging: Staging, signal: AbortSignal): Promise<HandOverState> =>
+export const handOverStep = (
+  staging: Staging,
+  earlier: EarlierVolumes | undefined,
+  signal: AbortSignal,
+): Promise<HandOverState> =>
   withStagingLock(staging, signal, async () => {
     const { region, restic } = staging;
     for (const volume of await handOversIn(region, stagingSelector(staging), signal)) {
@@ -56,14 +65,17 @@ export const handOverStep = (staging: Staging, signal: AbortSignal): Promise<Han
         return reserve(volume, staging, signal);
       await abandon(volume, region, signal);
     }
-    const state = await fillStep(staging, signal);
+    const state = await fillOrFallBack(staging, earlier, signal);
     if (state.kind !== 'filled') return state;
-    return reserve(await mark(state.volume, state.staged, staging, signal), staging, signal);
+    return reserve(await mark(state, staging, signal), staging, signal);
   });
 
 function mark(
-  volume: KubeObject,
-  staged: KubeObject,
+  {
+    volume,
+    staged,
+    asOf,
+  }: { readonly volume: KubeObject; readonly staged: KubeObject; readonly asOf?: string | undefined },
   { region, restic, mover }: Staging,
   signal: AbortSignal,
 ) {
@@ -72,6 +84,7 @@ function mark(
     annotations: {
       [HOLDS_ANNOTATION]: restic.snapshot,
       ...handOverRecord(staged.metadata.annotations),
+      [OLDER_DATA_ANNOTATION]: asOf ?? null,
       [REPOSITORY_ANNOTATION]: restic.repository,
       [POLICY_ANNOTATION]: textAt(volume, 'spec', 'persistentVolumeReclaimPolicy'),
       [HANDOVER_ANNOTATION]: toRfc3339(mover.clock.now()),
@@ -175,5 +188,6 @@ export async function proveHandOver(
   }
   if (phase !== 'Bound') return { kind: 'pending', message: 'waiting to be bound to its filled volume' };
   await finish(volume, region, signal);
-  return { kind: 'proven' };
+  const asOf = volume.metadata.annotations?.[OLDER_DATA_ANNOTATION];
+  return { kind: 'proven', ...(asOf !== undefined && { asOf }) };
 }

@@ -1,6 +1,10 @@
 /** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
 import type { KubeObject } from '../../../api/object.ts';
+import { explainFailure } from '../../../domain/mover/pod.ts';
+import { checkPeriodOf, type Rotation } from '../../../domain/mover/rotation.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { failure } from '../../../domain/mover/task.ts';
+import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import {
   between,
@@ -11,11 +15,17 @@ import {
   minutes,
   parseDuration,
 } from '../../../domain/time.ts';
-import { listOf, PVC, pointOf, selectorOf } from '../kinds.ts';
-import { type MaintainContext, orRefusal, type RestoreResults } from '../methods/method.ts';
+import { isOwnInAnyStore, listOf, PVC, selectorOf } from '../kinds.ts';
+import {
+  type MaintainContext,
+  orRefusal,
+  type RestoreResult,
+  type RestoreResults,
+} from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { type FillState, fillStep, withStagingLock } from './fill.ts';
 import { abandon, HANDOVER_ANNOTATION, handOversIn, removeStaging } from './hand-over.ts';
+import { readHealth } from './health.ts';
 import { MOVER_LABEL, moverId } from './marks.ts';
 import { pauseAfter } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
@@ -58,30 +68,44 @@ export async function prefill(
         restic,
         volumes: spec.replication.volumes,
         operation: 'Prefill',
+        reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes) },
       } as const;
       const deadline = laterBy(
         fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
         parseDuration(spec.objectives.rpo) ?? millis(0),
       );
-      return refresh(staging, access, deadline, signal).then((problem) => [source.claim, problem] as const);
+      return refresh(staging, access, deadline, signal).then((result) => [source, result] as const);
     }) ?? [],
   );
   if (keepsVolumes)
-    return new Map(results.map(([claim, problem]) => [claim, { problem, isPrefilled: true }]));
+    return new Map(
+      results.map(([{ claim, carriedFrom, instant }, result]) => [
+        claim,
+        { ...resultOf(result), isPrefilled: true, asOf: carriedFrom && instant },
+      ]),
+    );
   await removeStaging(region, selectorOf(maker, 'staging'), signal);
   return new Map(
-    results.flatMap(([, problem]) => volumes.map(({ claim }) => [claim, { problem, isPrefilled: false }])),
+    results.flatMap(([, result]) =>
+      volumes.map(({ claim }) => [claim, { problem: resultOf(result).problem, isPrefilled: false }]),
+    ),
   );
 }
 
-/** @returns the cause and the fix if the volume does not hold the snapshot */
+const resultOf = (result: Rotation | string): Omit<RestoreResult, 'isPrefilled'> =>
+  typeof result === 'string' ? { problem: result } : { problem: undefined, rotation: result };
+
+/** @returns how far its content has been compared, or the cause and the fix if it does not hold the snapshot */
 async function refresh(
   staging: Staging,
   { settings }: MoverAccess,
   deadline: number,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<Rotation | string> {
   const { mover, region } = staging;
+  // The volume may be the last intact copy, so it is left alone until the repair.
+  const { damage } = await readHealth(mover.store, staging.restic.repository, signal);
+  if (damage !== undefined) return explainFailure(failure('RepositoryDamaged', damage), region.name);
   const isFirst = (await stagedClaims(region, stagingSelector(staging), signal)).length === 0;
   const limit = isFirst ? Math.max(1, settings.maxPods - 1) : settings.maxPods;
   return mover.slots.run({ key: `region ${region.name}`, limit, deadline }, signal, () =>
@@ -89,8 +113,9 @@ async function refresh(
       const since = mover.clock.tick();
       for (let failures = 0; ; ) {
         const state = await withStagingLock(staging, signal, () => stepUnlessHandedOver(staging, signal));
-        if (state.kind === 'filled') return undefined;
-        if (state.kind === 'failed' && (failures += 1) >= ATTEMPTS) return state.message;
+        if (state.kind === 'filled') return evidenceOf(state.staged, mover.clock.now()).rotation;
+        if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
+          return state.message;
         await mover.clock.sleep(pauseAfter(between(since, mover.clock.tick())), signal);
       }
     }),
@@ -111,7 +136,7 @@ async function stepUnlessHandedOver(staging: Staging, signal: AbortSignal): Prom
   return fillStep(staging, signal);
 }
 
-/** Removes the staging volumes of PVCs that were deleted, excluded or moved to another method. */
+/** Removes the staging volumes of PVCs that were deleted, excluded, or moved to another method or store. */
 async function removeUnwanted(
   wanted: readonly PointVolume[],
   { region }: MoverAccess,
@@ -123,7 +148,7 @@ async function removeUnwanted(
   );
   const labelSelector = selectorOf(maker, 'staging');
   const isUnwanted = (object: KubeObject): boolean =>
-    pointOf(object, maker) !== undefined && !ids.has(object.metadata.labels?.[MOVER_LABEL] ?? '');
+    isOwnInAnyStore(object, maker) && !ids.has(object.metadata.labels?.[MOVER_LABEL] ?? '');
   const claims = await listOf(region, PVC, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
   if (claims.some(isUnwanted)) await removeMoverObjects(region, labelSelector, signal, isUnwanted);
 }

@@ -7,13 +7,18 @@ import { listOf, POD, type PointOwner } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverSelector } from './marks.ts';
 
+const lockKey = ({ store }: Mover, repository: string): string =>
+  `repository ${store.location} ${repository}`;
+
+export const isLockAwaited = (mover: Mover, repository: string): boolean =>
+  mover.slots.isAwaited(lockKey(mover, repository));
+
 export const exclusively = <T>(
   mover: Mover,
   repository: string,
   signal: AbortSignal,
   work: () => Promise<T>,
-): Promise<T> =>
-  mover.slots.run({ key: `repository ${mover.store.location} ${repository}`, limit: 1 }, signal, work);
+): Promise<T> => mover.slots.run({ key: lockKey(mover, repository), limit: 1 }, signal, work);
 
 /** The host name of this scenario's prune Pods in a region, by which their locks are recognised. */
 export const pruneHost = ({ owner }: PointOwner, { name }: Cluster): string =>

@@ -12,6 +12,7 @@ export interface SlotRequest {
 export interface Slots {
   /** @throws the signal's reason while waiting, and what `work` throws */
   run<T>(request: SlotRequest, signal: AbortSignal, work: () => Promise<T>): Promise<T>;
+  isAwaited(key: string): boolean;
 }
 
 interface Waiter extends SlotRequest {
@@ -53,6 +54,7 @@ export function createSlots(): Slots {
       startNext(request.key);
     });
   return {
+    isAwaited: (key) => [...waiting].some((waiter) => waiter.key === key),
     run: async (request, signal, work) => {
       await acquire(request, signal);
       try {

@@ -11,6 +11,8 @@ import type { FillGoal } from '../../../domain/mover/fill-journal.ts';
 import { folderNaming, folderOwner } from '../../../domain/mover/folders.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import type { Slice } from '../../../domain/mover/task.ts';
+import { evidenceOf, type Reread, sliceToReread } from '../../../domain/mover/volume-evidence.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
@@ -36,18 +38,25 @@ export interface Staging {
   readonly volumes: VolumesSpec | undefined;
   /** Prefill runs in the background and within the region's limits. For Restore, a DRExecution is waiting. */
   readonly operation: 'Prefill' | 'Restore';
+  readonly reread?: Reread | undefined;
 }
 
 export type StagingProgress =
   /** `isProgressing`: a mover is copying, and stops if it stalls. */
-  | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: boolean }
+  | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: true }
   /** The cause and the fix. Calling again starts another attempt. */
-  | { readonly kind: 'failed'; readonly message: string };
+  | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };
 
-export const goalOf = ({ restic, operation }: Staging): FillGoal => ({
+export const goalOf = ({ restic, operation, reread }: Staging): FillGoal => ({
   snapshot: restic.snapshot,
-  isForHandOver: operation === 'Restore',
+  isForHandOver: operation === 'Restore' && reread === undefined,
 });
+
+/** The files whose content the next Pod must compare, if any. */
+export const rereadOf = (
+  staged: KubeObject,
+  { mover: { clock }, reread, restic }: Staging,
+): Slice | undefined => sliceToReread(evidenceOf(staged, clock.now()), reread, restic.bytes, clock.now());
 
 export const stagingSelector = ({ maker, restic }: Pick<Staging, 'maker' | 'restic'>): string =>
   moverSelector(maker, 'staging', restic.repository);

@@ -5,6 +5,7 @@ import { type KubeObject, refKey } from '../../../api/object.ts';
 import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { evidenceOf, evidencePatch } from '../../../domain/mover/volume-evidence.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
 import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
@@ -25,7 +26,7 @@ import { type MoverAccess, moverAccess } from './access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
 import { bandwidthShare, startPod } from './pods.ts';
 import { createAlias } from './source-volumes.ts';
-import { goalOf, type Staging, type StagingProgress, stagedClaims } from './staging.ts';
+import { goalOf, rereadOf, type Staging, type StagingProgress, stagedClaims } from './staging.ts';
 import { workloadIn } from './workloads.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -67,7 +68,11 @@ async function launch(
   const { name, annotations: before = {} } = staged.metadata;
   const base = before[HOLDS_ANNOTATION];
   const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
-  const annotations = beforeFill(before, goalOf(staging));
+  const evidence = evidenceOf(staged, mover.clock.now());
+  const annotations = {
+    ...beforeFill(before, goalOf(staging)),
+    ...evidencePatch({ ...evidence, startedAt: mover.clock.now() }),
+  };
   await patchOne(region, staged, { metadata: { annotations } }, signal);
   const marks = moverMarks(maker, 'staging', point.manifest.name, restic.repository);
   // Only once: the old volume may be on a node that the new one cannot be on.
@@ -85,6 +90,8 @@ async function launch(
       base,
       mustBeEmpty: isFirstAttempt || !hasVolume(staged),
       hasSeed: old !== undefined,
+      reread: rereadOf(staged, staging),
+      fingerprint: evidence.equal?.snapshot === snapshot ? evidence.equal.fingerprint : undefined,
       serverFolders: await serverFoldersOf(staged, staging, signal),
     } as const,
     timeout: snapshotTimeoutOf(staging.volumes),

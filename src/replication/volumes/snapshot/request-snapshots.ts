@@ -49,7 +49,7 @@ export async function requestAllSnapshots(
   const grouped = new Set(groups.flatMap(({ members }) => members));
   const singles = wanted.filter((item) => !grouped.has(item));
   const refused = await requestSnapshots(singles, point, maker, source, signal);
-  if (refused.size > 0 || groups.length === 0) return { requested: { groups, singles }, refused };
+  if (groups.length === 0) return { requested: { groups, singles }, refused };
   const failedGroups = await groupsNotTaken(groups, request, signal);
   if (failedGroups.length === 0) return { requested: { groups, singles }, refused };
   const members = failedGroups.flatMap((group) => group.members);
@@ -60,7 +60,7 @@ export async function requestAllSnapshots(
       groups: groups.filter((group) => !failedGroups.includes(group)),
       singles: [...singles, ...members],
     },
-    refused: await requestSnapshots(members, point, maker, source, signal),
+    refused: new Map([...refused, ...(await requestSnapshots(members, point, maker, source, signal))]),
   };
 }
 

@@ -1,0 +1,170 @@
+/**
+ * The background job that finds which recovery points have damaged volume data. It reads only the store, where
+ * copies, restores, checks and prunes record what they have found, so it also runs while a region is down.
+ */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import type { ResticCopy } from '../../../domain/protection/point.ts';
+import { isVerified } from '../../../domain/protection/point-data.ts';
+import { type Clock, minutes } from '../../../domain/time.ts';
+import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
+import type { Principal } from '../../../kube/cluster.ts';
+import type { Log } from '../../../kube/log.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import { publishedPoint } from '../../../replication/points/points.ts';
+import { type RepositoryHealth, readHealth, snapshotsIn } from '../../../replication/volumes/mover/health.ts';
+import { type Store, StoreError } from '../../../store/store.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Decision } from '../decide.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+import { type IntegrityRequest, integrityRequestOf } from '../points/integrity.ts';
+import type { MaintenanceResult } from './maintenance.ts';
+
+interface Request extends IntegrityRequest {
+  /** Changes whenever work has ended that may have found or repaired damage. */
+  readonly occasion: string;
+}
+
+interface Copy extends Pick<ResticCopy, 'repository' | 'snapshot'> {
+  readonly claim: string;
+}
+
+export interface InspectedCopy extends Copy {
+  readonly health: RepositoryHealth;
+  /** The state, its cause and what happens next. */
+  readonly damage: string | undefined;
+}
+
+/** The mover's copies in each point, by the point's digest. */
+export type Inspection = ReadonlyMap<string, readonly InspectedCopy[]>;
+
+interface InspectionDeps extends JobQueues {
+  readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+const INTERVAL = minutes(5);
+
+export function inspectionRequestOf(
+  inputs: ScenarioInputs,
+  decision: Decision,
+  maintenance: MaintenanceResult | undefined,
+): Request | undefined {
+  const { volumes = [], replication, lastExecution, recoveryPoint } = inputs.parsed.status;
+  const request = volumes.some(({ repository }) => repository !== undefined)
+    ? integrityRequestOf(inputs, decision)
+    : undefined;
+  const { attemptedAt, checkedAt, pruneAt } = maintenance ?? {};
+  const events = [
+    recoveryPoint?.digest,
+    replication?.lastFinishedAt,
+    lastExecution,
+    attemptedAt,
+    checkedAt,
+    pruneAt,
+  ];
+  return request && { ...request, occasion: JSON.stringify(events) };
+}
+
+export function createInspections(deps: InspectionDeps): BackgroundJobs<Request, Inspection> {
+  return createBackgroundJobs<Request, Inspection>({
+    queue: deps.queue,
+    callers: deps.callers,
+    cache: { clock: deps.clock, inputKey: ({ occasion }) => occasion, refreshAfter: () => INTERVAL },
+    work: (request, last = new Map(), signal) =>
+      inspect(request, last, deps, signal).catch((error: unknown) => {
+        if (!(error instanceof StoreError) || signal.aborted) throw error;
+        deps.log.warn(
+          { scenario: keyText(request.scenario), problem: error.message },
+          'cannot read the state of volume data',
+        );
+        return last;
+      }),
+  });
+}
+
+interface Repository {
+  readonly health: RepositoryHealth;
+  readonly snapshots: readonly string[];
+}
+
+async function inspect(
+  { scenario, points }: Request,
+  last: Inspection,
+  deps: InspectionDeps,
+  signal: AbortSignal,
+): Promise<Inspection> {
+  const repositories = new Map<string, Repository>();
+  const inspection = new Map<string, readonly InspectedCopy[]>();
+  for (const { name, digest, spec } of points) {
+    const store = deps.store(spec, scenario);
+    const copies = last.get(digest) ?? (await copiesIn(store, name, signal));
+    if (copies === undefined) continue;
+    const inspected: InspectedCopy[] = [];
+    for (const { claim, repository, snapshot } of copies) {
+      const key = `${store.location} ${repository}`;
+      const found = repositories.get(key) ?? {
+        health: await readHealth(store, repository, signal),
+        snapshots: await snapshotsIn(store, repository, signal),
+      };
+      repositories.set(key, found);
+      inspected.push({
+        claim,
+        repository,
+        snapshot,
+        health: found.health,
+        damage: damageOf(snapshot, found),
+      });
+    }
+    inspection.set(digest, inspected);
+  }
+  return inspection;
+}
+
+async function copiesIn(
+  store: Store,
+  point: string,
+  signal: AbortSignal,
+): Promise<readonly Copy[] | undefined> {
+  const { manifest } = (await publishedPoint(store, point, signal)) ?? {};
+  return (
+    manifest &&
+    (manifest.volumes ?? []).flatMap(({ claim, restic }) =>
+      restic === undefined ? [] : [{ claim, ...restic }],
+    )
+  );
+}
+
+const FIND_CAUSE = 'Check the bucket for lifecycle rules and other writers';
+
+function damageOf(
+  snapshot: string,
+  { health: { damage, isLost }, snapshots }: Repository,
+): string | undefined {
+  if (isLost === true)
+    return `its repository can no longer be opened (${damage}), so new copies go to another one. ${FIND_CAUSE}`;
+  if (damage !== undefined)
+    return `its repository is damaged (${damage}), and the next capture repairs it from the source. ${FIND_CAUSE}`;
+  return snapshots.includes(snapshot)
+    ? undefined
+    : `its snapshot ${snapshot.slice(0, 8)} was deleted or could not be repaired. ${FIND_CAUSE}`;
+}
+
+/**
+ * The point stays verified: its objects and other PVCs are intact, and a failover can still use a pre-filled volume or
+ * an earlier copy. A repair can clear the damage again.
+ */
+export function withVolumeDamage(point: PointStatus, inspection: Inspection | undefined): PointStatus {
+  const copies = inspection?.get(point.digest);
+  if (copies === undefined || !isVerified(point)) return point;
+  const { damage: _damage, ...intact } = point;
+  const damaged = copies.flatMap(({ claim, damage }) =>
+    damage === undefined ? [] : [`PVC ${pvcNameFromKey(claim)}: ${damage}`],
+  );
+  if (damaged.length === 0) return intact;
+  const { provenAt: _provenAt, ...unproven } = intact;
+  return { ...unproven, damage: `recovery point ${point.name}, ${firstFew(damaged, 1)}` };
+}

@@ -1,0 +1,60 @@
+/** What has been read from a staging volume. Like the fill journal, it is kept in the annotations of its PVC. Pure. */
+import { z } from 'zod';
+import { parseJson } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { type Instant, instant, type Millis } from '../time.ts';
+import { afterSlice, dueSlice, firstRotation, rotation, WHOLE } from './rotation.ts';
+import type { MoverResult, Slice } from './task.ts';
+
+const ANNOTATION = 'antipode.dev/read-back';
+
+const volumeEvidence = z.object({
+  rotation,
+  /** When the last Pod was started, and the last one that ended without failing, by the operator's clock. */
+  startedAt: z.number().optional(),
+  answeredAt: z.number().optional(),
+  /** The volume's fingerprint when it was last equal to a snapshot. */
+  equal: z.object({ snapshot: z.string(), fingerprint: z.string() }).optional(),
+});
+export type VolumeEvidence = z.infer<typeof volumeEvidence>;
+
+export const evidenceOf = ({ metadata }: KubeObject, now: Instant): VolumeEvidence =>
+  volumeEvidence.safeParse(parseJson(metadata.annotations?.[ANNOTATION] ?? '')).data ?? {
+    rotation: firstRotation(now),
+  };
+
+export const evidencePatch = (evidence: VolumeEvidence): Readonly<Record<string, string>> => ({
+  [ANNOTATION]: JSON.stringify(evidence),
+});
+
+/** A request to compare content: the slice that is due, or without `period` everything. */
+export interface Reread {
+  /** One Pod that starts after this satisfies the request, even if its image cannot compare content. */
+  readonly since: Instant;
+  readonly period?: Millis;
+}
+
+export function sliceToReread(
+  { rotation: state, answeredAt = 0 }: VolumeEvidence,
+  reread: Reread | undefined,
+  bytes: number,
+  now: Instant,
+): Slice | undefined {
+  if (reread === undefined || (answeredAt >= Math.min(reread.since, now) && answeredAt <= now))
+    return undefined;
+  return reread.period === undefined ? WHOLE : dueSlice(state, bytes, reread.period, reread.since);
+}
+
+export function afterRestored(
+  before: VolumeEvidence,
+  { snapshot, fingerprint, reread }: Extract<MoverResult, { kind: 'Restored' }>,
+  bytes: number,
+): VolumeEvidence {
+  const { rotation: state, startedAt = 0 } = before;
+  return {
+    rotation: reread === undefined ? state : afterSlice(state, reread, bytes, instant(startedAt)),
+    startedAt,
+    answeredAt: startedAt,
+    equal: fingerprint === undefined ? undefined : { snapshot, fingerprint },
+  };
+}

@@ -1,0 +1,64 @@
+/** Compares the whole content of the pre-filled volumes before a planned move stops the application. */
+
+import { explainFailure } from '../../../domain/mover/pod.ts';
+import { failure } from '../../../domain/mover/task.ts';
+import type { Instant } from '../../../domain/time.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+import type { Mover } from './access.ts';
+import { type FillState, fillStep, withStagingLock } from './fill.ts';
+import { readHealth } from './health.ts';
+import { type Staging, type StagingProgress, stagedClaims, stagingSelector } from './staging.ts';
+
+export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
+  /** Earlier comparisons do not count. */
+  readonly since: Instant;
+}
+
+const CONCURRENCY = 8;
+
+/** See Engine.compareVolumes. @throws KubeError, StoreError */
+export async function comparePrefilled(
+  { since, ...request }: ComparisonRequest & Pick<Staging, 'maker' | 'region'>,
+  mover: Mover | undefined,
+  signal: AbortSignal,
+): Promise<StagingProgress | undefined> {
+  const { point } = request;
+  const states = await inParallel(
+    point.manifest.volumes ?? [],
+    CONCURRENCY,
+    async ({ claim: key, restic }) => {
+      const claim = point.object(key);
+      if (mover === undefined || restic === undefined || claim === undefined) return [];
+      const state = await compareOne(
+        { ...request, mover, claim, restic, operation: 'Restore', reread: { since } },
+        signal,
+      );
+      return state === undefined || state.kind === 'filled'
+        ? []
+        : [{ ...state, message: `comparing the pre-filled volume of ${key}: ${state.message}` }];
+    },
+  );
+  const open = states.flat();
+  return (
+    open.find((state) => state.kind === 'failed') ??
+    open.find((state) => state.kind === 'waiting' && state.isProgressing === true) ??
+    open[0]
+  );
+}
+
+async function compareOne(staging: Staging, signal: AbortSignal): Promise<FillState | undefined> {
+  const { mover, region, restic } = staging;
+  // The final copy would repair it while the application is down.
+  const { damage } = await readHealth(mover.store, restic.repository, signal);
+  if (damage !== undefined)
+    return {
+      kind: 'failed',
+      message: explainFailure(failure('RepositoryDamaged', damage), region.name),
+      isDamaged: true,
+    };
+  return withStagingLock(staging, signal, async () =>
+    (await stagedClaims(region, stagingSelector(staging), signal)).length === 0
+      ? undefined
+      : fillStep(staging, signal),
+  );
+}

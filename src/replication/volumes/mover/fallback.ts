@@ -1,0 +1,70 @@
+/**
+ * If a PVC's copy turns out to be damaged during a failover, its volume is filled from the newest earlier copy
+ * instead. The choice is kept on the staging PVC, so it survives a restart.
+ */
+import { z } from 'zod';
+import { parseJson } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { needsOnlyComparison } from '../../../domain/mover/fill-journal.ts';
+import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
+import { type PointVolume, type ResticCopy, resticCopy } from '../../../domain/protection/point.ts';
+import { patchOne } from '../kinds.ts';
+import { type FillState, fillStep } from './fill.ts';
+import { goalOf, type Staging, stagedClaims, stagingSelector } from './staging.ts';
+
+const ANNOTATION = 'antipode.dev/fallback';
+
+const fallback = z.object({ instead: z.string(), restic: resticCopy, instant: z.string() });
+type Fallback = z.infer<typeof fallback>;
+
+/** Returns the volumes of the earlier recovery points that may be used, newest first. */
+export type EarlierVolumes = (signal: AbortSignal) => Promise<readonly PointVolume[]>;
+
+/**
+ * Like `fillStep`. `asOf` is the time of the data if it is from an earlier copy.
+ * @throws KubeError, StoreError
+ */
+export async function fillOrFallBack(
+  staging: Staging,
+  earlier: EarlierVolumes | undefined,
+  signal: AbortSignal,
+): Promise<FillState & { readonly asOf?: string | undefined }> {
+  if (earlier === undefined) return fillStep(staging, signal);
+  const { region, restic, mover } = staging;
+  const readStaged = async (): Promise<KubeObject | undefined> =>
+    (await stagedClaims(region, stagingSelector(staging), signal))[0];
+  const { data: noted } = fallback.safeParse(
+    parseJson((await readStaged())?.metadata.annotations?.[ANNOTATION] ?? ''),
+  );
+  const current =
+    noted?.instead === restic.snapshot && noted.restic.repository === restic.repository ? noted : undefined;
+  const state = await fillStep({ ...staging, restic: current?.restic ?? restic }, signal);
+  const staged = state.kind === 'failed' && state.isDamaged === true ? await readStaged() : undefined;
+  if (staged === undefined) return { ...state, asOf: current?.instant };
+  // Without a fingerprint, a current volume that could not be compared may well be intact.
+  if (
+    needsOnlyComparison(staged.metadata.annotations, goalOf(staging)) &&
+    evidenceOf(staged, mover.clock.now()).equal === undefined
+  )
+    return state;
+  const next = nextFallback(restic, current, await earlier(signal));
+  // After the oldest copy the point's own is tried again, since someone may have repaired the bucket.
+  const annotations = { [ANNOTATION]: next === undefined ? null : JSON.stringify(next) };
+  await patchOne(region, staged, { metadata: { annotations } }, signal);
+  return next === undefined
+    ? state
+    : { kind: 'waiting', message: `its copy is damaged, so the one of ${next.instant} is tried` };
+}
+
+function nextFallback(
+  own: ResticCopy,
+  current: Fallback | undefined,
+  volumes: readonly PointVolume[],
+): Fallback | undefined {
+  const copies = volumes.flatMap(({ restic, instant }) =>
+    restic?.repository === own.repository && restic.snapshot !== own.snapshot && instant !== undefined
+      ? [{ instead: own.snapshot, restic, instant }]
+      : [],
+  );
+  return copies[copies.findLastIndex(({ restic }) => restic.snapshot === current?.restic.snapshot) + 1];
+}

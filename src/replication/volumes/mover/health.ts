@@ -1,0 +1,150 @@
+/**
+ * What is known about a repository's data. The record is in the store, so that it survives the operator and applies
+ * in both directions. If it is lost or unreadable, the checks start again and find any damage again.
+ */
+import { z } from 'zod';
+import { REPOSITORIES, snapshotKey } from '../../../domain/mover/repository.ts';
+import { afterSlice, firstRotation, rotation, WHOLE } from '../../../domain/mover/rotation.ts';
+import { type FailureReason, failure, type MoverFailure, snapshotId } from '../../../domain/mover/task.ts';
+import type { Instant } from '../../../domain/time.ts';
+import { type Store, StoreError } from '../../../store/store.ts';
+import { sha256 } from '../../objects/digest.ts';
+import { parseJson } from '../../points/ownership-marker.ts';
+import type { Mover } from './access.ts';
+
+const repositoryHealth = z.object({
+  rotation: rotation.optional(),
+  /** The error that showed damage which has not been repaired. */
+  damage: z.string().optional(),
+  /** It cannot be opened, so copies go to its replacement. */
+  isLost: z.boolean().optional(),
+  /** Epoch milliseconds. */
+  repairedAt: z.number().optional(),
+  /** Its size after the last prune. */
+  bytes: z.int().optional(),
+});
+export type RepositoryHealth = z.infer<typeof repositoryHealth>;
+
+const keyOf = (repository: string): string => `antipode/repository-health/${repository}.json`;
+
+/** @throws StoreError */
+export async function readHealth(
+  store: Store,
+  repository: string,
+  signal: AbortSignal,
+): Promise<RepositoryHealth> {
+  const body = await store.get(keyOf(repository), signal);
+  return repositoryHealth.safeParse(body && parseJson(body)).data ?? {};
+}
+
+/** @throws StoreError */
+export const updateHealth = (
+  { store, slots }: Mover,
+  repository: string,
+  change: (health: RepositoryHealth) => RepositoryHealth,
+  signal: AbortSignal,
+): Promise<void> =>
+  slots.run({ key: `health ${store.location} ${repository}`, limit: 1 }, signal, async () => {
+    const health = await readHealth(store, repository, signal);
+    await store.put(keyOf(repository), Buffer.from(JSON.stringify({ ...health, ...change(health) })), signal);
+  });
+
+/** The change to the record after a repair, which reads the whole repository. */
+export const repaired = (bytes: number, now: Instant): RepositoryHealth => ({
+  damage: undefined,
+  repairedAt: now,
+  rotation: afterSlice(firstRotation(now), WHOLE, bytes, now),
+});
+
+/** The IDs of a repository's snapshots. @throws StoreError */
+export async function snapshotsIn(
+  store: Store,
+  repository: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const folder = snapshotKey(repository, '');
+  return (await store.list(folder, signal)).flatMap(
+    (key) => snapshotId.safeParse(key.slice(folder.length)).data ?? [],
+  );
+}
+
+/** restic names its files after their digest. */
+async function isIntact(store: Store, key: string, signal: AbortSignal): Promise<boolean> {
+  const body = await store.get(key, signal);
+  return body !== undefined && key.endsWith(`/${sha256(body)}`);
+}
+
+/** restic's repair skips a snapshot that it cannot decrypt, and its prune stops at it. @throws StoreError */
+export async function removeUnreadableSnapshots(
+  store: Store,
+  repository: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const id of await snapshotsIn(store, repository, signal))
+    if (!(await isIntact(store, snapshotKey(repository, id), signal)))
+      await store.remove(snapshotKey(repository, id), signal);
+}
+
+/** restic reports this as a wrong password, or as a repository that can be neither opened nor created. */
+async function lacksConfigOrKey(store: Store, repository: string, signal: AbortSignal): Promise<boolean> {
+  const folder = `${REPOSITORIES}${repository}/`;
+  const keys = await store.list(`${folder}keys/`, signal);
+  if (((await store.get(`${folder}config`, signal))?.byteLength ?? 0) === 0)
+    return keys.length > 0 || (await snapshotsIn(store, repository, signal)).length > 0;
+  return !(await Promise.all(keys.map((key) => isIntact(store, key, signal)))).includes(true);
+}
+
+export const isDamage = ({ reason }: MoverFailure): boolean =>
+  reason === 'RepositoryDamaged' || reason === 'RepositoryLost';
+
+const AMBIGUOUS: ReadonlySet<FailureReason> = new Set([
+  'WrongKey',
+  'NoRepository',
+  'ResticFailed',
+  'RepositoryDamaged',
+]);
+
+export interface FailedWork {
+  readonly repository: string;
+  /** The snapshot that the Pod read, if any. */
+  readonly snapshot?: string;
+  /** Damage that a Pod saw before the last repair is not recorded. */
+  readonly startedAt: Instant;
+}
+
+/**
+ * Finds out whether a Pod failed because its repository is damaged, and records that for the next capture. A store
+ * that is down or read-only must not hide the Pod's error.
+ * @returns the failure with its real cause
+ */
+export async function diagnose(
+  failed: MoverFailure,
+  work: FailedWork,
+  mover: Mover,
+  signal: AbortSignal,
+): Promise<MoverFailure> {
+  const { repository, snapshot, startedAt } = work;
+  const { store, log } = mover;
+  let cause = failed;
+  try {
+    if (AMBIGUOUS.has(failed.reason)) {
+      if (await lacksConfigOrKey(store, repository, signal))
+        cause = failure('RepositoryLost', `the config or key of ${repository} is missing or damaged`);
+      // That needs no repair.
+      else if (
+        snapshot !== undefined &&
+        (await store.get(snapshotKey(repository, snapshot), signal)) === undefined
+      )
+        return failure('RepositoryDamaged', `snapshot ${snapshot.slice(0, 8)} is missing`);
+    }
+    const found = { damage: cause.detail, ...(cause.reason === 'RepositoryLost' && { isLost: true }) };
+    const isOutdated = ({ repairedAt = 0 }: RepositoryHealth): boolean =>
+      repairedAt > startedAt && repairedAt <= mover.clock.now();
+    if (isDamage(cause))
+      await updateHealth(mover, repository, (health) => (isOutdated(health) ? {} : found), signal);
+  } catch (error) {
+    if (!(error instanceof StoreError) || signal.aborted) throw error;
+    log.warn({ repository, error: error.message }, 'cannot record the state of a repository');
+  }
+  return cause;
+}
