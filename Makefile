@@ -46,7 +46,7 @@ test-all: node_modules/.installed ## make test and every area, with a random see
 test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 	@npx vitest run --project unit
 
-test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1; SOAK=60 for minutes)
+test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1 VOLUMES=Mover; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts
 
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)

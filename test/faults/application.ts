@@ -7,7 +7,7 @@ import { waitFor } from '../../hack/harness/wait.ts';
 import { aDatabase } from '../e2e/moves/database.ts';
 import { removeFromRegions } from '../e2e/moves/support.ts';
 import { aNamespace, apply, aScenario, deleteRecoveryPoints } from '../e2e/support/antipode.ts';
-import type { Sequence } from './sequence.ts';
+import { dataFaultsOf, type Sequence } from './sequence.ts';
 import type { Site } from './site.ts';
 
 /** The namespace of the scenarios in the objective cluster. */
@@ -37,12 +37,17 @@ export async function protectApplication(site: Site, sequence: Sequence): Promis
   const name = nameOf(sequence);
   const target = { service: { namespace: name, name: 'db' } };
   // The mover starts several processes for each copy.
-  const [rpo, stepTimeout] = sequence.volumes === 'Mover' ? ['60s', '60s'] : ['20s', '25s'];
+  const [rpo, stepTimeout] = sequence.volumes === 'Mover' ? ['45s', '60s'] : ['20s', '25s'];
+  const [harm] = dataFaultsOf(sequence);
+  const mover = {
+    ...((harm === 'pack damaged' || harm === 'prefill altered') && { checkPeriod: '20s' }),
+    ...(harm === 'prune delayed' && { pruneInterval: '10s' }),
+  };
   const spec = {
     objectives: { rpo, rto: '10m' },
     replication: {
       store: { s3: { ...store.spec, prefix: name } },
-      volumes: { strategy: sequence.volumes },
+      volumes: { strategy: sequence.volumes, mover },
       keep: 3,
     },
     failover: { mode: sequence.mode, maxDataLoss: '1h', stepTimeout },

@@ -6,7 +6,11 @@ import { lostData } from './check-data.ts';
 import type { Checkpoint, History, Sample } from './history.ts';
 
 export interface Violation {
-  readonly invariant: 'Protected means recoverable' | 'Fenced means one region' | 'Protection returns';
+  readonly invariant:
+    | 'Protected means recoverable'
+    | 'Fenced means one region'
+    | 'Protection returns'
+    | 'Stored data is intact';
   readonly message: string;
 }
 
@@ -16,6 +20,15 @@ const STATUS_LAG_MILLIS = 5000;
 export function check(history: History): readonly Violation[] {
   return [
     ...lostData(history).map((message) => ({ invariant: 'Protected means recoverable', message }) as const),
+    ...(history.readBacks ?? []).flatMap(({ after, phase, problems }) =>
+      problems.map(
+        (problem) =>
+          ({
+            invariant: 'Stored data is intact',
+            message: `after "${after}" the phase was ${phase}, and ${problem}`,
+          }) as const,
+      ),
+    ),
     ...splitBrain(history.samples),
     ...history.checkpoints.flatMap((checkpoint) => missedGoal(history, checkpoint)),
   ];

@@ -78,7 +78,16 @@ export interface Checkpoint {
   readonly needsPoints: boolean;
 }
 
+/** The test's own reading of the mover's data, after Antipode has had time to deal with a fault. */
+export interface ReadBack {
+  readonly after: string;
+  readonly phase: string | undefined;
+  /** What could not be read, or had the wrong content. */
+  readonly problems: readonly string[];
+}
+
 export interface History {
+  readonly readBacks?: readonly ReadBack[];
   readonly samples: readonly Sample[];
   readonly writes: readonly Write[];
   /** The last observed state of each DRExecution. */

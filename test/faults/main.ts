@@ -1,7 +1,7 @@
 /** Implements `make test-faults`. docs/operate/failure-modes.md describes the method. */
 import { judgeMemory } from './memory.ts';
 import { type Outcome, runSequence } from './run-sequence.ts';
-import { generateSequence, type Sequence, sparingOperator } from './sequence.ts';
+import { dataFaultsOf, generateSequence, type Sequence, sparingOperator } from './sequence.ts';
 import { parseSettings, type Settings } from './settings.ts';
 import { type Site, withSite } from './site.ts';
 
@@ -10,14 +10,14 @@ const MEMORY_INTERVAL_MILLIS = 5000;
 const secondsSince = (start: number): number => Math.round((performance.now() - start) / 1000);
 
 /** @returns whether every sequence passed */
-async function runSequences(site: Site, { seeds, soakMinutes }: Settings): Promise<boolean> {
+async function runSequences(site: Site, { seeds, soakMinutes, volumes }: Settings): Promise<boolean> {
   const began = performance.now();
   const outcomes: Outcome[] = [];
   for (const seed of seeds) {
     if (soakMinutes !== undefined && secondsSince(began) >= soakMinutes * 60) break;
-    const sequence =
-      soakMinutes === undefined ? generateSequence(seed) : sparingOperator(generateSequence(seed));
-    const repeat = `make test-faults SEQUENCES=1 SEED=${seed}${soakMinutes === undefined ? '' : ` SOAK=${soakMinutes}`}`;
+    const generated = generateSequence(seed, volumes);
+    const sequence = soakMinutes === undefined ? generated : sparingOperator(generated);
+    const repeat = `make test-faults SEQUENCES=1 SEED=${seed} VOLUMES=${sequence.volumes}${soakMinutes === undefined ? '' : ` SOAK=${soakMinutes}`}`;
     const start = performance.now();
     await runSequence(site, sequence, (outcome) => {
       outcomes.push(outcome);
@@ -35,7 +35,8 @@ async function runSequences(site: Site, { seeds, soakMinutes }: Settings): Promi
 
 function describeOutcome(sequence: Sequence, outcome: Outcome, seconds: number, repeat: string): string {
   const { failures, log, moves, advised, evidence } = outcome;
-  const facts = `seed ${sequence.seed} (${sequence.mode}, ${sequence.volumes}): ${seconds} s, moves ${moves}, commands ${advised}`;
+  const traits = [sequence.mode, sequence.volumes, ...dataFaultsOf(sequence)];
+  const facts = `seed ${sequence.seed} (${traits.join(', ')}): ${seconds} s, moves ${moves}, commands ${advised}`;
   if (failures.length === 0) return `ok   ${facts}`;
   return [`FAIL ${facts}`, ...log, ...failures, `Evidence: ${evidence}`, `Repeat with: ${repeat}`].join(
     '\n     ',

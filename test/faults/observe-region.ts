@@ -2,6 +2,8 @@
  * Reads the application's Pods and data in one region, and writes on behalf of its simulated Pod. Every region that
  * runs the Pod accepts writes, whether or not it is the active one.
  */
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ROWS_FILE, readRows } from '../../hack/harness/writer.ts';
@@ -9,6 +11,12 @@ import { formatRow, nextRow } from '../../hack/harness/writer-rows.ts';
 import type { ApiClient } from '../../hack/lab/processes/api-client.ts';
 import { arrayAt, at, fieldsAt, textAt } from '../../src/api/fields.ts';
 import type { Data, RegionSample, Write } from './history.ts';
+
+/** A file that never changes, so that only a check can notice damage to its copies. */
+export const LEDGER = { name: 'ledger', content: randomBytes(300_000) };
+
+export const hasLedger = (volume: string): boolean =>
+  existsSync(join(volume, LEDGER.name)) && readFileSync(join(volume, LEDGER.name)).equals(LEDGER.content);
 
 export interface WriteRequest {
   readonly rows: number;
@@ -45,7 +53,7 @@ export async function observeRegion(
   const data: Data = {
     volume,
     lastRow: found.last?.checksum,
-    isIntact: found.corrupt.length === 0 && found.firstMissing === undefined,
+    isIntact: found.corrupt.length === 0 && found.firstMissing === undefined && hasLedger(volume),
     edits: Object.keys(fieldsAt(settings, 'data') ?? {}),
   };
   const writer = writersAmong(pods)[0];

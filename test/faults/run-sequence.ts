@@ -13,6 +13,7 @@ import { check, unmetGoals } from './check.ts';
 import { comparedMoves } from './check-data.ts';
 import { createFaults } from './faults.ts';
 import type { History } from './history.ts';
+import { LEDGER } from './observe-region.ts';
 import { isOperatorRunning, startRecorder } from './recorder.ts';
 import { describeStep, type Sequence } from './sequence.ts';
 import type { Site } from './site.ts';
@@ -54,6 +55,7 @@ export async function runSequence(
     faults: createFaults(site),
     administrator: createAdministrator(site, name, log),
     checkpoints: [],
+    readBacks: [],
     awaited: new Set(),
     edits: 0,
     advised: 0,
@@ -75,9 +77,16 @@ export async function runSequence(
   }
   log('done');
   await run.recorder.stop();
-  const { recorder, checkpoints, damagedAt, advised } = run;
+  const { recorder, checkpoints, readBacks, damagedAt, advised } = run;
   const { samples, writes } = recorder;
-  const history: History = { samples, writes, executions: recorder.executions(), checkpoints, damagedAt };
+  const history: History = {
+    samples,
+    writes,
+    executions: recorder.executions(),
+    checkpoints,
+    readBacks,
+    damagedAt,
+  };
   const failures = [...check(history).map(({ invariant, message }) => `${invariant}: ${message}`), ...errors];
   const evidence = join(RESULTS, name);
   report({ failures, log: lines, moves: comparedMoves(history).length, advised, evidence });
@@ -106,7 +115,9 @@ export async function runSequence(
 async function prepare({ site, name, recorder }: Run, sequence: Sequence, from: number): Promise<void> {
   await deployApplication(site, name);
   const hasData = await recorder.until(120, () => recorder.writes.length > 0);
-  if (!hasData) throw new Error('the application did not start');
+  const [written] = recorder.writes;
+  if (!hasData || written === undefined) throw new Error('the application did not start');
+  await writeFile(join(written.volume, LEDGER.name), LEDGER.content);
   await site.lab.objective.kubectl([
     'wait',
     'rh',

@@ -16,7 +16,18 @@ export type Fault =
   | { readonly kind: RegionFaultKind; readonly role: Role }
   | { readonly kind: OtherFaultKind; readonly role?: undefined };
 
+const DATA_FAULTS = [
+  'pack damaged',
+  'pack missing',
+  'prefill altered',
+  'prefill emptied',
+  'prune delayed',
+] as const;
+export type DataFault = (typeof DATA_FAULTS)[number];
+
 export type Step =
+  /** Harms the mover's data. Except after `prefill emptied`, which the next hand-over must notice, it then reads it. */
+  | { readonly kind: 'harm'; readonly data: DataFault }
   | { readonly kind: 'begin' | 'end'; readonly fault: Fault }
   /** Corrupts the archive of the newest recovery point. It is never repaired. */
   | { readonly kind: 'damage' }
@@ -59,17 +70,26 @@ const SIDE_FAULTS: readonly Fault[] = [
   { kind: 'access withdrawn' },
 ];
 
-export function generateSequence(seed: number): Sequence {
+export function generateSequence(seed: number, method?: Sequence['volumes']): Sequence {
   const dice = diceFrom(seed);
   const mode = dice.chance(0.6) ? 'Automatic' : 'Manual';
-  const volumes = dice.chance(0.15) ? 'Mover' : 'SnapshotHandle';
+  const drawn = dice.chance(0.15) ? 'Mover' : 'SnapshotHandle';
+  const volumes = method ?? drawn;
   const switchover: readonly Step[] = dice.chance(0.25)
     ? [{ kind: 'start', operation: 'move' }, { kind: 'await', state: 'finished' }, { kind: 'settle' }]
     : [];
   const first = incident(dice, mode, true);
   // The second incident begins before Antipode has recovered from the first.
   const second = dice.chance(0.25) ? incident(dice, mode, false) : [];
-  return { seed, mode, volumes, steps: [...switchover, ...first, ...second, { kind: 'settle' }] };
+  const harmed = volumes === 'Mover' ? withDataFault(first, dice.pick(DATA_FAULTS)) : first;
+  return { seed, mode, volumes, steps: [...switchover, ...harmed, ...second, { kind: 'settle' }] };
+}
+
+/** A volume is emptied as late as possible, so that no refresh repairs it before the incident. */
+function withDataFault(steps: readonly Step[], data: DataFault): readonly Step[] {
+  const index =
+    data === 'prefill emptied' ? steps.findIndex(({ kind }) => kind === 'begin' || kind === 'start') : 0;
+  return steps.toSpliced(index, 0, { kind: 'harm', data });
 }
 
 /** Removes the faults that end the operator's process. It exits when it cannot renew its lease. */
@@ -160,3 +180,6 @@ export function describeStep(step: Step): string {
   if ('fault' in step) return `${step.kind}: ${describeFault(step.fault)}`;
   return Object.values(step).join(' ');
 }
+
+export const dataFaultsOf = ({ steps }: Sequence): readonly DataFault[] =>
+  steps.flatMap((step) => (step.kind === 'harm' ? [step.data] : []));

@@ -1,9 +1,12 @@
 /** Parses the variables of `make test-faults`. Pure. */
+import type { Sequence } from './sequence.ts';
 
 export interface Settings {
   /** The seeds to run, in order. A soak test takes as many as fit into its duration. */
   readonly seeds: readonly number[];
   readonly soakMinutes: number | undefined;
+  /** Default: each seed chooses. */
+  readonly volumes?: Sequence['volumes'];
 }
 
 const DEFAULT_SEQUENCES = 10;
@@ -24,5 +27,9 @@ export function parseSettings(environment: NodeJS.ProcessEnv): Settings {
   const listed = numbers('SEED', /^[1-9]\d{0,9}(,[1-9]\d{0,9})*$/);
   const [first = 1] = listed;
   const seeds = listed.length > 1 ? listed : Array.from({ length: count }, (_, index) => first + index);
-  return { seeds, soakMinutes };
+  const volumes = environment['VOLUMES'] ?? '';
+  if (volumes === '') return { seeds, soakMinutes };
+  if (volumes !== 'Mover' && volumes !== 'SnapshotHandle')
+    throw new Error(`VOLUMES is "${volumes}": write Mover or SnapshotHandle`);
+  return { seeds, soakMinutes, volumes };
 }

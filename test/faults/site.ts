@@ -33,7 +33,12 @@ export interface Site {
   readonly regions: readonly LabCluster[];
   readonly csi: LabCsi;
   readonly antipode: Antipode;
-  readonly store: { readonly spec: S3StoreSpec; readonly directory: string; readonly proxy: StoreProxy };
+  readonly store: {
+    readonly spec: S3StoreSpec;
+    readonly directory: string;
+    readonly keyFile: string;
+    readonly proxy: StoreProxy;
+  };
   readonly webhook: { readonly url: string; readonly events: readonly ReceivedEvent[] };
   /** Returns an administrator's client that shares neither code nor a network link with the operator. */
   api(cluster: LabCluster): ApiClient;
@@ -50,7 +55,7 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
   const cleanUp = (): Promise<void> => (cleaning ??= inOrder(cleanups));
   try {
     const csi = await ensureCsi(lab, { backend: 'shared', progress });
-    const { s3, store } = await ensureBucket(lab, BUCKET);
+    const { s3, store, keyFile } = await ensureBucket(lab, BUCKET);
     const proxy = await startStoreProxy(s3.endpoint);
     const port = await freePort();
     const receiver = await receiveOn(port, randomBytes(32));
@@ -79,6 +84,7 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
       store: {
         spec: { ...store.s3, endpoint: proxy.endpoint },
         directory: join(s3.directory, BUCKET),
+        keyFile,
         proxy,
       },
       webhook: { url: `http://127.0.0.1:${port}/`, events: receiver.events },

@@ -4,8 +4,9 @@ import type { LabCluster } from '../../hack/lab/types.ts';
 import type { Administrator } from './administrator.ts';
 import { NAMESPACE } from './application.ts';
 import { unmetGoals, wasProtected } from './check.ts';
+import { harmData } from './data-faults.ts';
 import { damagePoint, type Faults } from './faults.ts';
-import type { Checkpoint, Execution } from './history.ts';
+import type { Checkpoint, Execution, ReadBack } from './history.ts';
 import { readStatus, scenarioPath } from './observe-objective.ts';
 import type { Recorder } from './recorder.ts';
 import type { Fault, Role, Sequence, Step } from './sequence.ts';
@@ -28,6 +29,7 @@ export interface Run {
   readonly faults: Faults;
   readonly administrator: Administrator;
   readonly checkpoints: Checkpoint[];
+  readonly readBacks: ReadBack[];
   /** The executions that earlier `await` steps or checkpoints have seen finish. */
   readonly awaited: Set<string>;
   damagedAt?: number;
@@ -45,6 +47,11 @@ export async function perform(run: Run, step: Step): Promise<boolean> {
       return recover(run);
     case 'settle':
       return reachGoal(run, undefined);
+    case 'harm': {
+      const readBack = await harmData(step.data, { ...run, standby: regionIn(run, 'standby') });
+      if (readBack !== undefined) run.readBacks.push(readBack);
+      return readBack === undefined || readBack.problems.length === 0;
+    }
     case 'begin':
       await begin(run, step.fault);
       break;
