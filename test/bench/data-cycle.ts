@@ -16,6 +16,10 @@ export interface Measured {
   readonly age: number;
   readonly failover: number;
   readonly bareRestic?: number;
+  /** The check for missing packs that precedes each copy, run alone. */
+  readonly packCheck?: number;
+  /** One pass over the repository and the pre-filled volume. */
+  readonly readBack?: number;
   readonly memoryMiB?: number;
   /** Bytes uploaded and downloaded, as a part of the first copy. */
   readonly failback?: number;
@@ -30,11 +34,11 @@ export async function measure(clusters: Clusters, load: Load): Promise<Measured>
   const volume = volumeOn(clusters, load);
   const isMover = load.method === 'Mover';
   await volume.create();
-  const bare = isMover &&
-    load.storageClass === 'local-path' && { bareRestic: await bareRestic(clusters, volume, load) };
+  const bare = isMover && load.storageClass === 'local-path' && (await bareRestic(clusters, volume, load));
   await volume.protect();
   const memory = isMover ? await watchMemory() : undefined;
   await untilFirstCopy(volume, load);
+  const checks = bare && { readBack: await volume.readBack() };
   const cycles = await incrementalCycles(clusters, volume, load);
   if (isMover)
     await volume.until(
@@ -45,7 +49,7 @@ export async function measure(clusters: Clusters, load: Load): Promise<Measured>
   const failover = await checkedFailover(clusters, volume, checksum);
   const ofMover = memory && { failback: await failBack(clusters, volume, load), memoryMiB: await memory() };
   await remove(volume, load);
-  return { ...cycles, failover, ...ofMover, ...bare };
+  return { ...cycles, failover, ...ofMover, ...bare, ...checks };
 }
 
 /**
@@ -168,7 +172,11 @@ async function failBack(
 }
 
 /** On the source's node, with the same files and bucket, and a warm cache. */
-async function bareRestic({ source }: Clusters, volume: BenchVolume, { name, files }: Load): Promise<number> {
+async function bareRestic(
+  { source }: Clusters,
+  volume: BenchVolume,
+  { name, files }: Load,
+): Promise<Pick<Measured, 'bareRestic' | 'packCheck'>> {
   const bound = await source.kubectl([
     '-n',
     name,
@@ -193,5 +201,9 @@ async function bareRestic({ source }: Clusters, volume: BenchVolume, { name, fil
     await restic(`backup --no-scan ${path}`);
     durations.push((performance.now() - since) / 1000);
   }
-  return median(durations);
+  const checks: number[] = [];
+  // Timed on the node, and with an empty cache as in a Pod.
+  const check = `env ${environment} bash -c 'TIMEFORMAT=%R; { time /restic check --host=none --no-lock --quiet; } 2>&1'`;
+  for (let cycle = 0; cycle < CYCLES; cycle += 1) checks.push(Number(await onNode(source.name, check)));
+  return { bareRestic: median(durations), packCheck: median(checks) };
 }

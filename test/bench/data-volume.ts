@@ -90,6 +90,8 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
       const status = drScenarioStatus.parse(JSON.parse(text));
       return accept(status) ? status : undefined;
     });
+  const patch = (spec: object) =>
+    objective.kubectl(['-n', 'dr', 'patch', 'drs', name, '--type=merge', '-p', JSON.stringify({ spec })]);
   const start = (kind: string) =>
     apply(objective, {
       apiVersion: API,
@@ -121,17 +123,17 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
       await inVolume(source, "find . -type f -exec touch -d '1 hour ago' {} +");
     },
     protect: async () => apply(objective, await scenarioOf(load)),
-    suspend: (suspend = true) =>
-      objective.kubectl([
-        '-n',
-        'dr',
-        'patch',
-        'drs',
-        name,
-        '--type=merge',
-        '-p',
-        JSON.stringify({ spec: { suspend } }),
-      ]),
+    suspend: (suspend = true) => patch({ suspend }),
+    /** @returns the seconds until the repository and the pre-filled volume have both been read once more */
+    readBack: async (): Promise<number> => {
+      const since = Date.now();
+      const setPeriod = (checkPeriod: string | null) =>
+        patch({ replication: { volumes: { mover: { checkPeriod } } } });
+      await setPeriod('30s');
+      await until('a pass of checks', ({ volumes }) => Date.parse(volumes?.[0]?.readBack?.at ?? '') > since);
+      await setPeriod(null);
+      return (Date.now() - since) / 1000;
+    },
     /** @returns the seconds until the PVC is bound in the recovery region */
     failOver: async (): Promise<number> => {
       const since = performance.now();

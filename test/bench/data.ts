@@ -95,10 +95,14 @@ const beside = (peer: string, mover: Measured, other: Measured): Figure[] => [
 
 async function live(what: string, name: string, size: Size): Promise<Figure[]> {
   const measured = await run(name, 'Mover', 'local-path', size);
-  const over = measured.cycle - (measured.bareRestic ?? Number.NaN);
+  const { cycle, bareRestic = Number.NaN, packCheck = Number.NaN, readBack = Number.NaN } = measured;
+  const over = cycle - bareRestic;
+  // An upper bound: both run beside other work. A volume of this size is read back daily, and copied at least every minute.
+  const checking = (packCheck + readBack / (24 * 60)) / (cycle - packCheck);
   return [
     ...ofMover(what, measured),
     { what: `${what}: cycle over bare restic`, value: over, unit: 's', limit: 10 },
+    { what: `${what}: checking / cycle without it`, value: checking, unit: 'x', limit: 0.15 },
   ];
 }
 
