@@ -57,7 +57,15 @@ const STORE_ANNOTATION = 'antipode.dev/store';
  * filled. `volsync`: a VolSync object, reused for successive recovery points.
  * `backup`, `prune`: one run of the mover. `staging`: a volume that the mover fills, until it is handed over.
  */
-export type Purpose = 'point' | 'check' | 'restore' | 'volsync' | 'backup' | 'prune' | 'check' | 'staging';
+export type Purpose =
+  | 'point'
+  | 'check'
+  | 'restore'
+  | 'volsync'
+  | 'backup'
+  | 'prune'
+  | 'read-back'
+  | 'staging';
 /** The recovery point's name, truncated to fit a label. Use it to select objects, not to tell points apart. */
 const POINT_LABEL = 'antipode.dev/volume-point';
 const LABEL_LIMIT = 63;

@@ -117,7 +117,7 @@ test('a switchover needs no snapshot, and omits exactly the excluded paths', asy
   expect(volumeIn(status, 'db')?.excludedPaths).toEqual(EXCLUDED);
   expect(phase).toBe('Succeeded');
   expect(report?.warnings).toContainEqual(expect.stringContaining('logs/debug'));
-  expect(readdirSync(await pathOf(lab.recovery, APP, 'db'), { recursive: true }).toSorted()).toEqual(
-    [...KEPT, 'data', 'logs'].toSorted(),
-  );
+  expect(
+    readdirSync(await pathOf(lab.recovery, APP, 'db'), { recursive: true, encoding: 'utf8' }).toSorted(),
+  ).toEqual([...KEPT, 'data', 'logs'].toSorted());
 });

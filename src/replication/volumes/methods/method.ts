@@ -97,7 +97,7 @@ export interface PreparedCopy {
 export interface Snapshots {
   readonly taken: ReadonlyMap<string, TakenSnapshot>;
   /** Whether it is in a group with a snapshot that is itself the copy, and so must stay. */
-  isInKeptGroup(snapshot: TakenSnapshot): boolean;
+  readonly isInKeptGroup: (snapshot: TakenSnapshot) => boolean;
 }
 
 export interface StartedCopy {

@@ -81,14 +81,14 @@ async function checkOne(
   const job = {
     pod: {
       name: uniqueName(mover, moverId(maker, repository)),
-      marks: moverMarks(maker, 'check', manifest.name, repository),
+      marks: moverMarks(maker, 'read-back', manifest.name, repository),
     },
     repository,
     operation: { kind: 'Check', slice } as const,
     timeout: snapshotTimeoutOf(spec.replication.volumes),
     bytesPerSecond: bandwidthShare(access),
   };
-  const result = await withCleanup(access, selectorOf(maker, 'check'), signal, () =>
+  const result = await withCleanup(access, selectorOf(maker, 'read-back'), signal, () =>
     runPod(access, job, {}, signal),
   );
   if (result.kind === 'Failed')
