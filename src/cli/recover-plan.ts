@@ -10,6 +10,7 @@ import { firstFew } from '../domain/first-few.ts';
 import { specRejections } from '../domain/protection/validate-spec.ts';
 import { bucketOf } from '../domain/store-url.ts';
 import type { Instant } from '../domain/time.ts';
+import { oldestDataOf } from '../domain/volumes/carry-forward.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
 import { type Journal, type JournalEntry, openJournal } from '../emergency/journal.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
@@ -148,7 +149,8 @@ export function describeRecovery(
   { scenario, point, target, context, place, last, warnings }: Recovery,
   now: Instant,
 ): string {
-  const { name, sourceRegion, capturedAt, objects, volumes = [], volumesWithoutData } = point.manifest;
+  const { name, sourceRegion, objects, volumes = [], volumesWithoutData } = point.manifest;
+  const asOf = oldestDataOf(point.manifest) ?? point.manifest.capturedAt;
   const sharesCredentials =
     volumes.some(({ restic }) => restic !== undefined) && bucketOf(place)?.credentialsSecret !== undefined;
   const empty = volumesWithoutData.map(pvcNameFromKey);
@@ -157,7 +159,7 @@ export function describeRecovery(
     [
       `cluster: context ${context} (${target.server})`,
       `recovery point: ${name}, with ${counted(objects.length, 'object')}`,
-      `data loss: every change since ${capturedAt}, at most ${since(capturedAt, now)}`,
+      `data loss: every change since ${asOf}, at most ${since(asOf, now)}`,
       ...(empty.length === 0
         ? []
         : [`restored empty: ${counted(empty.length, 'PVC')}: ${firstFew(empty, 5)}`]),

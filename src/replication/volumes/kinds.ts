@@ -55,7 +55,7 @@ const STORE_ANNOTATION = 'antipode.dev/store';
  * What an object is for. Objects with the same purpose are cleaned up together.
  * `point`: data of a recovery point. `check`: exists during one verification. `restore`: exists until its PVC is
  * filled. `volsync`: a VolSync object, reused for successive recovery points.
- * `backup`, `prune`: one run of the mover. `staging`: a volume that the mover fills, until it is handed over.
+ * `backup`, `prune`, `read-back`: one run of the mover. `staging`: a volume that it fills, until the hand-over.
  */
 export type Purpose =
   | 'point'
