@@ -69,6 +69,8 @@ template:
 
             case $verb in
               status)
+                # A new server calls itself a master, and Antipode does not overwrite a primary.
+                [ "$role" = Primary ] && ! redis info keyspace | grep -q '^db' && [ "$(redis dbsize)" = 0 ] && role=None
                 offset=$(host=$PEER; info master_repl_offset)
                 [ -n "$offset" ] && [ "$(info master_link_status)" = up ] && reaches "$offset" &&
                   answer Done ',"role":"Replica","lagSeconds":0'

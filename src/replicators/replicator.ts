@@ -32,7 +32,10 @@ export interface Replicator {
   test(drTestId: string, signal: AbortSignal): Promise<Progress>;
 }
 
-/** What the standby region has. InDoubt: the application may be writing there, so nothing may be overwritten. */
+/**
+ * What may be overwritten in the standby region. Unused: anything but a primary. Fenced: also a former primary.
+ * InDoubt: nothing, because the application may be writing there.
+ */
 export type Standby = 'Unused' | 'Fenced' | 'InDoubt';
 
 export interface Promotion {

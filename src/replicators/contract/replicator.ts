@@ -76,6 +76,8 @@ export function contractReplicator(
     }
     if (answer.state === 'Working' || answer.role === 'Replica') return { ...measured(answer), again };
     if (standby === 'InDoubt') return { ...stalled(describeDoubt(subject)), again };
+    if (answer.role === 'Primary' && standby !== 'Fenced')
+      return { ...stalled(describePrimary(subject)), again };
     next = 'prepare';
     return {
       ...initializing(`there is no replica in ${subject.spec.recovery.region} yet`),
@@ -100,6 +102,9 @@ export function contractReplicator(
     test: async (drTestId, signal) => progressOf(await ask('verify', signal, undefined, drTestId)),
   };
 }
+
+const describePrimary = ({ spec: { source, recovery } }: Subject): string =>
+  `it is a primary in ${recovery.region}, so it is not overwritten. If it was promoted on purpose, fail over. Otherwise make it a replica of ${source.region} yourself`;
 
 /** The lag counts back from when the request was sent, so that a slow answer cannot make it look smaller. */
 function measured({ state, lagSeconds, askedAt, message }: Extract<Answer, { kind: 'answered' }>): Observed {

@@ -1,4 +1,6 @@
 /** Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region. Pure. */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { hasBegun } from '../../../domain/execution/rollback.ts';
 import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import type { Standby, Subject } from '../../../replicators/replicator.ts';
@@ -34,12 +36,16 @@ export function replicatorRequestsOf(
     scenario: identityOf(inputs),
     spec,
     epoch,
-    standby: standbyOf(inputs, spec.recovery.region, epoch),
+    standby: standbyOf(inputs, spec, epoch),
   };
   return replicatorsOf(spec).map(({ name }) => ({ ...common, name }));
 }
 
-function standbyOf({ parsed, executions, object }: ScenarioInputs, region: string, epoch: number): Standby {
+function standbyOf(
+  { parsed, executions, object, regions }: ScenarioInputs,
+  { source, recovery: { region } }: DRScenarioSpec,
+  epoch: number,
+): Standby {
   const { placement, attemptedPlacement, gates = [] } = parsed.status;
   const wasPromoted = executions.some(
     ({ status: { plan, steps = [] } }) =>
@@ -49,5 +55,8 @@ function standbyOf({ parsed, executions, object }: ScenarioInputs, region: strin
   );
   if (wasPromoted || attemptedPlacement !== undefined) return 'InDoubt';
   if (placement?.left?.region !== region) return 'Unused';
-  return gates.some((gate) => gate.region === region && gate.state === 'Closed') ? 'Fenced' : 'InDoubt';
+  if (!gates.some((gate) => gate.region === region && gate.state === 'Closed')) return 'InDoubt';
+  // While the source is down, a primary in the fenced region may be the only live copy.
+  const { verdict } = regions.get(source.region) ?? {};
+  return verdict === 'Failed' || verdict === 'Unreachable' ? 'Unused' : 'Fenced';
 }
