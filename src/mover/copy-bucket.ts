@@ -38,6 +38,10 @@ export async function copyBucket(
   const marker = await rclone('cat', `${to}/${EPOCH_KEY}`);
   if (!marker.isOk) return failure('RcloneFailed', marker.stderr);
   if (Number(marker.stdout) > task.epoch) return failure('BucketPromoted', `epoch ${marker.stdout}`);
+  const time = toRfc3339(context.clock.now()).replaceAll(/[-:]|\.\d+/g, '');
+  const kept = await keepUnreplicated(rclone, { from, to, epoch: task.epoch, time, scratch });
+  if (kept?.isOk === false) return failure('RcloneFailed', kept.stderr);
+
   const extraFile = join(scratch, 'extra');
   const copied = await rclone(
     'copy',
@@ -52,16 +56,60 @@ export async function copyBucket(
   let extra = 0;
   for await (const _ of createInterface({ input: createReadStream(extraFile) })) extra += 1;
   if (extra === 0 || extra > task.maxDeletions) return { kind: 'BucketCopied', heldDeletions: extra };
-  const trash = `${to}/${REPLICATOR_FOLDER}/deleted/${toRfc3339(context.clock.now()).replaceAll(/[-:]|\.\d+/g, '')}`;
+  const trash = `${to}/${REPLICATOR_FOLDER}/deleted/${time}`;
   const moved = await rclone('move', to, trash, '--no-traverse', `--files-from-raw=${extraFile}`);
   return moved.isOk ? { kind: 'BucketCopied', heldDeletions: 0 } : failure('RcloneFailed', moved.stderr);
 }
 
-function createRclone(
-  task: BucketTask,
-  scratch: string,
-  { environment, signal }: MoverContext,
-): (...args: string[]) => Promise<RcloneRun> {
+type Rclone = (...args: string[]) => Promise<RcloneRun>;
+
+interface Pass {
+  readonly from: string;
+  readonly to: string;
+  readonly epoch: number;
+  readonly time: string;
+  readonly scratch: string;
+}
+
+/**
+ * After a move, the target may have edits that were never replicated. Once in each epoch, every object that differs is
+ * therefore copied aside before it is overwritten.
+ * @returns the last command that ran
+ */
+async function keepUnreplicated(
+  rclone: Rclone,
+  { from, to, epoch, time, scratch }: Pass,
+): Promise<RcloneRun | undefined> {
+  if (epoch === 0) return undefined;
+  const marker = `${to}/${REPLICATOR_FOLDER}/compared-epoch`;
+  let run = await rclone('cat', marker);
+  if (!run.isOk || Number(run.stdout) === epoch) return run;
+  const [differing, epochFile] = [join(scratch, 'differing'), join(scratch, 'epoch')];
+  writeFileSync(epochFile, String(epoch));
+  for (const command of [
+    [
+      'copy',
+      from,
+      to,
+      '--checksum',
+      '--dry-run',
+      `--exclude=/${REPLICATOR_FOLDER}/**`,
+      `--differ=${differing}`,
+    ],
+    [
+      'copy',
+      to,
+      `${to}/${REPLICATOR_FOLDER}/replaced/${time}`,
+      '--no-traverse',
+      `--files-from-raw=${differing}`,
+    ],
+    ['copyto', epochFile, marker, '--ignore-times'],
+  ])
+    if (run.isOk) run = await rclone(...command);
+  return run;
+}
+
+function createRclone(task: BucketTask, scratch: string, { environment, signal }: MoverContext): Rclone {
   // rclone refuses to start if this is set.
   const { AWS_CA_BUNDLE: _, ...inherited } = environment;
   const env = {

@@ -137,7 +137,11 @@ test('after the source is killed, nothing older than the reported lag is missing
   expect(keysBelow(pathIn(north)).filter((key) => /^old-\d+\/\d+$/.test(key))).toHaveLength(OBJECTS);
 
   await put(north, 'after-the-failover');
+  await clientOf(north).send(new PutObjectCommand({ Bucket: BUCKET, Key: 'last', Body: 'edited' }));
   await Promise.all([west.start(), lab.source.start()]);
   await untilCopied(lab.recovery.name);
   expect(existsSync(pathIn(west, 'after-the-failover'))).toBe(true);
+  expect(keysBelow(pathIn(west, 'antipode-replicator/replaced'))).toContainEqual(
+    expect.stringMatching(/Z\/last$/),
+  );
 });
