@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { engineOf, scenarioSpec } from '../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../test/support/execution/manifest.ts';
 import { anObject } from '../../test/support/objects.ts';
-import type { OpenPoint } from '../replication/engine.ts';
+import { type OpenPoint, PointDamagedError } from '../replication/engine.ts';
 import { wantedPoint } from '../replication/points/wanted-point.ts';
-import { asFailedBack } from './departure-point.ts';
+import { asFailedBack, openDeparture } from './departure-point.ts';
 
 const KEY = 'PersistentVolumeClaim/shop/db';
 const { signal } = new AbortController();
@@ -40,3 +40,10 @@ test.for(['slow', 'fast'])(
     });
   },
 );
+
+test('a damaged departure point counts as missing', async () => {
+  const point = pointWith('slow', '1Gi');
+  const open = () => Promise.reject(new PointDamagedError('its archive is missing'));
+  const engine = { ...engineOf({ point }), manifest: async () => point.manifest, open };
+  expect(await openDeparture({ recoveryPoint: 'p' }, scenarioSpec, () => engine, signal)).toBeUndefined();
+});

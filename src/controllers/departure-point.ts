@@ -10,8 +10,8 @@ import type { TransformedPoint } from '../replication/points/transformed-point.t
 import { chosenPoint } from '../replication/points/wanted-point.ts';
 
 /**
- * @returns undefined if the point is no longer in its store; only labelled objects are then known to be the scenario's
- * @throws PointDamagedError, StoreError
+ * @returns undefined if the point is missing or damaged; only labelled objects are then known to be the scenario's
+ * @throws StoreError
  */
 export async function openDeparture(
   { recoveryPoint, store }: Departure,
@@ -20,7 +20,12 @@ export async function openDeparture(
   signal: AbortSignal,
 ): Promise<OpenPoint | undefined> {
   const engine = engineOf(inStoreOf(spec, store));
-  const point = (await engine.manifest(recoveryPoint, signal)) && (await engine.open(recoveryPoint, signal));
+  const point =
+    (await engine.manifest(recoveryPoint, signal)) &&
+    (await engine.open(recoveryPoint, signal).catch((error: unknown) => {
+      if (error instanceof PointDamagedError) return undefined;
+      throw error;
+    }));
   if (point?.access === undefined) return point;
   // It was restored in the region that it does not come from, whichever direction the spec has now.
   const { region: target } =
@@ -56,11 +61,7 @@ export async function asFailedBack(
 ): Promise<TransformedPoint> {
   const there = departure?.transforms ?? [];
   if (departure === undefined || there.length === 0) return point;
-  // The failback itself reports a damaged departure point. Pre-filling and checks go on without it.
-  const departed = await openDeparted(departure, spec, engineOf, signal).catch((error: unknown) => {
-    if (error instanceof PointDamagedError) return undefined;
-    throw error;
-  });
+  const departed = await openDeparted(departure, spec, engineOf, signal);
   return departed
     ? failbackPoint(point, departed, { there, back: spec.replication.transforms }).point
     : point;

@@ -111,7 +111,7 @@ async function clearLeftovers(
       ({ key }) =>
         `${key} keeps its old data in ${target.name} because the recovery point has no data for it`,
     ),
-    ...(cache.returning?.conflicts ?? []),
+    ...(cache.returning?.conflicts ?? withoutDeparture(fence.move, target.name)),
   ];
   const kept =
     pvcs.length === 0
@@ -119,3 +119,10 @@ async function clearLeftovers(
       : `; ${counted(pvcs.length, 'PVC')} recreated, old volumes are retained until ${until.slice(0, 10)}`;
   return { kind: 'done', message: `leftover workloads in ${target.name} are stopped${kept}`, notes };
 }
+
+const withoutDeparture = ({ departure }: FenceContext['move'], region: string): readonly string[] =>
+  departure === undefined
+    ? []
+    : [
+        `recovery point ${departure.recoveryPoint}, with which the application left ${region}, is missing or damaged. Patches from transforms are not reverted, and objects that were deleted since remain there`,
+      ];
