@@ -44,6 +44,10 @@ export function rotatedRepository(repository: string, keyring: Keyring): string 
   return `${key === undefined ? repository : repository.slice(0, -suffixOf(key).length)}${suffixOf(keyring.keys[0])}`;
 }
 
+/** Removes what looks like the suffix of any key, including one that has been retired. */
+export const withoutKeySuffix = (repository: string): string =>
+  repository.replace(/--[02-9ac-hj-np-z]{8}$/, '');
+
 /** The repository that replaces one that cannot be opened. No namespace ends with a hyphen, so no PVC has this name. */
 export const replacementOf = (repository: string): string =>
   repository.replace(/\/(?:r(\d+)-\.)?/, (_, generation = '1') => `/r${Number(generation) + 1}-.`);

@@ -10,6 +10,7 @@ import {
   repositoryLocation,
   repositoryPassword,
   rotatedRepository,
+  withoutKeySuffix,
 } from '../../../domain/mover/repository.ts';
 import {
   MOVER_NAME,
@@ -132,13 +133,20 @@ async function recoveryKeys(secrets: SecretReader, signal: AbortSignal): Promise
     : parseKeySecret(data);
 }
 
+export interface RepositoryName {
+  readonly repository: string;
+  /** Its end is part of the PVC's name, even if it looks like the suffix of a key. */
+  readonly isNamedAfterPvc: boolean;
+}
+
 /** Returns the repository that gets the copies of `repository` after key rotations and losses. @throws StoreError */
 export async function currentRepository(
-  repository: string,
+  { repository, isNamedAfterPvc }: RepositoryName,
   { mover, keyring }: MoverAccess,
   signal: AbortSignal,
 ): Promise<string> {
-  const rotated = rotatedRepository(repository, keyring);
+  // A PersistentVolume keeps the name that it was filled from, whose key may have been retired since.
+  const rotated = rotatedRepository(isNamedAfterPvc ? repository : withoutKeySuffix(repository), keyring);
   // Once the earlier keys are retired, only the store shows that there was a rotation.
   const isRotated =
     keyring.keys.length > 1 ||

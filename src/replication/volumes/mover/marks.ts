@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import { repositoryOf, repositoryPrefix } from '../../../domain/mover/repository.ts';
 import { type OwnerMetadata, ownerMetadataFor, type PointOwner, type Purpose, selectorOf } from '../kinds.ts';
-import type { Mover } from './access.ts';
+import type { Mover, RepositoryName } from './access.ts';
 
 /** Identifies the repository of a mover object. The process lab runs Pods that have it. */
 export const MOVER_LABEL = 'antipode.dev/mover';
@@ -52,5 +52,12 @@ export function recordedRepository(
   return recorded?.startsWith(repositoryPrefix(owner)) === true ? recorded : undefined;
 }
 
-export const repositoryFor = (maker: PointOwner, claim: KubeObject, volume: KubeObject | undefined): string =>
-  recordedRepository(maker, volume) ?? repositoryOf(maker.owner, claim.metadata);
+export function repositoryFor(
+  maker: PointOwner,
+  claim: KubeObject,
+  volume: KubeObject | undefined,
+): RepositoryName {
+  const own = repositoryOf(maker.owner, claim.metadata);
+  const repository = recordedRepository(maker, volume) ?? own;
+  return { repository, isNamedAfterPvc: repository === own };
+}
