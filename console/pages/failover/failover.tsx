@@ -1,6 +1,7 @@
 /** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
 import { useState } from 'preact/hooks';
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
+import { blocks } from '../../../src/domain/execution/move-kinds.ts';
 import {
   activeRegionOf,
   directionOf,
@@ -74,10 +75,8 @@ export function Failover({ scenario, world }: Props) {
 function useFailoverBlocker(scenario: ScenarioObject, { executions }: World): string | undefined {
   const { whyDisabled } = useLive();
   const { namespace } = scenario;
-  // A running DR test does not count, because a failover preempts it.
-  const running = executionsOf(scenario, executions).find(
-    (execution) => !hasEnded(execution) && execution.spec.kind !== 'Test',
-  );
+
+  const running = executionsOf(scenario, executions).find(blocks('Failover'));
   if (running !== undefined) return `${running.name} is already running.`;
   if (isMoved(scenario)) return `The application already runs in ${activeRegionOf(scenario)}.`;
   return whyDisabled(namespace);

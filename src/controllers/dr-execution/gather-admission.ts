@@ -8,7 +8,7 @@ import type { PublishedTargets } from '../../domain/dns/desired.ts';
 import { type AdmissionFacts, isAutomatic, RESUMES_ANNOTATION } from '../../domain/execution/admit.ts';
 import { lastEndedMove } from '../../domain/execution/failover-cooldown.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
-import { MOVES } from '../../domain/execution/move-kinds.ts';
+import { blocks } from '../../domain/execution/move-kinds.ts';
 import { moveObstacleOf } from '../../domain/execution/move-obstacle.ts';
 import { unfinishedOf } from '../../domain/execution/resume.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
@@ -17,7 +17,6 @@ import { unconfirmedDeletion } from '../../domain/protection/unconfirmed-deletio
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import type { ExecutionView } from '../executions.ts';
 import { knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
 import { type Execution, otherExecutionsOf, regionFacts } from './gather.ts';
 import { type MoveHistory, moveHistoryOf } from './move/move-history.ts';
@@ -123,30 +122,13 @@ export async function gatherAdmission(
                 acceptedSpec === undefined ? [] : summarizePvcData(scenario.status, acceptedSpec).atRisk,
               rights: { namespace: execution.namespace, policy: accessPolicy },
             },
-      running: others.filter(blocks(execution)).map((other) => other.name),
+      running: others.filter(blocks(execution.spec.kind)).map((other) => other.name),
       source,
       recovery,
       now: clock.now(),
     },
   };
 }
-
-/**
- * The kinds of running execution that block each kind. A Failover does not wait for a Restore or a Test: both yield
- * to it, and may be stuck on the failed region. A Test blocks only other Tests.
- */
-const BLOCKED_BY: Readonly<Record<Execution['spec']['kind'], readonly Execution['spec']['kind'][]>> = {
-  Failover: MOVES,
-  Switchover: [...MOVES, 'Restore'],
-  Failback: [...MOVES, 'Restore'],
-  Restore: [...MOVES, 'Restore'],
-  Test: [...MOVES, 'Restore', 'Test'],
-};
-
-const blocks =
-  ({ spec }: Execution) =>
-  (other: ExecutionView): boolean =>
-    other.status.phase === 'Running' && BLOCKED_BY[spec.kind].includes(other.spec.kind);
 
 /** DNS problems are only a warning, so a failure to read the records must not delay a failover. */
 async function readPublishedRecords(

@@ -1,5 +1,5 @@
 /** The kinds of execution that move an application to its other region. */
-import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 
 type Kind = DRExecutionSpec['kind'];
 
@@ -9,3 +9,24 @@ export const moves = (kind: Kind): boolean => MOVES.includes(kind);
 
 /** A planned move loses no data, because the source is fenced before a final capture. */
 export const isPlannedMove = (kind: Kind): boolean => kind === 'Switchover' || kind === 'Failback';
+
+/**
+ * The kinds of running execution that block each kind. A Failover does not wait for a Restore or a Test: both yield
+ * to it, and may be stuck on the failed region. A Test blocks only other Tests.
+ */
+const BLOCKED_BY: Readonly<Record<Kind, readonly Kind[]>> = {
+  Failover: MOVES,
+  Switchover: [...MOVES, 'Restore'],
+  Failback: [...MOVES, 'Restore'],
+  Restore: [...MOVES, 'Restore'],
+  Test: [...MOVES, 'Restore', 'Test'],
+};
+
+/** Returns a test for the executions that keep one of this kind from starting. */
+export const blocks =
+  (kind: Kind) =>
+  (other: {
+    readonly spec: { readonly kind: Kind };
+    readonly status: Pick<DRExecutionStatus, 'phase'>;
+  }): boolean =>
+    other.status.phase === 'Running' && BLOCKED_BY[kind].includes(other.spec.kind);
