@@ -4,6 +4,7 @@ import { drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { resolveRecord } from '../dns/external-dns.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
+import { pendingStep } from '../domain/execution/step-kinds.ts';
 import { emergencyPlacement, emergencyStatus } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import type { JournalEntry } from '../emergency/journal.ts';
@@ -20,7 +21,13 @@ import { follow } from './follow.ts';
 import { chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
 import type { ReadExecution } from './read-overview.ts';
-import { describeRecovery, prepareRecovery, type RecoverOptions, type Recovery } from './recover-plan.ts';
+import {
+  describeRecovery,
+  prepareRecovery,
+  type RecoverOptions,
+  type Recovery,
+  signedWebhooks,
+} from './recover-plan.ts';
 import { executionName } from './start-execution.ts';
 import { scenarioCommand, withScenario } from './store-commands.ts';
 import { line } from './terminal-escape.ts';
@@ -36,6 +43,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
     )
     .option('--context <name>', 'its context (default: the current context)')
     .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
+    .option('--restart', 'restore again although this cluster has an earlier recovery, such as a rehearsal')
     .option(
       '--journal-namespace <name>',
       "namespace in that cluster for the recovery's journal",
@@ -87,6 +95,12 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
           from: spec.source.region,
           recoveryPoint: point.manifest.name,
           reason: 'antipode recover',
+          control: {
+            skip: signedWebhooks(spec).map((name) => ({
+              step: pendingStep('Promote', name).id,
+              comment: 'a signed webhook must be promoted manually',
+            })),
+          },
           requestedBy: await whoAmI(target, cli.signal),
         }),
         status: {},

@@ -8,10 +8,12 @@ import { type EmergencyFacts, isCurrent } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { specRejections } from '../domain/protection/validate-spec.ts';
+import { replicatorsOf } from '../domain/replicators/subjects.ts';
 import { bucketOf } from '../domain/store-url.ts';
 import type { Instant } from '../domain/time.ts';
 import { oldestDataOf } from '../domain/volumes/carry-forward.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
+import { continuationOf } from '../emergency/continuation.ts';
 import { type Journal, type JournalEntry, openJournal } from '../emergency/journal.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
@@ -31,6 +33,7 @@ import type { CommonOptions } from './with-objective.ts';
 export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOption {
   readonly filename?: string;
   readonly journalNamespace: string;
+  readonly restart?: boolean;
 }
 
 export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'store' | 'place' | 'secrets'> {
@@ -60,12 +63,12 @@ export async function prepareRecovery(
   const { store, secrets } = opened;
   const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
   const fence = await readFence({ cluster, scenario, assertLeading: () => undefined }, signal);
-  const last = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
-  const used = last?.status.plan?.recoveryPoint;
-  if (used !== undefined && last?.status.phase !== 'Failed' && (options.point ?? used) !== used)
-    return `the recovery in this cluster uses recovery point ${used}. Run the command without --point to continue it`;
+  const earlier = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
+  const continuation = await continuationOf(earlier, options, cluster, signal);
+  if (typeof continuation === 'string') return continuation;
+  const { last, wanted, notes } = continuation;
   const points = await storedPoints(store, scenario, signal);
-  const chosen = await openStoredPoint(store, points, options.point ?? used, signal);
+  const chosen = await openStoredPoint(store, points, wanted, signal);
   if (typeof chosen === 'string') return chosen;
   const { point } = chosen;
   const { name, scenarioRecord, sourceRegion } = point.manifest;
@@ -93,9 +96,20 @@ export async function prepareRecovery(
     facts: { spec: withoutMoverSecret(written), recorded, fence },
     journal,
     last,
-    warnings: [...chosen.skipped.map((why) => `skipped ${why}`), ...held],
+    warnings: [
+      ...chosen.skipped.map((why) => `skipped ${why}`),
+      ...held,
+      ...notes,
+      ...signedWebhooks(written).map(
+        (replicator) =>
+          `replicator ${replicator} is skipped, because its signing key is in the objective cluster. Promote its system manually before you continue`,
+      ),
+    ],
   };
 }
+
+export const signedWebhooks = (spec: DRScenarioSpec): readonly string[] =>
+  replicatorsOf(spec).flatMap(({ name, webhook }) => (webhook?.secretName === undefined ? [] : [name]));
 
 async function specOf(
   { manifest }: OpenPoint,
@@ -146,7 +160,7 @@ function withoutMoverSecret(spec: DRScenarioSpec): DRScenarioSpec {
 }
 
 export function describeRecovery(
-  { scenario, point, target, context, place, last, warnings }: Recovery,
+  { scenario, point, target, context, place, facts, warnings }: Recovery,
   now: Instant,
 ): string {
   const { name, sourceRegion, objects, volumes = [], volumesWithoutData } = point.manifest;
@@ -158,6 +172,7 @@ export function describeRecovery(
     `Recovery of ${scenario.namespace}/${scenario.name} from ${sourceRegion} to ${target.name}, without the operator`,
     [
       `cluster: context ${context} (${target.server})`,
+      `application: namespace ${firstFew(facts.spec.resources.namespaces, 10)}, captured by objective cluster ${point.manifest.objective ?? '(unknown)'}`,
       `recovery point: ${name}, with ${counted(objects.length, 'object')}`,
       `data loss: every change since ${asOf}, at most ${since(asOf, now)}`,
       ...(empty.length === 0
@@ -166,7 +181,7 @@ export function describeRecovery(
       ...(sharesCredentials
         ? ['mover Pods in that cluster receive your credentials for the store while they run']
         : []),
-      ...(last === undefined ? [] : [`continues the recovery that started at ${last.status.startedAt}`]),
+
       ...warnings,
       `${sourceRegion} is not checked. If it is still serving, both regions will run the application (split-brain risk)`,
     ],

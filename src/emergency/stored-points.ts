@@ -97,12 +97,24 @@ export async function openStoredPoint(
   signal: AbortSignal,
 ): Promise<ChosenPoint | string> {
   const candidates = points.filter((point) => name === undefined || point.name === name);
+  const usable = candidates.filter(({ problem }) => problem === undefined);
+  const clusters = new Set(usable.flatMap(({ objective }) => objective ?? []));
+  const newestOfEach = [...clusters].flatMap(
+    (uid) => usable.find(({ objective }) => objective === uid) ?? [],
+  );
+  if (newestOfEach.length > 1) {
+    const choices = newestOfEach.map(
+      (point) =>
+        `${point.name} (objective cluster ${point.objective}, captured in ${point.sourceRegion} at ${point.capturedAt})`,
+    );
+    return `several objective clusters have a scenario of this name in ${store.location}, and they may be different applications. Choose with --point. Their newest points: ${firstFew(choices, 5)}`;
+  }
   const failed = new Map(
     candidates.flatMap((point) =>
       point.problem === undefined ? [] : [[point, `recovery point ${point.name}: ${point.problem}`]],
     ),
   );
-  for (const candidate of candidates.filter(({ problem }) => problem === undefined)) {
+  for (const candidate of usable) {
     try {
       const point = await openPoint(store, candidate.name, signal, candidate.digest);
       const newer = [...failed].filter(

@@ -1,0 +1,66 @@
+/** Decides whether `antipode recover` continues the recovery in a cluster's journal, or starts again. */
+import { subjectOf } from '../domain/execution/step-kinds.ts';
+import { firstFew } from '../domain/first-few.ts';
+import { liveObjects } from '../fencing/divergence/leftover-objects.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import type { JournalEntry } from './journal.ts';
+
+export interface Continuation {
+  /** A new execution takes over if this one has failed. */
+  readonly last: JournalEntry | undefined;
+  /** The name of the recovery point. Undefined for the newest. */
+  readonly wanted: string | undefined;
+  /** For the confirmation. */
+  readonly notes: readonly string[];
+}
+
+const RESTART_HINT = 'To restore the application again, overwriting its objects there, pass --restart';
+
+/** @returns why the command must stop, with the way out. @throws KubeError */
+export async function continuationOf(
+  last: JournalEntry | undefined,
+  { point, restart = false }: { readonly point?: string | undefined; readonly restart?: boolean },
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<Continuation | string> {
+  const { plan, phase, startedAt } = last?.status ?? {};
+  if (last === undefined || plan === undefined) return { last, wanted: point, notes: [] };
+  const isOtherPoint = point !== undefined && point !== plan.recoveryPoint;
+  if (phase === 'Succeeded' && !restart) {
+    const done = `the recovery of ${startedAt} restored ${plan.recoveryPoint} in this cluster`;
+    const missing = await missingObjects(last, cluster, signal);
+    if (missing.length > 0) return `${done}, but it no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`;
+    if (isOtherPoint) return `${done}. ${RESTART_HINT}`;
+  }
+  if (!restart && !isOtherPoint)
+    return {
+      last,
+      wanted: plan.recoveryPoint,
+      notes: [`continues the recovery that started at ${startedAt}`],
+    };
+  return {
+    // Without its digest, nothing that it restored counts as done.
+    last: { ...last, status: { ...last.status, phase: 'Failed', plan: { ...plan, pointDigest: '' } } },
+    wanted: point,
+    notes: [`replaces the recovery that started at ${startedAt}, and overwrites the changes made since`],
+  };
+}
+
+/** Other kinds, such as Jobs and Pods, come and go while the application runs. */
+const LASTING = /^(Namespace|PersistentVolumeClaim|(Deployment|StatefulSet|DaemonSet)\.apps)\//;
+
+async function missingObjects(
+  { status: { steps = [] } }: JournalEntry,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const restored = steps
+    .filter(({ kind, phase }) => kind === 'Restore' && phase === 'Succeeded')
+    .map(subjectOf)
+    .filter((key) => LASTING.test(key));
+  const live = await liveObjects(cluster, restored, signal);
+  const present = new Set(
+    live.flatMap(({ key, object }) => (object.metadata.deletionTimestamp === undefined ? [key] : [])),
+  );
+  return restored.filter((key) => !present.has(key));
+}

@@ -1,0 +1,57 @@
+/** `antipode recover` does not report a success that it has not had. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Lab } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
+import { aDeployment, appsIn, removeFromRegions, scenarioOn } from '../moves/support.ts';
+import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
+import { laptop } from './support.ts';
+
+const APP = 'rehearsed';
+const KEY = { namespace: 'rehearsed-dr', name: APP };
+let lab: Lab;
+let antipode: Antipode;
+let point: string;
+
+const recover = (...flags: string[]) =>
+  laptop(lab).run('recover', `${KEY.namespace}/${APP}`, '--store', antipode.storeDir, '--yes', ...flags);
+
+beforeAll(async () => {
+  lab = await getLab();
+  antipode = await installOn(lab);
+  await apply(lab.source, [aNamespace(APP), aDeployment(APP, 'web')]);
+  await apply(lab.objective, [aNamespace(KEY.namespace), aScenario(lab, { ...KEY, namespaces: [APP] })]);
+  const { recoveryPoint } = await scenarioOn(lab, antipode, KEY).until(
+    'protection',
+    ({ phase }) => phase === 'Protected',
+  );
+  point = recoveryPoint?.name ?? '';
+  await lab.objective.kubectl(['-n', KEY.namespace, 'delete', 'drs', APP]);
+});
+afterAll(async () => {
+  await antipode?.remove();
+  await removeFromRegions(lab, [APP]);
+});
+
+test('it does not choose between the points of two objective clusters', async () => {
+  const fileOf = (name: string) => join(antipode.storeDir, `antipode/points/${name}.json`);
+  const name = `${point}-staging`;
+  writeFileSync(
+    fileOf(name),
+    JSON.stringify({ ...JSON.parse(readFileSync(fileOf(point), 'utf8')), name, objective: 'other' }),
+  );
+  const result = await recover();
+  rmSync(fileOf(name));
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(name) });
+  expect(await appsIn(lab.recovery, APP)).toEqual([]);
+});
+
+test('after a rehearsal that was removed it fails, and restores again with --restart', async () => {
+  expect(await recover()).toMatchObject({ code: 0 });
+  await lab.recovery.kubectl(['delete', 'namespace', APP]);
+  expect(await recover()).toMatchObject({ code: 1, stderr: expect.stringContaining('--restart') });
+  expect(await recover('--restart')).toMatchObject({ code: 0, stderr: '' });
+  expect(await appsIn(lab.recovery, APP)).toEqual(['web']);
+  expect(await recover()).toMatchObject({ code: 0 });
+});
