@@ -11,6 +11,10 @@ endif
 # The tests compile the exact versions that docs/reference/compatibility.md lists.
 demo lab: export ANTIPODE_LAB_PREBUILT ?= 1
 
+# The benchmarks on kind run `make image`, which must not inherit their ARGS.
+unexport ARGS
+MAKEOVERRIDES =
+
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
