@@ -36,7 +36,6 @@ const NEEDS_ACTION: readonly (readonly [type: string, reason: DRScenarioReason])
   ['Fenced', 'EarlierRegionNotFenced'],
   ['Fenced', 'NodesUnconfirmed'],
   ['VolumeDataProtected', 'VolumeDataDamaged'],
-  ['VolumeDataProtected', 'CheckOverdue'],
 ];
 
 /** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */

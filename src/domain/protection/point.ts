@@ -140,6 +140,8 @@ const pointVolume = z.object({
   /** Why this capture could not copy the PVC. Any data is then that of the earlier point `carriedFrom`. */
   copyError: z.string().optional(),
   carriedFrom: z.string().optional(),
+  /** The number of points in a row that could not copy it. */
+  failures: z.int().optional(),
   /** Defaults to Crash if the data is replicated. */
   consistency: consistency.optional(),
   /** Absent if the PVC was unbound, and in format 1. */

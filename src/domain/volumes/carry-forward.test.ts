@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PointVolume } from '../protection/point.ts';
-import { carriedForward, oldestDataOf } from './carry-forward.ts';
+import { minutes } from '../time.ts';
+import { carriedForward, oldestDataOf, shortWaits } from './carry-forward.ts';
 
 const instant = '2026-03-01T12:00:00Z';
 const copy: PointVolume = { claim: 'db', strategy: 'Mover', reason: '', instant };
@@ -33,4 +34,21 @@ test('after a move only a copy in the bucket is carried forward, and no data is 
   expect(after(copy, [])?.carriedFrom).toBe('p2');
   expect(after({ ...copy, strategy: 'SnapshotHandle' }, [])).toBeUndefined();
   expect(after(copy, [], 'renamed')).toBeUndefined();
+});
+
+test('a PVC that keeps failing delays the others only in every tenth capture', () => {
+  const waits = (failures: number, claims = ['db', 'other']) => [
+    ...shortWaits(
+      new Set(claims),
+      [
+        { ...copy, failures },
+        { ...copy, claim: 'other' },
+      ],
+      minutes(4),
+    ),
+  ];
+  expect(after({ ...copy, failures: 1 })?.failures).toBe(2);
+  expect(waits(1)).toEqual([['db', minutes(1)]]);
+  expect(waits(10)).toEqual([]);
+  expect(waits(1, ['db'])).toEqual([]);
 });

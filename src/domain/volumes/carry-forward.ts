@@ -1,6 +1,7 @@
 /** A PVC that cannot be copied does not stop the others: the recovery point gets its last copy, with that copy's age. Pure. */
 
 import type { PointVolume } from '../protection/point.ts';
+import { type Millis, millis, seconds } from '../time.ts';
 import { isRestoredByVelero, traitsOf } from './methods.ts';
 import { isCopied } from './shared-storage.ts';
 
@@ -18,18 +19,41 @@ export function carriedForward(
   copyError: string,
   { previousPoint, previous = [], copiedBefore }: LastCopies,
 ): PointVolume | undefined {
+  const failures = (previous.find((volume) => volume.claim === claim)?.failures ?? 0) + 1;
   const last = previous.find((volume) => volume.claim === claim && isCopied(volume));
   if (last === undefined) {
     // After a move, a transform may have renamed the PVC.
     const mayHaveCopy = copiedBefore.has(claim) || (copiedBefore.size === 0 && previous.some(isCopied));
-    return mayHaveCopy ? undefined : { claim, strategy: 'Exclude', reason: copyError, copyError };
+    return mayHaveCopy ? undefined : { claim, strategy: 'Exclude', reason: copyError, copyError, failures };
   }
   const carriedFrom = last.carriedFrom ?? previousPoint;
   const isReadable =
     !isRestoredByVelero(last) && (copiedBefore.has(claim) || traitsOf(last)?.location === 'store');
   return isReadable && carriedFrom !== undefined && last.instant !== undefined
-    ? { ...last, copyError, carriedFrom }
+    ? { ...last, copyError, carriedFrom, failures }
     : undefined;
+}
+
+const MIN_WAIT = seconds(20);
+const FULL_WAIT_EVERY = 10;
+
+/**
+ * A capture waits for its slowest PVC, so one that failed last time gets only a part of the RPO to start. Now and then
+ * it gets the usual time, in case it is merely slow.
+ * @param claims the keys of the PVCs that this capture copies
+ * @returns the limit by key
+ */
+export function shortWaits(
+  claims: ReadonlySet<string>,
+  previous: readonly PointVolume[],
+  rpo: Millis,
+): ReadonlyMap<string, Millis> {
+  const current = previous.filter(({ claim }) => claims.has(claim));
+  if (current.every(({ failures }) => failures !== undefined)) return new Map();
+  const limit = millis(Math.max(MIN_WAIT, rpo / 4));
+  return new Map(
+    current.flatMap(({ claim, failures = 0 }) => (failures % FULL_WAIT_EVERY === 0 ? [] : [[claim, limit]])),
+  );
 }
 
 type Volumes = { readonly volumes?: readonly PointVolume[] | undefined };

@@ -119,7 +119,7 @@ async function waitFor(
   { groups, singles }: RequestedSnapshots,
   signal: AbortSignal,
 ) {
-  const { wanted, point, maker, regions, since, timeout, clock, spec } = capture;
+  const { wanted, point, maker, regions, since, timeout, limits, clock, spec } = capture;
   const transfers = capture.mover?.transfers;
   const keys = wanted.map(({ claim }) => pvcKey(claim));
   const awaited = milestone === 'ready' ? keys : [];
@@ -136,7 +136,10 @@ async function waitFor(
   };
   const readyTimeout = firstSnapshotTimeoutOf(spec.replication.volumes);
   try {
-    return await waitForSnapshots({ read, keys, milestone, since, timeout, readyTimeout, clock }, signal);
+    return await waitForSnapshots(
+      { read, keys, milestone, since, timeout, readyTimeout, limits, clock },
+      signal,
+    );
   } finally {
     for (const key of awaited) transfers?.end(maker.owner, transferOf(key));
   }

@@ -3,8 +3,8 @@
  * and may reject the capture, so it runs before hooks freeze anything.
  */
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Clock, Millis } from '../../domain/time.ts';
-import { carriedForward, type LastCopies } from '../../domain/volumes/carry-forward.ts';
+import { type Clock, type Millis, parseDuration } from '../../domain/time.ts';
+import { carriedForward, type LastCopies, shortWaits } from '../../domain/volumes/carry-forward.ts';
 import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
 import { chosenMethod } from '../../domain/volumes/strategy.ts';
 import type { Log } from '../../kube/log.ts';
@@ -18,7 +18,7 @@ import {
 } from './choose/choose.ts';
 import { type FactsRequest, type VolumeFacts, volumeFacts } from './choose/facts.ts';
 import type { PointOwner } from './kinds.ts';
-import type { PreparedCopy, Problems } from './methods/method.ts';
+import type { CopyContext, PreparedCopy, Problems } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';
 import type { Mover } from './mover/access.ts';
 import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
@@ -45,7 +45,7 @@ export interface Incomplete {
 }
 
 /** How each PVC will be copied. */
-export interface VolumeCapturePlan extends VolumeCaptureRequest, VolumeDeps {
+export interface VolumeCapturePlan extends VolumeCaptureRequest, VolumeDeps, Pick<CopyContext, 'limits'> {
   readonly kind: 'planned';
   readonly facts: VolumeFacts;
   readonly choices: Choices;
@@ -69,7 +69,12 @@ export async function planVolumeCapture(
   let failed = unmetRequests(choices);
   if (mustAbandon({ ...request, choices, failed })) return incomplete(failed);
   const timeout = snapshotTimeoutOf(spec.replication.volumes);
-  const context = { ...request, ...deps, regions };
+  const copied = new Set(
+    assignedBy(choices).flatMap(({ items }) => items.map(({ surveyed }) => surveyed.facts.claim)),
+  );
+  const previous = regions.isSourceFenced === true ? [] : (request.previous ?? []);
+  const limits = shortWaits(copied, previous, parseDuration(spec.objectives.rpo) ?? timeout);
+  const context = { ...request, ...deps, regions, limits };
   const prepared = new Map<MethodName, PreparedCopy>();
   for (const { name, method, items } of assignedBy(choices)) {
     const copy = await method.prepare(items, { ...context, timeout }, signal);

@@ -72,6 +72,8 @@ export interface CopyContext {
   readonly regions: Regions;
   readonly maker: PointOwner;
   readonly timeout: Millis;
+  /** Shorter timeouts, by key of the PVC. */
+  readonly limits?: ReadonlyMap<string, Millis> | undefined;
   readonly clock: Clock;
   readonly trials: DriverKnowledge;
   /** The volumes of the scenario's newest recovery point, in either direction. */

@@ -134,8 +134,11 @@ async function copyAll(
       lastNode,
       bytesPerSecond,
     };
+    const timeout = millis(
+      Math.min(context.timeout, context.limits?.get(keyOf(assignment)) ?? context.timeout),
+    );
     const backup = await access.mover.slots.run(slot, signal, () =>
-      orRefusal(() => backUp(request, access, context, signal)),
+      orRefusal(() => backUp(request, access, { ...context, timeout }, signal)),
     );
     return typeof backup === 'string' ? backup : describe(assignment, backup, clone?.taken, pass);
   };

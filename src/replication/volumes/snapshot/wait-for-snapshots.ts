@@ -34,6 +34,8 @@ export interface SnapshotWait {
   readonly timeout: Millis;
   /** A longer timeout for snapshots that are taken and report no error. */
   readonly readyTimeout?: Millis;
+  /** Upper bounds on both, by key. */
+  readonly limits?: ReadonlyMap<string, Millis> | undefined;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
 }
 
@@ -64,7 +66,9 @@ export function waitForSnapshots(wait: SnapshotWait, signal: AbortSignal): Promi
         continue;
       }
       const error = errorOf(object);
-      const timeout = timeoutFor(object, wait);
+      const timeout = millis(
+        Math.min(timeoutFor(object, wait), wait.limits?.get(key) ?? Number.POSITIVE_INFINITY),
+      );
       const overdue = between(since, now) >= timeout;
       if (error === undefined) failingSince.delete(key);
       else if (!failingSince.has(key)) failingSince.set(key, now);
