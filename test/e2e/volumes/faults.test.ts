@@ -2,15 +2,20 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
+import type { Cluster } from '../../../src/kube/cluster.ts';
 import { getLab } from '../lab.ts';
 import {
   capture,
   claims,
   handlesOf,
   namesCreatedFor,
+  pruneTo,
+  restore,
   scenarioOf,
   signal,
+  snapshotsInBackend,
   specOf,
+  untilDataState,
   type VolumesWorld,
   verifiedPoint,
   volumesWorld,
@@ -58,6 +63,28 @@ test('a snapshot may need longer than snapshotTimeout to become ready, even if i
   const result = await capture(world, world.engine, specOf(world, namespace, SHORT_TIMEOUT));
 
   expect(result).toMatchObject({ kind: 'captured', point: { manifest: { volumesWithoutData: [] } } });
+});
+
+test('a PVC whose snapshot is refused keeps its last one, which outlives the point that took it', async () => {
+  const namespace = await world.namespace();
+  await claims(world, namespace, ['db', 'files']);
+  const [spec, scenario] = [specOf(world, namespace), scenarioOf(namespace)];
+  const earlier = await verifiedPoint(world, spec);
+  const create: Cluster['create'] = (object, creating, options) => {
+    const isRefused = object.kind === 'VolumeSnapshot' && object.metadata.name.startsWith('db');
+    return world.source.create(isRefused ? { ...object, spec: {} } : object, creating, options);
+  };
+
+  const point = await verifiedPoint({ ...world, source: { ...world.source, create } }, spec);
+
+  const [db, files] = handlesOf(earlier);
+  expect(handlesOf(point)).toEqual([db, expect.toSatisfy((handle) => handle !== files)]);
+  expect(await pruneTo(world, namespace, 1)).toEqual([]);
+  await world.engine.remove(scenario, earlier.manifest.name, signal);
+  await pruneTo(world, namespace, 1);
+  const restored = await restore(world, point.manifest.name, scenario);
+  await untilDataState(world, restored.point, `PersistentVolumeClaim/${namespace}/db`, 'proven');
+  expect(await snapshotsInBackend(world)).toContain(db);
 });
 
 test('a storage error is reported verbatim', async () => {
