@@ -1994,7 +1994,7 @@ spec:
                       type: integer
                       format: int64
                     achievedRtoMillis:
-                      description: 'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step.'
+                      description: 'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step. A planned move counts from the end of its `prepare` step.'
                       type: integer
                       format: int64
                     lossIsGrowing:

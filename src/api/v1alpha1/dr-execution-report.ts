@@ -42,7 +42,7 @@ export const report = z.object({
   achievedRtoMillis: z
     .int()
     .describe(
-      'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step.',
+      'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step. A planned move counts from the end of its `prepare` step.',
     ),
   lossIsGrowing: z
     .boolean()

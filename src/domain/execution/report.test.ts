@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { plannedMove } from '../../../test/support/moves.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
+import { measuredDurations } from '../feasibility/durations.ts';
 import { fromRfc3339, instant } from '../time.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 import { reportOf } from './report.ts';
@@ -50,6 +52,16 @@ describe('reportOf', () => {
       took: '12s',
       objectsRestored: 7,
     });
+  });
+
+  test('the time in which a planned move compared its volumes is neither reported nor predicted as downtime', () => {
+    const prepare = {
+      ...step('prepare', 'Prepare', '2026-01-01T00:00:47Z'),
+      startedAt: '2026-01-01T00:00:45Z',
+    };
+    const moved = { plan: { ...plan, move: plannedMove }, steps: [prepare, ...steps] };
+    expect(reportOf({ ...facts, ...moved }).achievedRtoMillis).toBe(6000);
+    expect(measuredDurations([moved], 'eu-north').prepare).toEqual([]);
   });
 
   test('counts the loss from when the source was last found to be the same as the point', () => {

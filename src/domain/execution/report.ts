@@ -83,7 +83,12 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   );
   const isDated = isLossless || !isAhead(elapsed(current, startedAt));
   const isKnown = isDated && replicators.every(({ lostMillis }) => lostMillis !== undefined);
-  const took = plan.drill === undefined ? span(begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
+  // The application serves while a planned move compares its volumes, which can take hours.
+  const stoppedAt = isLossless
+    ? fromRfc3339(steps.find(({ kind }) => kind === 'Prepare')?.finishedAt ?? '')
+    : undefined;
+  const took =
+    plan.drill === undefined ? span(stoppedAt ?? begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
   const claims = pvcStates(
     manifest ?? {},
     verifications,

@@ -43,12 +43,12 @@ export function measuredDurations(
   const prepare: Millis[] = [];
   const units = new Map<string, { apply: Millis[]; ready: Millis[] }>();
   const dns = new Map<string, Millis[]>();
-  for (const { step, drill: drTest } of stepsNewestFirst(executions, recoveryRegion)) {
+  for (const { step, drill: drTest, isPlanned } of stepsNewestFirst(executions, recoveryRegion)) {
     const took = phasesOf(step);
     if (took === undefined) continue;
     const subject = drTest === undefined ? subjectOf(step) : unitOf(drTest, subjectOf(step));
-    // A DR test's Prepare step also checks isolation, which a failover does not.
-    if (step.kind === 'Prepare' && drTest !== undefined) continue;
+    // A DR test's Prepare step also checks isolation, and a planned move's reads volumes. A failover does neither.
+    if (step.kind === 'Prepare' && (drTest !== undefined || isPlanned)) continue;
     if (step.kind === 'Prepare') addSample(prepare, took.whole);
     else if (step.kind === 'DNS') addSample(entry(dns, subject, []), took.whole);
     else if (step.kind === 'Restore') {
@@ -64,13 +64,16 @@ interface Measured {
   readonly step: StepStatus;
   /** Set if the step belongs to a DR test. */
   readonly drill: DrTest | undefined;
+  readonly isPlanned: boolean;
 }
 
 function stepsNewestFirst(executions: readonly DRExecutionStatus[], region: string): readonly Measured[] {
   return executions
     .filter(({ plan }) => plan?.recoveryRegion === region && !isInPlaceRestore(plan))
     .toSorted((a, b) => (b.startedAt ?? '').localeCompare(a.startedAt ?? ''))
-    .flatMap(({ steps = [], plan }) => steps.map((step) => ({ step, drill: plan?.drill })))
+    .flatMap(({ steps = [], plan }) =>
+      steps.map((step) => ({ step, drill: plan?.drill, isPlanned: plan?.move?.planned === true })),
+    )
     .filter(({ step }) => step.phase === 'Succeeded');
 }
 
