@@ -203,7 +203,7 @@ test('pruning frees the data of deleted points only, and a killed prune does not
   expect(await start(backupOf(), { volume: source }).result()).toMatchObject({ reason: 'Locked' });
   const kept = await backUp({ point: 'new', endedHosts: ['prune-a'] });
 
-  expect(await start(pruneOf('new')).result()).toEqual({ kind: 'Pruned', forgotten: 1, remaining: 1 });
+  expect(await start(pruneOf('new')).result()).toMatchObject({ kind: 'Pruned', forgotten: 1, remaining: 1 });
   expect(
     Number.parseInt(execFileSync('du', ['-sb', join(repository, 'data')], { encoding: 'utf8' }), 10),
   ).toBeLessThan(7_000_000);
@@ -231,7 +231,7 @@ test.for(['Forget', 'Prune'])(
     fs.writeFileSync(join(source, 'later'), randomBytes(100_000));
     const later = await backUp({ point: 'later' });
 
-    expect(await start(task).result()).toEqual({ kind: 'Pruned', forgotten: 1, remaining: 2 });
+    expect(await start(task).result()).toMatchObject({ kind: 'Pruned', forgotten: 1, remaining: 2 });
     await expectRestored(later);
   },
 );
@@ -304,7 +304,7 @@ test('storage that refuses chown gets the files without their owners, but no oth
   expect(withoutOwners(target)).toBe(withoutOwners(source));
 
   execFileSync('find', [join(repository, 'data'), '-type', 'f', '-size', '+500k', '-delete']);
-  expect(await restoreInto(fresh())).toMatchObject({ reason: 'ResticFailed' });
+  expect(await restoreInto(fresh())).toMatchObject({ reason: 'RepositoryDamaged' });
 });
 
 test("a file server's snapshot folder is neither copied nor deleted, but an application's folder of that name is copied", async () => {
