@@ -81,10 +81,10 @@ async function keepUnreplicated(
   { from, to, epoch, time, scratch }: Pass,
 ): Promise<RcloneRun | undefined> {
   if (epoch === 0) return undefined;
-  const marker = `${to}/${REPLICATOR_FOLDER}/compared-epoch`;
-  let run = await rclone('cat', marker);
+  const [folder, marker] = [`${to}/${REPLICATOR_FOLDER}`, 'compared-epoch'];
+  let run = await rclone('cat', `${folder}/${marker}`);
   if (!run.isOk || Number(run.stdout) === epoch) return run;
-  const [differing, epochFile] = [join(scratch, 'differing'), join(scratch, 'epoch')];
+  const [differing, epochFile] = [join(scratch, 'differing'), join(scratch, marker)];
   writeFileSync(epochFile, String(epoch));
   for (const command of [
     [
@@ -96,14 +96,8 @@ async function keepUnreplicated(
       `--exclude=/${REPLICATOR_FOLDER}/**`,
       `--differ=${differing}`,
     ],
-    [
-      'copy',
-      to,
-      `${to}/${REPLICATOR_FOLDER}/replaced/${time}`,
-      '--no-traverse',
-      `--files-from-raw=${differing}`,
-    ],
-    ['copyto', epochFile, marker, '--ignore-times'],
+    ['copy', to, `${folder}/replaced/${time}`, '--no-traverse', `--files-from-raw=${differing}`],
+    ['copy', epochFile, folder, '--ignore-times'],
   ])
     if (run.isOk) run = await rclone(...command);
   return run;
