@@ -72,8 +72,8 @@ interface Pass {
 }
 
 /**
- * After a move, the target may have edits that were never replicated. Once in each epoch, every object that differs is
- * therefore copied aside before it is overwritten.
+ * After a move, the target may have edits that were never replicated. Once after each promotion of the source,
+ * every object that differs is therefore copied aside before it is overwritten.
  * @returns the last command that ran
  */
 async function keepUnreplicated(
@@ -81,11 +81,13 @@ async function keepUnreplicated(
   { from, to, epoch, time, scratch }: Pass,
 ): Promise<RcloneRun | undefined> {
   if (epoch === 0) return undefined;
-  const [folder, marker] = [`${to}/${REPLICATOR_FOLDER}`, 'compared-epoch'];
-  let run = await rclone('cat', `${folder}/${marker}`);
-  if (!run.isOk || Number(run.stdout) === epoch) return run;
-  const [differing, epochFile] = [join(scratch, 'differing'), join(scratch, marker)];
-  writeFileSync(epochFile, String(epoch));
+  const folder = `${to}/${REPLICATOR_FOLDER}`;
+  const promoted = await rclone('cat', `${from}/${EPOCH_KEY}`);
+  if (!promoted.isOk || promoted.stdout === '') return promoted;
+  // The folder has a copy of the source's epoch file.
+  let run = await rclone('cat', `${folder}/compared`);
+  if (run.stdout === promoted.stdout) return run;
+  const differing = join(scratch, 'differing');
   for (const command of [
     [
       'copy',
@@ -97,7 +99,7 @@ async function keepUnreplicated(
       `--differ=${differing}`,
     ],
     ['copy', to, `${folder}/replaced/${time}`, '--no-traverse', `--files-from-raw=${differing}`],
-    ['copy', epochFile, folder, '--ignore-times'],
+    ['copy', `${from}/${EPOCH_KEY}`, `${folder}/compared`, '--ignore-times'],
   ])
     if (run.isOk) run = await rclone(...command);
   return run;
