@@ -1,6 +1,5 @@
 /** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
 import { useState } from 'preact/hooks';
-import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import { blocks } from '../../../src/domain/execution/move-kinds.ts';
 import {
   activeRegionOf,
