@@ -25,6 +25,7 @@ import type { Maintained, RestoreResults } from '../../../replication/volumes/me
 import { StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { asFailedBack, departureToRevert } from '../../departure-point.ts';
+import type { Now } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';
 import { isAwaitingFence } from '../fencing/view.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
@@ -112,24 +113,9 @@ async function work(
 ): Promise<MaintenanceResult | undefined> {
   if (last === undefined) return restore(request, last, deps, signal);
   const { clock } = deps;
-  const period = checkPeriodOf(request.spec.replication.volumes);
-  const pause = Math.min(CHECK_PAUSE, period / 8);
-  const sinceRestore = between(last.attemptedAt, clock.tick());
-  const isRereadDue =
-    sinceRestore >= pause &&
-    [...last.restores.values()].some(
-      ({ rotation }) => rotation !== undefined && dueAt(rotation, period) <= clock.now(),
-    );
-  const isRestoreDue =
-    last.point !== request.point || isRereadDue || (hasFailed(last) && sinceRestore >= RETRY_DELAY);
-  // Each run does one task, so that its result is published. Refreshes and the other tasks take turns.
-  const hasRepositories = last.restoredAt !== undefined || last.restores.size > 0;
-  const checkAt = hasRepositories ? (last.checkedAt ?? -pause) + pause : Number.POSITIVE_INFINITY;
-  const isUpkeepDue = clock.tick() >= Math.min(last.pruneAt, checkAt);
-  if (isRestoreDue && !(isUpkeepDue && last.task === 'Restore')) return restore(request, last, deps, signal);
-  if (!isUpkeepDue) return last;
-
-  const task = last.pruneAt <= checkAt ? 'Prune' : 'Check';
+  const task = nextTask(request, last, { tick: clock.tick(), instant: clock.now() });
+  if (task === undefined) return last;
+  if (task === 'Restore') return restore(request, last, deps, signal);
   const result = await attempt({ ...request, task, isCheckDue: false }, deps, signal);
   const problems = typeof result === 'string' ? [result] : result.warnings;
   for (const problem of problems)
@@ -140,6 +126,30 @@ async function work(
   return task === 'Prune'
     ? { ...last, task, pruneAt: tick(clock.tick() + pruneInterval(request.spec)) }
     : { ...last, task, checkedAt: clock.tick(), checkProblem: problems[0] };
+}
+
+/** Each run does one task, so that its result is published. Refreshes and the other tasks take turns. */
+function nextTask(
+  request: Request,
+  last: MaintenanceResult,
+  now: Now,
+): MaintenanceRequest['task'] | undefined {
+  const period = checkPeriodOf(request.spec.replication.volumes);
+  const pause = Math.min(CHECK_PAUSE, period / 8);
+  const sinceRestore = between(last.attemptedAt, now.tick);
+  const isRereadDue =
+    sinceRestore >= pause &&
+    [...last.restores.values()].some(
+      ({ rotation }) => rotation !== undefined && dueAt(rotation, period) <= now.instant,
+    );
+  const isRestoreDue =
+    last.point !== request.point || isRereadDue || (hasFailed(last) && sinceRestore >= RETRY_DELAY);
+  const hasRepositories = last.restoredAt !== undefined || last.restores.size > 0;
+  const checkAt = hasRepositories ? (last.checkedAt ?? -pause) + pause : Number.POSITIVE_INFINITY;
+  const isUpkeepDue = now.tick >= Math.min(last.pruneAt, checkAt);
+  if (isRestoreDue && !(isUpkeepDue && last.task === 'Restore')) return 'Restore';
+  if (!isUpkeepDue) return undefined;
+  return last.pruneAt <= checkAt ? 'Prune' : 'Check';
 }
 
 const hasFailed = ({ problem, restores }: MaintenanceResult): boolean =>
