@@ -27,6 +27,42 @@ const networkFigure = z.object({
 });
 export type NetworkFigure = z.infer<typeof networkFigure>;
 
+export const MAX_PVC_FINDINGS = 2048;
+export const MAX_FINDING_NOTES = 20;
+
+const pvcFinding = z.object({
+  claim: z.string().max(600).describe('The PVC.'),
+  kind: z
+    .enum(['proven', 'kept', 'empty', 'pending', 'waits-for-pod', 'refuted'])
+    .describe('The result of verifying its data.'),
+  message: messageText.optional().describe('Explains the result.'),
+  asOf: z.string().max(64).optional().describe('The time of its data, if an earlier copy was restored.'),
+  isShared: z.boolean().optional().describe('Whether the source region uses the same storage.'),
+});
+export type PvcFinding = z.infer<typeof pvcFinding>;
+
+export const findings = z.object({
+  pvcs: z
+    .array(pvcFinding)
+    .max(MAX_PVC_FINDINGS)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('The latest result for each PVC.'),
+  notes: z
+    .array(messageText)
+    .max(MAX_FINDING_NOTES)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('Warnings about the restored objects.'),
+  network: z
+    .array(networkFigure)
+    .max(8)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('The network measurements of a DR test.'),
+});
+export type Findings = z.infer<typeof findings>;
+
 export const report = z.object({
   serving: messageText
     .optional()

@@ -4,7 +4,7 @@ import { conditions, messageText, objectName, timestamp } from './common.ts';
 import { control } from './dr-execution-control.ts';
 import { evidence } from './dr-execution-evidence.ts';
 import { plan } from './dr-execution-plan.ts';
-import { report } from './dr-execution-report.ts';
+import { findings, report } from './dr-execution-report.ts';
 import { resources } from './dr-scenario-selection.ts';
 import type { KindDefinition } from './kind-definition.ts';
 import { textMatching } from './text.ts';
@@ -193,6 +193,11 @@ export const drExecutionStatus = z.object({
     .describe('The journal. Each step is recorded before it runs.'),
   retries: z.int().optional().describe('The last `control.retry` value that was processed.'),
   progress: z.string().max(32).optional().describe('Finished steps out of all steps, e.g. `7/23`.'),
+  findings: findings
+    .optional()
+    .describe(
+      'Internal: the results that the steps have collected for the report. Removed when the execution finishes.',
+    ),
   report: report.optional().describe('The result, written once when the execution finishes.'),
   evidence: evidence.optional().describe('Location and state of the signed report.'),
   conditions: conditions.optional(),

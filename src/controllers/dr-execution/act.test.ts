@@ -388,7 +388,10 @@ describe('finishing', () => {
     const { seen: result, since } = await finish([
       { kind: 'warning', message: 'hook warm-up: cold', again: false },
     ]);
-    expect(result).toEqual({ kind: 'done', message: 'all units are ready; hook warm-up: cold; written' });
+    expect(result).toMatchObject({
+      kind: 'done',
+      message: 'all units are ready; hook warm-up: cold; written',
+    });
     expect(since).toBe(0);
   });
 });

@@ -3,8 +3,11 @@
  * the observation of that step. The pass waits only briefly: a step that takes longer keeps running, and triggers the
  * pass that collects its observation.
  */
+
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { type Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
+import { mergeFindings } from '../../domain/execution/findings.ts';
 import { batchTime, SINGLE_STEP_WAIT, WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
 import { backoffBefore, type Observation, runningSteps } from '../../domain/execution/reducer.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
@@ -102,16 +105,22 @@ function passReaders(wanted: readonly string[]): StepContext['readerFor'] {
 }
 
 /** @throws only the signal's reason */
-async function run(context: Omit<StepContext, 'age'>, signal: AbortSignal): Promise<Observation> {
+async function run(context: Omit<StepContext, 'age' | 'record'>, signal: AbortSignal): Promise<Observation> {
   const { step, cache, deps } = context;
   recordAttempt(cache, step.id, deps.clock.tick());
   // A run that fails must not leave the step due at once.
   endWatches(cache, step.id);
-  const observation = await observe({ ...context, age: ageOf(cache, step.id, deps.clock.tick()) }, signal);
+  const recorded: Findings[] = [];
+  const record = (found: Findings): void => void recorded.push(found);
+  const observation = await observe(
+    { ...context, record, age: ageOf(cache, step.id, deps.clock.tick()) },
+    signal,
+  );
   cache.lastTried.set(step.id, deps.clock.tick());
   if (observation.kind === 'waiting' && observation.isProgressing === true)
     extendTimeout(step, cache, deps.clock.tick());
-  return observation;
+  const findings = mergeFindings(recorded);
+  return { ...observation, ...(findings && { findings }) };
 }
 
 /** A copy that fails again and again also makes progress each time, and must still time out. */

@@ -17,7 +17,9 @@ import { drExecutionStatus, type StepStatus } from '../../api/v1alpha1/dr-execut
 import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { isAutomatic, refuse } from '../../domain/execution/admit.ts';
 import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-progress.ts';
+import { pvcDataStates } from '../../domain/execution/findings.ts';
 import { WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
+import { kindOf } from '../../domain/execution/plan-kind.ts';
 import { runningSteps } from '../../domain/execution/reducer.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
@@ -26,7 +28,7 @@ import { after, done, type Key, keyText, type Next, type Reconcile } from '../..
 import { cancelRead } from '../background-read.ts';
 import { isWatched } from './act.ts';
 import { beginExecution, refuseExecution } from './begin.ts';
-import { abandonedStatus, isOver, nextStatus, waitingStatus } from './decide.ts';
+import { abandonedStatus, isOver, nextStatus, type Observed, waitingStatus } from './decide.ts';
 import {
   type Cache,
   type ControllerDeps,
@@ -40,9 +42,17 @@ import { createDrTestSlots } from './dr-test-slots.ts';
 import { drTestWarnings } from './dr-test-warnings.ts';
 import { exclusively } from './exclusively.ts';
 import { handOverFields } from './field-ownership.ts';
-import { type Execution, gather, type RunningWorld, regionFacts, type World } from './gather.ts';
+import {
+  type ActWorld,
+  type Execution,
+  gather,
+  type RunningWorld,
+  regionFacts,
+  type World,
+} from './gather.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
-import { runSteps } from './run-steps.ts';
+import { openIfPrompt } from './open-point.ts';
+import { type Journal, runSteps } from './run-steps.ts';
 import { isPaused } from './running-status.ts';
 import { type ScenarioReader, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
@@ -181,27 +191,18 @@ async function advance(
   const { control = {} } = execution.spec;
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);
-  const { steps, replanned } = await runSteps(acting, isRetry, cache, deps, signal);
+  const journal = await runSteps(acting, isRetry, cache, deps, signal);
+  const { steps, findings, replanned } = journal;
   const now = deps.clock.now();
-  if (defer(acting, steps, cache, deps.clock.tick()))
+  if (defer(acting, journal, cache, deps.clock.tick()))
     return nextPass(world.steps, steps, cache, deps.clock.tick());
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
   const isAtEnd = isOver(steps) && !isPaused(control);
-  // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
-  const source = isAtEnd ? await regionFacts(plan.sourceRegion, deps.objective, signal) : undefined;
+  const observed = isAtEnd ? await conclude(acting, journal, cache, deps, signal) : {};
   deps.assertLeading();
-  const isHandedOver = isAtEnd && plan.drill === undefined;
-  const ownershipWarnings = isHandedOver ? await handOverFields(acting, cache, deps, signal) : [];
-  const findings = isAtEnd ? await drTestWarnings(acting, steps, cache, deps, signal) : [];
-  const { claims, network } = cache;
-  const observed = {
-    dataNotes: [...cache.dataNotes, ...findings, ...ownershipWarnings],
-    claims,
-    network,
-    source,
-  };
   const status = {
     ...nextStatus(world, steps, cache.point?.manifest, now, observed),
+    ...(!isAtEnd && findings && { findings }),
     ...(replanned && { plan: replanned.plan }),
     ...(retries === 0 ? {} : { retries }),
   };
@@ -210,10 +211,31 @@ async function advance(
   return nextPass(world.steps, steps, cache, deps.clock.tick());
 }
 
+/** Hands the restored fields over, and completes the input of the report. */
+async function conclude(
+  world: ActWorld,
+  { steps, findings = {} }: Journal,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Observed> {
+  const { plan } = world;
+  // After a restart, an execution can end without another step that needs the point.
+  if (cache.read.underWay === undefined) await openIfPrompt(world, cache, deps, signal);
+  // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
+  const source = await regionFacts(plan.sourceRegion, deps.objective, signal);
+  deps.assertLeading();
+  const warnings = await (kindOf(plan) === 'Test'
+    ? drTestWarnings(world, steps, cache, deps, signal)
+    : handOverFields(world, cache, deps, signal));
+  const { notes = [], network = [] } = findings;
+  return { dataNotes: [...notes, ...warnings], claims: pvcDataStates(findings), network, source };
+}
+
 /** Keeps the journal in memory if its changes can wait for a later write. @returns false if it must be published */
 function defer(
   { execution, plan, steps: before }: RunningWorld,
-  steps: readonly StepStatus[],
+  { steps, findings }: Journal,
   cache: Cache,
   now: Tick,
 ): boolean {
@@ -226,7 +248,7 @@ function defer(
     plan.hooks === undefined &&
     isDeferrable(before, steps, objectsOf) &&
     !isDeepStrictEqual(steps, execution.status.steps);
-  cache.deferred = canWait ? { steps, since } : undefined;
+  cache.deferred = canWait ? { steps, findings, since } : undefined;
   return canWait;
 }
 

@@ -10,7 +10,7 @@ import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts
 import { counted } from '../../domain/counted.ts';
 import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
-import { type ExecutionPlan, isInPlaceRestore, isMove } from '../../domain/execution/plan-kind.ts';
+import { type ExecutionPlan, isMove, kindOf } from '../../domain/execution/plan-kind.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
 import { type ExecutionReport, type ReportFacts, reportOf } from '../../domain/execution/report.ts';
 import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
@@ -78,14 +78,13 @@ export function startedStatus(
   dnsProblems: readonly string[] = [],
 ): DRExecutionStatus {
   const unverifiedNote = plan.pointUnproven === undefined ? '' : ' (not verified against the source)';
-  const verb = isInPlaceRestore(plan)
-    ? 'restoring objects from'
-    : plan.drill === undefined
-      ? 'restoring'
-      : 'testing';
-  const activity = plan.move?.planned
-    ? `moving from ${plan.sourceRegion} to ${plan.recoveryRegion}`
-    : `${verb} recovery point ${plan.recoveryPoint}${unverifiedNote} in ${plan.recoveryRegion}`;
+  const subject = `recovery point ${plan.recoveryPoint}${unverifiedNote} in ${plan.recoveryRegion}`;
+  const activity = {
+    Failover: `restoring ${subject}`,
+    PlannedMove: `moving from ${plan.sourceRegion} to ${plan.recoveryRegion}`,
+    Restore: `restoring objects from ${subject}`,
+    Test: `testing ${subject}`,
+  }[kindOf(plan)];
   const message =
     dnsProblems.length === 0
       ? activity
@@ -106,6 +105,8 @@ export function startedStatus(
   };
 }
 
+export type Observed = Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'source'>;
+
 /**
  * @param manifest needed only at the end; undefined if the point can no longer be read
  * @param observed additional input for the report, needed only at the end
@@ -115,7 +116,7 @@ export function nextStatus(
   steps: readonly StepStatus[],
   manifest: PointManifest | undefined,
   now: Instant,
-  observed: Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'source'> = {},
+  observed: Observed = {},
 ): DRExecutionStatus {
   const { generation } = execution;
   const outcome = outcomeOf(steps);
@@ -132,7 +133,7 @@ export function nextStatus(
   const ended = { ...running, finishedAt: toRfc3339(now) };
   const conditions = (update: ConditionUpdate) =>
     withConditions(status.conditions ?? [], [update], generation, now);
-  if (plan.move?.planned === true && !isCommitted(steps)) {
+  if (kindOf(plan) === 'PlannedMove' && !isCommitted(steps)) {
     const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
     const message = truncate(`${describeRollback(steps, plan.sourceRegion)}. ${why}`, MAX_STATUS_MESSAGE);
     return {
@@ -146,7 +147,7 @@ export function nextStatus(
   const volumes = scenario.kind === 'accepted' ? scenario.spec.replication.volumes : undefined;
   const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...observed });
   if (outcome.kind === 'cancelled') {
-    const message = `cancelled on request: ${plan.drill === undefined ? 'restored objects are kept' : "the DR test's resources are removed"}`;
+    const message = `cancelled on request: ${kindOf(plan) === 'Test' ? "the DR test's resources are removed" : 'restored objects are kept'}`;
     const update = condition('Complete', 'False', 'Cancelled', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
@@ -165,11 +166,13 @@ const RESUME_ADVICE =
   'Restored objects are kept. Fix the cause, then create another DRExecution to resume from the current state.';
 const RETEST_ADVICE = 'Production was not affected. Fix the cause, then create another DRExecution.';
 
-function adviceAfter({ move, drill, recoveryPoint, recoveryRegion }: ExecutionPlan): string {
-  if (move?.planned === true)
-    return `The application stays in ${recoveryRegion}, which already receives traffic. Fix the remaining problems there.`;
-  return drill === undefined ? RESUME_ADVICE : `The DR test of ${recoveryPoint} failed. ${RETEST_ADVICE}`;
-}
+const adviceAfter = (plan: ExecutionPlan): string =>
+  ({
+    Failover: RESUME_ADVICE,
+    PlannedMove: `The application stays in ${plan.recoveryRegion}, which already receives traffic. Fix the remaining problems there.`,
+    Restore: RESUME_ADVICE,
+    Test: `The DR test of ${plan.recoveryPoint} failed. ${RETEST_ADVICE}`,
+  })[kindOf(plan)];
 
 function describeSuccess(
   plan: ExecutionPlan,
@@ -177,16 +180,20 @@ function describeSuccess(
   { lost, took, warnings }: ExecutionReport,
 ): [DRExecutionReason, string] {
   const summary = `took ${took}; ${counted(warnings.length, 'warning')} in the report`;
-  if (plan.drill !== undefined && !isKnownToRunPods(plan, steps))
-    return ['NothingRan', `${plan.recoveryPoint} was restored in ${plan.recoveryRegion}, but ${NOTHING_RAN}`];
-  if (plan.drill !== undefined) return ['Proven', describePassedTest(plan, plan.drill.checks.length, took)];
-  if (plan.move?.planned === true)
-    return ['Moved', `moved to ${plan.recoveryRegion}: lost ${lost}, ${summary}`];
-  if (isMove(plan)) return ['Recovered', `recovered in ${plan.recoveryRegion}: lost ${lost}, ${summary}`];
-  return [
-    'Restored',
-    `restored objects in ${plan.recoveryRegion} to their state ${lost} earlier: ${summary}`,
-  ];
+  const { recoveryPoint, recoveryRegion: region } = plan;
+  switch (kindOf(plan)) {
+    case 'Failover':
+      return ['Recovered', `recovered in ${region}: lost ${lost}, ${summary}`];
+    case 'PlannedMove':
+      return ['Moved', `moved to ${region}: lost ${lost}, ${summary}`];
+    case 'Restore':
+      return ['Restored', `restored objects in ${region} to their state ${lost} earlier: ${summary}`];
+    case 'Test':
+      break;
+  }
+  return isKnownToRunPods(plan, steps)
+    ? ['Proven', describePassedTest(plan, plan.drill?.checks.length ?? 0, took)]
+    : ['NothingRan', `${recoveryPoint} was restored in ${region}, but ${NOTHING_RAN}`];
 }
 
 const NOTHING_RAN =

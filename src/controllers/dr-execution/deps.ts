@@ -1,7 +1,7 @@
 /** The dependencies of the execution controller, and the in-memory state that it keeps between passes. */
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
+import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Authority } from '../../dns/authoritative.ts';
@@ -13,7 +13,6 @@ import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../domain/time.ts';
-import type { PvcDataState } from '../../domain/volumes/pvc-data-state.ts';
 import type { Cluster, Clusters, Principal } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
@@ -102,7 +101,7 @@ export const depsFor = (principal: Principal, deps: ControllerDeps): ExecutionDe
 
 /**
  * The in-memory state of an execution. Losing it only repeats some reads and restarts the step timeouts.
- * It never affects correctness.
+ * Results for the report belong in the journal instead: see `StepContext.record`.
  */
 export interface Cache {
   scenario: FoundScenario | undefined;
@@ -131,12 +130,6 @@ export interface Cache {
   readonly departure: BackgroundRead<OpenPoint | undefined>;
   /** The departure point's manifest and the conflicts from merging with it. Set together with `point`. */
   returning: { readonly departed: PointManifest; readonly conflicts: readonly string[] } | undefined;
-  /** The latest data verification result of each PVC, by refKey. */
-  readonly claims: Map<string, PvcDataState>;
-  /** Additional warnings about the restored objects, for the report. */
-  dataNotes: readonly string[];
-  /** The network measurements of a DR test. */
-  network: readonly NetworkFigure[];
   /** The plan's readiness rules, compiled. */
   rules: readonly CompiledReadiness[] | undefined;
   /** The numbers of the attempts in which each step has moved volume data. */
@@ -152,7 +145,9 @@ export interface Cache {
   readonly watches: Map<string, readonly Subscription[]>;
   readonly runs: StepRuns;
   /** The journal with the progress that has not been published yet, and since when it differs. */
-  deferred: { readonly steps: readonly StepStatus[]; readonly since: Tick } | undefined;
+  deferred:
+    | { readonly steps: readonly StepStatus[]; readonly findings: Findings | undefined; readonly since: Tick }
+    | undefined;
 }
 
 export type FinalCapture =
@@ -174,9 +169,6 @@ export const emptyCache = (): Cache => ({
   finalCapture: createBackgroundRead(),
   departure: createBackgroundRead(),
   returning: undefined,
-  claims: new Map(),
-  dataNotes: [],
-  network: [],
   rules: undefined,
   progressedIn: new Map(),
   triedSince: new Map(),

@@ -1,17 +1,18 @@
 /** Reads an execution's recovery point in the background, once per process, and prepares it for the steps. */
+
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { PointFacts } from '../../domain/execution/choose-point.ts';
-import { bandwidthOf } from '../../domain/execution/network-figures.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
-import { millis } from '../../domain/time.ts';
+import { millis, seconds } from '../../domain/time.ts';
 import { enforce } from '../../kube/confined-cluster.ts';
+import { withinDeadline } from '../../kube/deadline.ts';
+import { describeError } from '../../kube/log.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
-import { pointToRestore } from '../../replication/points/dr-test-point.ts';
 import { failbackPoint } from '../../replication/points/failback-point.ts';
-import { withRunningTemplates } from '../../replication/points/running-templates.ts';
+import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 import { InvalidTransformsError, type TransformedPoint } from '../../replication/points/transformed-point.ts';
 import { keysNamed } from '../../replication/points/wanted-point.ts';
 import { StoreError } from '../../store/store.ts';
@@ -84,7 +85,7 @@ export type Opened =
  * @throws PointDamagedError, ReadTimeoutError, StoreError, InvalidTransformsError
  */
 export async function openPoint(
-  stepId: string,
+  stepId: string | undefined,
   world: ActWorld,
   cache: Cache,
   deps: ExecutionDeps,
@@ -96,7 +97,8 @@ export async function openPoint(
   const source = { engine: engineFor(world, deps), store };
   const reading = await readPoint({ name, digest }, source, cache, deps, signal);
   if (reading.kind === 'reading') {
-    if (reading.problem === undefined) cache.triedSince.set(stepId, deps.clock.tick());
+    if (stepId !== undefined && reading.problem === undefined)
+      cache.triedSince.set(stepId, deps.clock.tick());
     return { kind: 'reading', message: waitingToRead(reading.problem, name).message };
   }
   const departed = await readDeparture(world, cache, deps, signal);
@@ -110,7 +112,7 @@ export async function openPoint(
   const { access } = source.engine;
   // A Restore writes to the active region, which need not be the spec's recovery region.
   const stored = { ...reading.value, access: access && { ...access, target: plan.recoveryRegion } };
-  const wanted = pointToRestore(withRunningTemplates(stored), exclusions, transforms, plan.drill);
+  const wanted = pointToRestore(stored, exclusions, transforms, plan.drill);
   assertStillPermitted(wanted, world);
   const there = plan.move?.reversed && plan.move.departure?.transforms;
   const { point, conflicts } =
@@ -119,10 +121,34 @@ export async function openPoint(
       : { point: wanted, conflicts: [] };
   cache.returning = departed.value && { departed: departed.value.manifest, conflicts };
   cache.point = point;
-  const { read } = reading.value;
-  if (plan.drill !== undefined && read !== undefined) cache.network = bandwidthOf(read);
   cache.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
   return { kind: 'open', point };
+}
+
+const PROMPT_READ = seconds(10);
+
+/** Opens the point for work that can do without it. @returns undefined if it cannot be read within a few seconds */
+export async function openIfPrompt(
+  world: ActWorld,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<TransformedPoint | undefined> {
+  try {
+    return await withinDeadline(deps.clock, PROMPT_READ, signal, async (bounded) => {
+      for (;;) {
+        const opened = await openPoint(undefined, world, cache, deps, bounded);
+        if (opened.kind === 'open') return opened.point;
+      }
+    });
+  } catch (error) {
+    signal.throwIfAborted();
+    deps.log.warn(
+      { execution: world.execution.name, error: describeError(error) },
+      'could not read the recovery point for the report',
+    );
+    return undefined;
+  }
 }
 
 /** After a restart, the access rules may deny units that were planned. They must not count as restored. @throws KubeError */

@@ -27,7 +27,8 @@ import { afterReplicators, plannedReplicatorsOf, replicatorSteps } from '../../d
 import { namespacedName, replicatorsOf } from '../../domain/replicators/subjects.ts';
 import { toRfc3339 } from '../../domain/time.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
-import { namespacesIn, pointToRestore } from '../../replication/points/dr-test-point.ts';
+import { namespacesIn } from '../../replication/points/dr-test-point.ts';
+import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 import { recoveryNamespace } from '../../replication/points/transformed-point.ts';
 import { chosenPoint, renamedBy } from '../../replication/points/wanted-point.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
@@ -58,10 +59,11 @@ export function planExecution(
   const { spec, point } = admitted;
   const { transforms } = spec.replication;
   const { leaveOut = [], objects, kind } = world.facts.spec;
-  const refusal = refusalOf(world, admitted, opened);
+  const { manifest: permitted } = chosenPoint(opened, {}, transforms);
+  const refusal = refusalOf(world, admitted, opened, permitted);
   if (refusal !== undefined) return refusal;
   const leavingOut = { ...spec.resources, leaveOut, objects };
-  const drTest = kind === 'Test' ? planDrTest(world, admitted, opened, guard) : undefined;
+  const drTest = kind === 'Test' ? planDrTest(world, admitted, permitted, guard) : undefined;
   const wanted = pointToRestore(opened, leavingOut, transforms, drTest);
   const { units, edges } = wanted.manifest;
   const needs = dnsDependenciesOf(spec.dns.records, wanted, spec.dns.moment);
@@ -127,14 +129,13 @@ export function planExecution(
 function planDrTest(
   { executionUid, lastProven }: AdmissionWorld,
   { spec }: Admitted,
-  opened: OpenPoint,
+  manifest: PointManifest,
   guard: DrTest['guard'],
 ): DrTest {
   const { checks, customResources, copyFromNamespace, withoutIsolation } = spec.verification;
   const ofClones = replicatorsOf(spec).flatMap(({ cloudNativePG }) =>
     cloudNativePG ? [namespacedName(cloudNativePG.cluster, spec).namespace] : [],
   );
-  const { manifest } = chosenPoint(opened, {}, spec.replication.transforms);
   const namespaces = [...new Set([...namespacesIn(manifest), ...ofClones])];
   return {
     id: drTestId(executionUid),
@@ -153,6 +154,7 @@ function refusalOf(
   { facts }: AdmissionWorld,
   { spec, point: { name } }: Admitted,
   opened: OpenPoint,
+  permitted: PointManifest,
 ): Refusal | undefined {
   const { leaveOut = [], objects = [], kind } = facts.spec;
   const data = pointData(opened.manifest);
@@ -163,7 +165,6 @@ function refusalOf(
     return refuse('NoVerifiedRecoveryPoint', message);
   }
   const renamed = renamedBy(spec.replication.transforms);
-  const { manifest: permitted } = chosenPoint(opened, {}, spec.replication.transforms);
   const denied = new Set(
     permitted.leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? [key] : [])),
   );

@@ -1,5 +1,8 @@
 /** Runs the due steps of a pass and computes the next journal from their observations. */
+
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { type Findings } from '../../api/v1alpha1/dr-execution-report.ts';
+import { mergeFindings } from '../../domain/execution/findings.ts';
 import { type Observation, reduce, runningSteps } from '../../domain/execution/reducer.ts';
 import { STEP_KINDS } from '../../domain/execution/step-kinds.ts';
 import { act, dueSteps } from './act.ts';
@@ -11,6 +14,7 @@ import { requestOf } from './running-status.ts';
 
 export interface Journal {
   readonly steps: readonly StepStatus[];
+  readonly findings: Findings | undefined;
   /** Set if the final capture of a planned move has replaced the plan. */
   readonly replanned: Extract<Observation, { kind: 'done' }>['replanned'];
 }
@@ -56,5 +60,9 @@ function nextJournal(
     request: { ...requestOf(plan, execution.spec.control), isRetry },
     now: clock.now(),
   };
-  return { steps: reduce(replanned?.steps ?? steps, pass), replanned };
+  const findings = mergeFindings([
+    (cache.deferred ?? execution.status).findings,
+    ...[...observations.values()].map((observed) => observed.findings),
+  ]);
+  return { steps: reduce(replanned?.steps ?? steps, pass), findings, replanned };
 }

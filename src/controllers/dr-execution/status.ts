@@ -64,7 +64,7 @@ const writable = (status: DRExecutionStatus): DRExecutionStatus =>
  * Marks the signed report as pending in the same write that ends the execution. After a restart, this tells a pending
  * report from an execution that ended under a release without reports.
  */
-const withPendingReport = (status: DRExecutionStatus): DRExecutionStatus => ({
+const withPendingReport = ({ findings: _reported, ...status }: DRExecutionStatus): DRExecutionStatus => ({
   ...status,
   evidence: { state: 'Waiting', message: 'being written' },
 });

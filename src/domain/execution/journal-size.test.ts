@@ -51,3 +51,16 @@ describe('a journal that is written', () => {
     expect(written.steps?.[0]?.message).toMatch(/^é+…$/);
   });
 });
+
+test('the results of thousands of PVCs fit into the journal', () => {
+  const pvcs = Array.from({ length: 3000 }, (_, index) => ({
+    claim: `PersistentVolumeClaim/shop/data-${index}`,
+    kind: 'pending' as const,
+    message: 'm'.repeat(1000),
+  }));
+
+  const status = withinSize({ steps: stepsOf(1600, 20), findings: { pvcs } });
+
+  expect(JSON.stringify(status).length).toBeLessThan(ETCD);
+  expect(status.findings?.pvcs).toHaveLength(2048);
+});

@@ -3,8 +3,11 @@
  * whose journal would exceed it must not start, and step messages must never make the journal of a running execution
  * unwritable. Pure.
  */
+
 import { truncate } from '../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { MAX_PVC_FINDINGS } from '../../api/v1alpha1/dr-execution-report.ts';
+import { MAX_VOLUME_STATUSES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 
 /** etcd allows 1,572,864 bytes. The rest is reserved for metadata and the API server's storage overhead. */
 const MAX_STATUS_BYTES = 1_450_000;
@@ -25,14 +28,22 @@ export function fitsPlanned(steps: readonly StepStatus[]): boolean {
 /** The message length limits, tried in order until the status fits. */
 const TRUNCATION_LIMITS = [512, MESSAGE_BUDGET, 20];
 
-/** Truncates the step messages as far as is needed for the status to be writable. */
-export function withinSize(status: DRExecutionStatus): DRExecutionStatus {
+/** Truncates the messages, and then the list of PVC results, as far as is needed for the status to be writable. */
+export function withinSize(desired: DRExecutionStatus): DRExecutionStatus {
+  const status = withFewerFindings(desired, MAX_PVC_FINDINGS);
   if (isWritable(status)) return status;
   const shorter = TRUNCATION_LIMITS.map((limit) => ({
-    ...status,
+    ...withFewerFindings(status, MAX_PVC_FINDINGS, limit),
     steps: status.steps?.map((step) => truncateStep(step, limit)),
   }));
-  return shorter.find(isWritable) ?? shorter.at(-1) ?? status;
+  return shorter.find(isWritable) ?? withFewerFindings(shorter.at(-1) ?? status, MAX_VOLUME_STATUSES);
+}
+
+function withFewerFindings(status: DRExecutionStatus, count: number, limit?: number): DRExecutionStatus {
+  const pvcs = status.findings?.pvcs
+    ?.slice(0, count)
+    .map((pvc) => (pvc.message === undefined ? pvc : { ...pvc, message: truncate(pvc.message, limit) }));
+  return pvcs === undefined ? status : { ...status, findings: { ...status.findings, pvcs } };
 }
 
 function isWritable(status: DRExecutionStatus): boolean {

@@ -11,8 +11,10 @@
  * After a crash, the journal therefore lists every step that may have had an effect. Running those steps again is
  * safe because they are idempotent.
  */
+
 import { truncate } from '../../api/truncate.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { type Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { firstFew, firstLines } from '../first-few.ts';
 import { stepReason } from '../stored-text.ts';
 import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
@@ -23,7 +25,9 @@ import { effectiveRequest, withRollback } from './rollback.ts';
 import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
 
 /** The result of running or checking one step. */
-export type Observation =
+export type Observation = StepResult & { readonly findings?: Findings };
+
+type StepResult =
   /** The step is complete. The prepare step also returns the conflicts that it found. */
   | {
       readonly kind: 'done';

@@ -21,7 +21,7 @@ import { pvcStates } from '../volumes/pvc-states.ts';
 import { emptyPvcs, pvcWarnings } from '../volumes/pvc-warnings.ts';
 import type { RegionFacts } from './admit.ts';
 import { criticalPath, describePath } from './critical-path.ts';
-import { type ExecutionPlan, isInPlaceRestore, isMove } from './plan-kind.ts';
+import { type ExecutionPlan, isMove, kindOf } from './plan-kind.ts';
 import { describeServing, servingOf } from './serving.ts';
 import { subjectOf } from './step-kinds.ts';
 import { isKnownToRunPods } from './workload-evidence.ts';
@@ -56,7 +56,8 @@ export interface ReportFacts {
  */
 export function reportOf(facts: ReportFacts): ExecutionReport {
   const { plan, steps, startedAt, now, dataNotes = [], claims: verifications = new Map() } = facts;
-  const manifest = isInPlaceRestore(plan) ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
+  const kind = kindOf(plan);
+  const manifest = kind === 'Restore' ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
   const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
   const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
   const begunAt = verdictAt ?? startedAt;
@@ -70,7 +71,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     Math.min(currentAsOf(point) ?? until, ...olderData.flatMap((time) => fromRfc3339(time ?? '') ?? [])),
   );
   // The final capture of a planned move is taken after all writes have stopped.
-  const isLossless = plan.move?.planned === true;
+  const isLossless = kind === 'PlannedMove';
   const describe = (time: Millis | undefined): string =>
     time === undefined ? 'an unknown time' : describeLoss(time, isGrowing);
   const replicators = replicatorResultsOf(plan, {
@@ -83,18 +84,13 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   );
   const isDated = isLossless || !isAhead(elapsed(current, startedAt));
   const isKnown = isDated && replicators.every(({ lostMillis }) => lostMillis !== undefined);
-  // The application serves while a planned move compares its volumes, which can take hours.
-  const stoppedAt = isLossless
-    ? fromRfc3339(steps.find(({ kind }) => kind === 'Prepare')?.finishedAt ?? '')
-    : undefined;
-  const took =
-    plan.drill === undefined ? span(stoppedAt ?? begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
+  const took = recoveryTime(facts, begunAt);
   const claims = pvcStates(
     manifest ?? {},
     verifications,
     isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
   );
-  const emptyVolumes = isInPlaceRestore(plan) ? 0 : lostPvcs(facts, claims).length;
+  const emptyVolumes = kind === 'Restore' ? 0 : lostPvcs(facts, claims).length;
   const lost = emptyVolumes === 0 ? [] : [counted(emptyVolumes, 'claim')];
   return {
     ...(serving === undefined ? {} : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
@@ -123,10 +119,25 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   };
 }
 
+function recoveryTime({ plan, steps, now }: ReportFacts, begunAt: Instant): Millis {
+  const endedAt = lastOutcome(steps) ?? now;
+  switch (kindOf(plan)) {
+    case 'Test':
+      return untilReady(steps);
+    case 'PlannedMove':
+      // The application serves while a planned move compares its volumes, which can take hours.
+      return span(lastOutcome(steps.filter(({ kind }) => kind === 'Prepare')) ?? begunAt, endedAt);
+    case 'Failover':
+    case 'Restore':
+      break;
+  }
+  return span(begunAt, endedAt);
+}
+
 function measured({ plan, steps, network = [] }: ReportFacts): Partial<ExecutionReport> {
   // A failover would not spend time on the isolation of a DR test.
   const timed =
-    plan.drill === undefined ? steps : steps.filter(({ kind }) => kind !== 'Prepare' && kind !== 'Clone');
+    kindOf(plan) === 'Test' ? steps.filter(({ kind }) => kind !== 'Prepare' && kind !== 'Clone') : steps;
   const path = describePath(criticalPath(timed));
   return {
     ...(path.length === 0 ? {} : { criticalPath: path }),
@@ -157,7 +168,7 @@ interface Loss {
 function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
   const planned = plan.lostAt === undefined ? undefined : fromRfc3339(plan.lostAt);
   // For a Restore, the loss is the changes made to the restored objects since the capture.
-  if (!isMove(plan) || plan.move?.planned === true) return { until: begunAt, isGrowing: false };
+  if (kindOf(plan) !== 'Failover') return { until: begunAt, isGrowing: false };
   const { verdict = plan.sourceVerdict, failingSince = planned, lastServed } = source ?? {};
   if (verdict === 'Failed') {
     const known = [failingSince, lastServed].filter((moment) => moment !== undefined);
@@ -280,7 +291,7 @@ function fenceWarnings(
   steps: readonly StepStatus[],
   sourceVerdict: string | undefined,
 ): readonly string[] {
-  if (plan.move?.planned === true) return [];
+  if (kindOf(plan) === 'PlannedMove') return [];
   if (plan.move?.closable !== true || steps.some(({ phase }) => phase !== 'Succeeded'))
     return [unfencedWarning(plan, sourceVerdict)];
   return [

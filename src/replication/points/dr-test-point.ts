@@ -15,14 +15,12 @@ import {
   testNamespaceMetadata,
   untracked,
 } from '../../domain/dr-test/test-metadata.ts';
-import { type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
-import { chosenPoint, wantedPoint } from './wanted-point.ts';
 
 export interface DrTestPoint extends TransformedPoint {
   /** Why each omitted object is not part of the DR test, by its key in the source. */
@@ -96,17 +94,6 @@ export function drTestPoint(
     testNamespaces,
   };
 }
-
-/** Returns the point to restore: isolated for a DR test, otherwise just transformed. @throws InvalidTransformsError */
-export const pointToRestore = (
-  point: OpenPoint,
-  leavingOut: RestoreExclusions,
-  transforms: readonly TransformSpec[],
-  drTest: DrTestPointOptions | undefined,
-): TransformedPoint =>
-  drTest === undefined
-    ? wantedPoint(point, leavingOut, transforms)
-    : drTestPoint(chosenPoint(point, leavingOut, transforms), drTest, transforms);
 
 const CLUSTER_SCOPED_REASON =
   "it is cluster-scoped: a DR test uses the recovery region's existing object and never creates one";

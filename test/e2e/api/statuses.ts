@@ -303,6 +303,21 @@ export const executionStatus: Whole<DRExecutionStatus> = {
     },
   ],
   progress: '4/4',
+  findings: {
+    pvcs: [
+      {
+        claim: 'PersistentVolumeClaim/shop/data',
+        kind: 'kept',
+        message: 'on NFS',
+        asOf: time,
+        isShared: true,
+      },
+    ],
+    notes: ['Missing: StorageClass fast.'],
+    network: [
+      { from: 'the store', to: 'the operator', latency: '24ms', bandwidth: '85 MiB/s', measuredAt: time },
+    ],
+  },
   report: {
     serving: 'shop.example.com is served from eu-north.',
     replicators: [{ name: 'orders', method: 'Bucket', lost: '2s', lostMillis: 2000 }],

@@ -1983,6 +1983,87 @@ spec:
                   description: Finished steps out of all steps, e.g. `7/23`.
                   type: string
                   maxLength: 32
+                findings:
+                  description: 'Internal: the results that the steps have collected for the report. Removed when the execution finishes.'
+                  type: object
+                  properties:
+                    pvcs:
+                      description: The latest result for each PVC.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          claim:
+                            description: The PVC.
+                            type: string
+                            maxLength: 600
+                          kind:
+                            description: The result of verifying its data.
+                            type: string
+                            enum:
+                              - proven
+                              - kept
+                              - empty
+                              - pending
+                              - waits-for-pod
+                              - refuted
+                          message:
+                            description: Explains the result.
+                            type: string
+                            maxLength: 4096
+                          asOf:
+                            description: The time of its data, if an earlier copy was restored.
+                            type: string
+                            maxLength: 64
+                          isShared:
+                            description: Whether the source region uses the same storage.
+                            type: boolean
+                        required:
+                          - claim
+                          - kind
+                      maxItems: 2048
+                      x-kubernetes-list-type: atomic
+                    notes:
+                      description: Warnings about the restored objects.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                      maxItems: 20
+                      x-kubernetes-list-type: atomic
+                    network:
+                      description: The network measurements of a DR test.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          from:
+                            description: The client, or the origin of the data.
+                            type: string
+                            maxLength: 1024
+                          to:
+                            description: The server, or the destination of the data.
+                            type: string
+                            maxLength: 1024
+                          latency:
+                            description: Median round-trip time of several small requests, e.g. `24ms`.
+                            type: string
+                            maxLength: 32
+                          bandwidth:
+                            description: Download rate of the recovery point from the store, excluding volume data, e.g. `85 MiB/s`.
+                            type: string
+                            maxLength: 32
+                          measuredAt:
+                            description: When the measurement was taken.
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                        required:
+                          - from
+                          - to
+                          - measuredAt
+                      maxItems: 8
+                      x-kubernetes-list-type: atomic
                 report:
                   description: The result, written once when the execution finishes.
                   type: object

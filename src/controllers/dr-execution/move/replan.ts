@@ -13,7 +13,7 @@ import { emptyVolumes, isDataRequested } from '../../../domain/protection/data-a
 import { afterReplicators } from '../../../domain/replicators/steps.ts';
 import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
-import { wantedPoint } from '../../../replication/points/wanted-point.ts';
+import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import type { ActWorld } from '../gather.ts';
 import { targetSide } from './plan-move.ts';
 
@@ -28,7 +28,7 @@ export function replan(
   last: OpenPoint,
 ): Replanned {
   const { name, capturedAt, volumesWithoutData } = last.manifest;
-  const wanted = wantedPoint(last, { ...plan, leaveOut: execution.spec.leaveOut }, plan.transforms ?? []);
+  const wanted = pointToRestore(last, { ...plan, leaveOut: execution.spec.leaveOut }, plan.transforms ?? []);
   const to = targetSide(move.to, move.to.namespaces, wanted);
   const empty = volumesWithoutData.filter((claim) =>
     isDataRequested(claim, acceptedSpec.replication.volumes),

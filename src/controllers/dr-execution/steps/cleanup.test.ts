@@ -36,22 +36,22 @@ async function cleanUp(source: Cluster['raw'], step = cleanup) {
       region: (name) => ({ kind: 'available', cluster: clusters.get(name) ?? objective }),
     },
   });
-  const world = worldOf([step]);
+  const world = worldOf([step], { findings: { pvcs: [{ claim: CLAIM, kind: 'waits-for-pod' }] } });
   const drill = { id: '1', namespaces: ['shop'], checks: [], customResources: [], withoutIsolation: false };
   const cache: Cache = { ...emptyCache(), point: transformedPoint(openPoint(), []) };
-  cache.claims.set(CLAIM, { kind: 'waits-for-pod', message: 'once a pod uses it' });
   const acting = act([step], { ...world, plan: { ...world.plan, drill } }, cache, deps, never);
   await clock.advance(seconds(5));
   const observations = await acting;
-  return { cache, kind: observations.get('cleanup')?.kind };
+  const observed = observations.get('cleanup');
+  return { kind: observed?.kind, findings: observed?.findings };
 }
 
 test("before cleanup, the DR test's PVCs are verified and the latency to both regions is measured", async () => {
-  const { cache, kind } = await cleanUp(async () => 'ok');
+  const { findings, kind } = await cleanUp(async () => 'ok');
 
-  expect(kind).toBe('done');
-  expect(cache.claims.get(CLAIM)).toEqual({ kind: 'proven' });
-  expect(cache.network.map(({ to, latency }) => [to, latency])).toEqual([
+  expect(kind).toBe('waiting');
+  expect(findings?.pvcs).toEqual([{ claim: CLAIM, kind: 'proven' }]);
+  expect(findings?.network?.map(({ to, latency }) => [to, latency])).toEqual([
     ['the API server of eu-west', 'under 1ms'],
     ['the API server of eu-north', '20ms'],
   ]);
@@ -72,15 +72,15 @@ test.each<[string, Cluster['raw']]>([
       }),
   ],
 ])('a region that %s does not block cleanup, and has no measurement', async (_, raw) => {
-  const { cache, kind } = await cleanUp(raw);
+  const { findings, kind } = await cleanUp(raw);
 
-  expect(kind).toBe('done');
-  expect(cache.network.map(({ to }) => to)).toEqual(['the API server of eu-north']);
+  expect(kind).toBe('waiting');
+  expect(findings?.network?.map(({ to }) => to)).toEqual(['the API server of eu-north']);
 });
 
 test('nothing is measured once cleanup has started', async () => {
-  const { cache } = await cleanUp(async () => 'ok', { ...cleanup, message: 'waiting for it to go' });
+  const { findings, kind } = await cleanUp(async () => 'ok', { ...cleanup, message: 'waiting for it to go' });
 
-  expect(cache.claims.get(CLAIM)).toMatchObject({ kind: 'waits-for-pod' });
-  expect(cache.network).toEqual([]);
+  expect(kind).toBe('done');
+  expect(findings).toBeUndefined();
 });

@@ -18,7 +18,11 @@ async function remove(context: StepContext, signal: AbortSignal): Promise<Observ
   const access = deps.clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   // A step without a message is on its first attempt, so nothing has been removed yet.
-  if (step.message === undefined) await takeFinalMeasurements(context, signal);
+  if (step.message === undefined) {
+    await takeFinalMeasurements(context, access.cluster, signal);
+    // The results must be in the journal before the PVCs are deleted.
+    return { kind: 'waiting', message: "removing the DR test's resources" };
+  }
   const remaining = await removeDrTest(access.cluster, drill.id, signal);
   return remaining === undefined
     ? { kind: 'done', message: `all DR test resources are removed from ${recoveryRegion}` }

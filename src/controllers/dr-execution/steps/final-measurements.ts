@@ -2,12 +2,14 @@
  * Takes the final measurements for the report of a DR test, just before cleanup, when they cannot affect the result.
  * A failover skips them, because they would always delay the recovery.
  */
-import { latencyTo } from '../../../domain/execution/network-figures.ts';
+
+import { bandwidthOf, latencyTo } from '../../../domain/execution/network-figures.ts';
 import { between, type Clock, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { withDeadline } from '../../../kube/deadline.ts';
 import { describeError } from '../../../kube/log.ts';
-import { engineFor } from '../open-point.ts';
+import { openIfPrompt } from '../open-point.ts';
+import { verifyPvcs } from './restored-pvcs.ts';
 import type { StepContext } from './step.ts';
 
 const SAMPLES = 5;
@@ -16,7 +18,11 @@ const LATENCY_DEADLINE = seconds(2);
 const PVC_DEADLINE = seconds(10);
 
 /** Anything that cannot be measured is omitted from the report. @throws only the reason of an aborted `signal` */
-export async function takeFinalMeasurements(context: StepContext, signal: AbortSignal): Promise<void> {
+export async function takeFinalMeasurements(
+  context: StepContext,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
   const { world, cache, deps } = context;
   const { sourceRegion, recoveryRegion } = world.plan;
   const measured = await Promise.all(
@@ -26,9 +32,15 @@ export async function takeFinalMeasurements(context: StepContext, signal: AbortS
       return latencyTo(region, samples, deps.clock.now());
     }),
   );
-  cache.network = [...cache.network, ...measured.flat()];
+  const point = await openIfPrompt(world, cache, deps, signal);
+  context.record({ network: [...(point?.read ? bandwidthOf(point.read) : []), ...measured.flat()] });
+  if (point === undefined) return;
+  // A volume that is provisioned for its first Pod had no data when its PVC was restored.
+  const pvcs = world.execution.status.findings?.pvcs?.map(({ claim }) => claim) ?? [];
   try {
-    await withDeadline(deps.clock, PVC_DEADLINE, signal, (bounded) => recheckPvcs(context, bounded));
+    await withDeadline(deps.clock, PVC_DEADLINE, signal, (bounded) =>
+      verifyPvcs(pvcs, { ...context, point, target }, bounded),
+    );
   } catch (error) {
     signal.throwIfAborted();
     deps.log.warn({ error: describeError(error) }, "could not recheck the data of the DR test's PVCs");
@@ -53,13 +65,4 @@ async function latencies(cluster: Cluster, clock: Clock, signal: AbortSignal): P
     signal.throwIfAborted();
   }
   return samples;
-}
-
-/** Verifies the PVCs again: a volume that is provisioned for its first Pod had no data when its PVC was restored. */
-async function recheckPvcs({ world, cache, deps }: StepContext, signal: AbortSignal): Promise<void> {
-  const pvcs = [...cache.claims.keys()];
-  const access = deps.clusters.region(world.plan.recoveryRegion);
-  if (cache.point === undefined || pvcs.length === 0 || access.kind === 'unavailable') return;
-  const evidence = await engineFor(world, deps).verifyVolumes(cache.point, pvcs, access.cluster, signal);
-  for (const [pvc, result] of evidence) cache.claims.set(pvc, result);
 }

@@ -11,10 +11,10 @@ import { ReadTimeoutError } from '../../background-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
-import { engineFor, type Opened, openPoint } from '../open-point.ts';
+import { type Opened, openPoint } from '../open-point.ts';
 import { afterAll } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
-import { restoredPvcs, unchangedPvcs } from './restored-pvcs.ts';
+import { unchangedPvcs, verifyPvcs } from './restored-pvcs.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 export const report: StepActions = {
@@ -65,11 +65,15 @@ async function collectReportData(
   context: StepContext,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { world, cache, deps } = context;
+  const { world, deps, record } = context;
   if (opened.kind === 'unreadable')
     return { kind: 'done', message: `written without the list of omitted objects: ${opened.message}` };
-  if (world.plan.drill === undefined) await recheckPvcs(opened.point, context, signal);
-  if (isMove(world.plan)) cache.dataNotes = await missingDependencyNotes(opened.point, world, deps, signal);
+  const { point } = opened;
+  const access = deps.clusters.region(world.plan.recoveryRegion);
+  const pvcs = (point.manifest.volumes ?? []).map(({ claim }) => claim);
+  if (world.plan.drill === undefined && access.kind === 'available')
+    await verifyPvcs(pvcs, { ...context, point, target: access.cluster }, signal);
+  if (isMove(world.plan)) record({ notes: await missingDependencyNotes(point, world, deps, signal) });
   return isInPlaceRestore(world.plan)
     ? reportUnchangedPvcs(opened.point, context, signal)
     : { kind: 'done', message: 'written' };
@@ -78,14 +82,14 @@ async function collectReportData(
 /** A Restore never overwrites a PVC. It fails if that leaves the application without the captured data. */
 async function reportUnchangedPvcs(
   point: TransformedPoint,
-  { world: { plan }, cache, deps }: StepContext,
+  { world: { plan }, deps, record }: StepContext,
   signal: AbortSignal,
 ): Promise<Observation> {
   const access = deps.clusters.region(plan.recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   const { kept, recreated } = await unchangedPvcs({ plan, point, target: access.cluster }, signal);
   if (kept.length > 0)
-    cache.dataNotes = [`Existing PVCs keep their current data: ${firstFew(kept, MAX_LISTED_PVCS)}.`];
+    record({ notes: [`Existing PVCs keep their current data: ${firstFew(kept, MAX_LISTED_PVCS)}.`] });
   if (recreated.length === 0) return { kind: 'done', message: 'written' };
   const message = `the data of ${firstFew(recreated, MAX_LISTED_PVCS)} was not restored: the PVC was recreated with another volume since ${plan.recoveryPoint}, and a Restore never overwrites a PVC. Suspend whatever recreates it, delete the PVC and its workload, then restore them again`;
   return { kind: 'failed', message };
@@ -93,30 +97,13 @@ async function reportUnchangedPvcs(
 
 const MAX_LISTED_PVCS = 5;
 
-/** Records the final data verification result of each PVC. */
-async function recheckPvcs(
-  point: TransformedPoint,
-  { world, cache, deps }: StepContext,
-  signal: AbortSignal,
-): Promise<void> {
-  const { plan } = world;
-  const keys = (point.manifest.volumes ?? []).map(({ claim }) => claim);
-  const access = deps.clusters.region(plan.recoveryRegion);
-  if (keys.length === 0 || access.kind === 'unavailable') return;
-  const pvcs = await restoredPvcs(keys, { plan, point, target: access.cluster }, signal);
-  if (pvcs.length === 0) return;
-  const engine = engineFor(world, deps);
-  const evidence = await engine.verifyVolumes(point, pvcs, access.cluster, signal);
-  for (const [claim, found] of evidence) cache.claims.set(claim, found);
-}
-
 /** Lists the dependencies that are missing in the region where the application now runs. */
 async function missingDependencyNotes(
   point: TransformedPoint,
   { plan: { sourceRegion: source, recoveryRegion: recovery } }: ActWorld,
   deps: ExecutionDeps,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<string[]> {
   const access = deps.clusters.region(recovery);
   const cluster = access.kind === 'available' ? access.cluster : undefined;
   const missing = await unmetDependencies(point, { source, recovery }, cluster, signal);

@@ -19,7 +19,7 @@ import { afterRestore } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { manifestEntry, readinessContext } from './readiness-context.ts';
-import { restoredPvcs } from './restored-pvcs.ts';
+import { verifyPvcs } from './restored-pvcs.ts';
 import type { StepActions } from './step.ts';
 import { applyInTurn } from './throttle-workloads.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
@@ -133,12 +133,8 @@ async function withVolumeData(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<readonly ObjectState[]> {
-  const { engine, point, target, cache } = context;
   const keys = states.map(({ key }) => key).filter((key) => key.startsWith('PersistentVolumeClaim/'));
-  const pvcs = await restoredPvcs(keys, { ...context, plan: context.world.plan }, signal);
-  if (pvcs.length === 0) return states;
-  const evidence = await engine.verifyVolumes(point, pvcs, target, signal);
-  for (const [claim, found] of evidence) cache.claims.set(claim, found);
+  const evidence = await verifyPvcs(keys, context, signal);
   return states.map((current) => {
     const state = dataState(evidence.get(current.key));
     return state === undefined ? current : { key: current.key, state };

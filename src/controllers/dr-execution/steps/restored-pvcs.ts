@@ -1,13 +1,17 @@
-/** Selects the PVCs whose data must be verified. In a Restore, a PVC that already existed keeps its own data. */
+/** Verifies the data of the restored PVCs. In a Restore, a PVC that already existed keeps its own data. */
 
 import { textAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
+import { pvcFindings } from '../../../domain/execution/findings.ts';
 import { type ExecutionPlan, isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
+import { type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { PVCS } from '../../../kube/resource-types.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
+import { engineFor } from '../open-point.ts';
+import { type StepContext } from './step.ts';
 
 interface Restored {
   readonly plan: ExecutionPlan;
@@ -15,8 +19,22 @@ interface Restored {
   readonly target: Cluster;
 }
 
+/** Records the results for the report. @throws KubeError */
+export async function verifyPvcs(
+  keys: readonly string[],
+  { world, deps, record, point, target }: StepContext & Omit<Restored, 'plan'>,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, PvcDataState>> {
+  if (keys.length === 0) return new Map();
+  const pvcs = await restoredPvcs(keys, { plan: world.plan, point, target }, signal);
+  if (pvcs.length === 0) return new Map();
+  const states = await engineFor(world, deps).verifyVolumes(point, pvcs, target, signal);
+  record(pvcFindings(states));
+  return states;
+}
+
 /** @throws KubeError */
-export async function restoredPvcs(
+async function restoredPvcs(
   keys: readonly string[],
   { plan, point, target }: Restored,
   signal: AbortSignal,

@@ -1,5 +1,7 @@
 /** The interface that every kind of step implements. */
+
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { type Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { Millis } from '../../../domain/time.ts';
@@ -17,6 +19,8 @@ export interface StepContext {
   readonly deps: ExecutionDeps;
   /** How long the step has been running. */
   readonly age: Millis;
+  /** Adds results for the report to this run's observation, even if the run then fails. */
+  readonly record: (findings: Findings) => void;
 }
 
 export interface StepActions {

@@ -17,8 +17,8 @@ import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts
 import { describeError, type Log } from '../../../kube/log.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
+import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import { type TransformedPoint, withoutFailures } from '../../../replication/points/transformed-point.ts';
-import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { readWithDeadline } from '../../background-read.ts';
 import { asFailedBack } from '../../departure-point.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
@@ -139,7 +139,7 @@ async function openPoint(
   const { scenario, spec, point } = request;
   const open = async (limited: AbortSignal): Promise<OpenedPoint> => {
     const stored = await engine(spec, scenario).open(point, limited);
-    const wanted = wantedPoint(stored, spec.resources, spec.replication.transforms);
+    const wanted = pointToRestore(stored, spec.resources, spec.replication.transforms);
     return { ...(await asFailedBack(wanted, request, (other) => engine(other, scenario), limited)), stored };
   };
   return readWithDeadline(`recovery point ${point}`, open, clock, signal);
