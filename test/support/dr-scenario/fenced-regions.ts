@@ -1,0 +1,80 @@
+/** Runs the fence reconciler of `dr/shop` once against in-memory regions, and returns the scenario's view of the result. */
+import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
+import { reconcileFences } from '../../../src/controllers/dr-scenario/fencing/reconcile-fences.ts';
+import { fencingRequestOf } from '../../../src/controllers/dr-scenario/fencing/request.ts';
+import { fencingView } from '../../../src/controllers/dr-scenario/fencing/view.ts';
+import { KubeError } from '../../../src/kube/errors.ts';
+import { recordingLog } from '../kube/recording-log.ts';
+import { manualClock } from '../manual-clock.ts';
+import { partialCluster, UnexpectedCallError } from '../region.ts';
+import { aScenarioInputs, shopSpec } from './inputs.ts';
+
+export interface FakeRegion {
+  readonly fence?: Placement;
+  readonly hasPods?: boolean;
+  readonly isReadOnly?: boolean;
+}
+
+/** An absent region is unreachable. */
+export interface FakeRegions {
+  readonly west?: FakeRegion;
+  readonly north?: FakeRegion;
+}
+
+export const side = (region: string) => ({ region, namespaces: ['shop'] });
+
+const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'shop', name: 'web' } };
+
+const clusterOf = (name: string, { hasPods }: FakeRegion) =>
+  partialCluster(name, {
+    get: async ({ kind }, key) =>
+      kind === 'Namespace' ? { apiVersion: 'v1', kind, metadata: { ...key, uid: `in-${name}` } } : undefined,
+    list: async ({ kind }) => ({
+      items: kind === 'Pod' && hasPods === true ? [pod] : [],
+      resourceVersion: '1',
+    }),
+    create: async (object, _signal, options) => {
+      if (options?.dryRun === true) throw new KubeError('NotFound', 'no namespace', { cluster: name });
+      return object;
+    },
+    remove: async () => true,
+  });
+
+function unexpected(): never {
+  throw new UnexpectedCallError('unexpected call');
+}
+
+export async function viewAfterFencing(status: DRScenarioStatus, { west, north }: FakeRegions) {
+  const regions = new Map([
+    ['eu-west', west],
+    ['eu-north', north],
+  ]);
+  const inputs = aScenarioInputs({ status: { acceptedSpec: shopSpec, ...status } });
+  const request = fencingRequestOf(inputs) ?? unexpected();
+  const result = await reconcileFences(
+    request,
+    undefined,
+    {
+      objective: clusterOf('objective', {}),
+      clusters: {
+        region: (name) => {
+          const region = regions.get(name);
+          return region === undefined
+            ? { kind: 'unavailable', reason: 'RegionNotFound', message: 'unreachable' }
+            : { kind: 'available', cluster: clusterOf(name, region) };
+        },
+      },
+      rights: async ({ name }) => (regions.get(name)?.isReadOnly === true ? 'no permission' : undefined),
+      readFence: async ({ cluster }) => regions.get(cluster.name)?.fence,
+      announcer: { announce: unexpected },
+      clock: manualClock(),
+      log: recordingLog(),
+      engine: unexpected,
+      store: unexpected,
+      assertLeading: () => undefined,
+    },
+    new AbortController().signal,
+  );
+  return fencingView(inputs, request, result);
+}
