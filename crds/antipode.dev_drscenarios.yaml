@@ -3245,6 +3245,19 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - region
+                fencingState:
+                  description: 'Internal: the state that the Fenced condition describes. Admission rules and clients read it.'
+                  type: string
+                  enum:
+                    - Fenced
+                    - ChangesUnlisted
+                    - InProgress
+                    - PreviousUnreachable
+                    - FormerRegionUnfenced
+                    - NodesUnconfirmed
+                    - Unfenceable
+                    - Undecided
+                    - ActiveFenced
                 divergence:
                   description: Unreplicated changes in the region that the last failover left.
                   type: object

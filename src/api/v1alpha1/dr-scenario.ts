@@ -17,7 +17,7 @@ import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
 import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
 import type { KindDefinition } from './kind-definition.ts';
-import { attemptedPlacement, movedBy, placement } from './placement.ts';
+import { attemptedPlacement, fencingState, movedBy, placement } from './placement.ts';
 import { durationText } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
@@ -76,6 +76,7 @@ export const drScenarioStatus = z.object({
     .describe('Where the last failover, switchover or failback placed the application.'),
   attemptedPlacement: attemptedPlacement.optional(),
   gates: fencesStatus.optional().describe('State of the fence in each region.'),
+  fencingState: fencingState.optional(),
   divergence: divergenceStatus
     .optional()
     .describe('Unreplicated changes in the region that the last failover left.'),

@@ -135,3 +135,18 @@ export const move = z.object({
   reversed: reversed.optional(),
 });
 export type MovePlan = z.infer<typeof move>;
+
+export const fencingState = z
+  .enum([
+    'Fenced',
+    'ChangesUnlisted',
+    'InProgress',
+    'PreviousUnreachable',
+    'FormerRegionUnfenced',
+    'NodesUnconfirmed',
+    'Unfenceable',
+    'Undecided',
+    'ActiveFenced',
+  ])
+  .describe('Internal: the state that the Fenced condition describes. Admission rules and clients read it.');
+export type FencingStateName = z.infer<typeof fencingState>;

@@ -1,9 +1,10 @@
 /** Finds what a scenario's status holds against a Switchover or Failback. The operator and the CLI share it. Pure. */
 
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../conditions.ts';
+import { fencingStateOf } from '../fencing/state.ts';
 
 export interface MoveObstacle {
   readonly rule: DRExecutionReason;
@@ -16,16 +17,18 @@ export interface MoveObstacle {
 export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): MoveObstacle | undefined =>
   fencingObstacle(status) ?? (skipPreflight ? undefined : preflightObstacle(status));
 
-/** These reasons concern a risk that a move does not increase. */
-const TOLERATED_FENCE_REASONS: readonly string[] = [
-  'NotFenced',
-  'EarlierRegionNotFenced',
-] satisfies readonly DRScenarioReason[];
+/** These states concern a risk that a move does not increase. */
+const TOLERATED_STATES: readonly FencingStateName[] = [
+  'Fenced',
+  'Unfenceable',
+  'FormerRegionUnfenced',
+  'NodesUnconfirmed',
+];
 
-function fencingObstacle({ conditions, placement }: DRScenarioStatus): MoveObstacle | undefined {
-  const [closable, fenced, dns] = ['Closable', 'Fenced', 'DNSReady'].map((type) =>
-    findCondition(conditions, type),
-  );
+function fencingObstacle(status: DRScenarioStatus): MoveObstacle | undefined {
+  const { conditions, placement } = status;
+  const [closable, dns] = ['Closable', 'DNSReady'].map((type) => findCondition(conditions, type));
+  const fenced = fencingStateOf(status);
   if (closable === undefined || closable.status === 'Unknown') {
     const message = 'the operator has not yet checked whether both regions can be fenced';
     return { rule: 'NotClosable', message, isTemporary: true };
@@ -33,17 +36,13 @@ function fencingObstacle({ conditions, placement }: DRScenarioStatus): MoveObsta
   if (closable.status !== 'True')
     return { rule: 'NotClosable', message: `both regions must allow fencing: ${closable.message}` };
   // The move itself clears what a failed first failover has left in the target.
-  const isAfterFailedFailover = fenced?.reason === 'PersonDecides' && placement === undefined;
-  if (
-    fenced?.status === 'False' &&
-    !TOLERATED_FENCE_REASONS.includes(fenced.reason) &&
-    !isAfterFailedFailover
-  ) {
+  const isAfterFailedFailover = fenced?.kind === 'Undecided' && placement === undefined;
+  if (fenced !== undefined && !TOLERATED_STATES.includes(fenced.kind) && !isAfterFailedFailover) {
     const message = `fencing after the last move is not complete: ${fenced.message}`;
     return {
       rule: 'LastMoveUnsettled',
       message,
-      ...(fenced.reason === 'RegionClosing' && { isTemporary: true }),
+      ...(fenced.kind === 'InProgress' && { isTemporary: true }),
     };
   }
   // A rollback would fence the region that the DNS records point to.

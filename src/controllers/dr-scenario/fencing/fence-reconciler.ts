@@ -1,5 +1,6 @@
 /** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
 import { isDeepStrictEqual } from 'node:util';
+import { isChanging } from '../../../domain/fencing/state.ts';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import { readFence } from '../../../fencing/fence.ts';
 import { createFenceIndex } from '../../../fencing/fence-index.ts';
@@ -40,27 +41,27 @@ const START_TIMEOUT = seconds(10);
 /** Periodic checks of applications that have never moved share a list of fences for this long. */
 const MAX_INDEX_AGE = seconds(5);
 const CLEANUP_INTERVAL = minutes(60);
-const TRANSITION_REASONS: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
 
-function unreachableRegion(state: FencingResult | undefined): string | undefined {
-  if (state?.condition?.reason === 'RegionSilent') return state.placement?.left?.region;
-  return state?.placement?.earlier?.find((side) => !state.gates.some(({ region }) => region === side.region))
-    ?.region;
+function unreachableRegion(result: FencingResult | undefined): string | undefined {
+  const kind = result?.state?.kind;
+  if (kind === 'PreviousUnreachable' || kind === 'ChangesUnlisted') return result?.placement?.left?.region;
+  return result?.placement?.earlier?.find(
+    (side) => !result.gates.some(({ region }) => region === side.region),
+  )?.region;
 }
 
-function intervalAfter(state: FencingResult | undefined): Millis {
-  const isFencingEarlier = state?.gates.some(
-    ({ region, state: fence }) => fence === 'Closing' && region !== state.placement?.left?.region,
+function intervalAfter(result: FencingResult | undefined): Millis {
+  const isFencingEarlier = result?.gates.some(
+    ({ region, state: fence }) => fence === 'Closing' && region !== result.placement?.left?.region,
   );
-  if (!TRANSITION_REASONS.includes(state?.condition?.reason) && isFencingEarlier !== true)
-    return IDLE_INTERVAL;
-  return state?.hasFailed === true && state.placement?.closedAt !== undefined
+  if (!isChanging(result?.state) && isFencingEarlier !== true) return IDLE_INTERVAL;
+  return result?.hasFailed === true && result.placement?.closedAt !== undefined
     ? RETRY_DELAY
     : TRANSITION_INTERVAL;
 }
 
-const hasNeverMoved = (request: FencingRequest, state: FencingResult | undefined): boolean =>
-  (request.placement ?? request.targetPlacement ?? state?.placement) === undefined;
+const hasNeverMoved = (request: FencingRequest, result: FencingResult | undefined): boolean =>
+  (request.placement ?? request.targetPlacement ?? result?.placement) === undefined;
 
 export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
   const { clock, clusters, poller } = jobDeps;
@@ -91,18 +92,18 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const wasChecked = hasChecked(request);
       if (isRecent && !hasRecovered && wasChecked) return before;
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
-      const state = await reconcileFences(request, before, deps, signal);
+      const result = await reconcileFences(request, before, deps, signal);
       const isCleanupDue =
-        state.placement?.settled === true &&
+        result.placement?.settled === true &&
         (last?.sweptAt === undefined || between(last.sweptAt, at) > CLEANUP_INTERVAL);
       if (isCleanupDue) await removeExpiredLeftovers(request, deps, signal);
       signal.throwIfAborted();
       lastRuns.set(name, { request, access, at, sweptAt: isCleanupDue ? at : last?.sweptAt });
-      poller.waitFor(name, unreachableRegion(state));
+      poller.waitFor(name, unreachableRegion(result));
       // A scenario may be waiting for its request to be checked, even if the result is the same.
-      return wasChecked && isDeepStrictEqual(state, before) ? before : state;
+      return wasChecked && isDeepStrictEqual(result, before) ? before : result;
     },
-    next: (state) => after(millis(intervalAfter(state) / 2)),
+    next: (result) => after(millis(intervalAfter(result) / 2)),
   });
   const cancel = (key: Key): void => {
     lastRuns.delete(keyText(key));

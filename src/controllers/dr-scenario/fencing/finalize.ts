@@ -4,7 +4,7 @@
  */
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { findCondition } from '../../../domain/conditions.ts';
+import { isChanging } from '../../../domain/fencing/state.ts';
 import { type Clock, elapsed, fromRfc3339, minutes, seconds } from '../../../domain/time.ts';
 import { removalCommand } from '../../../fencing/policy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -28,7 +28,7 @@ const FENCING_TIMEOUT = minutes(2);
 
 /** @param isChecked whether the fence reconciler has processed the current request. @throws KubeError */
 export async function finalizeScenario(
-  { inputs, conditions }: FencingView,
+  { inputs, fence }: FencingView,
   isChecked: boolean,
   deps: DeletionDeps,
   signal: AbortSignal,
@@ -37,8 +37,7 @@ export async function finalizeScenario(
     object,
     parsed: { status },
   } = inputs;
-  const fence = findCondition(conditions, 'Fenced');
-  const isBusy = !isChecked || fence?.reason === 'RegionClosing' || fence?.reason === 'GateClosed';
+  const isBusy = !isChecked || isChanging(fence);
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
   if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
@@ -50,7 +49,7 @@ export async function finalizeScenario(
     fencedRegions.length === 0
       ? 'no region remains fenced'
       : `regions that remain fenced: ${fencedRegions.join(', ')}`,
-    ...(fence?.status === 'False' ? [fence.message] : []),
+    ...(fence === undefined || fence.kind === 'Fenced' ? [] : [fence.message]),
     `a new scenario with the same name takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
   ].join('; ');
   await setFinalizer(deps.objective, drScenarioKind, object, false, signal);

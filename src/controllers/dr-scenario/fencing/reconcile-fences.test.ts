@@ -50,10 +50,10 @@ test('a region is not fenced if a DNS record was switched to it since the last r
     assertLeading: vi.fn<() => never>(),
   };
 
-  const { condition: fence } = await reconcileFences(request, undefined, deps, new AbortController().signal);
+  const { state: fence } = await reconcileFences(request, undefined, deps, new AbortController().signal);
 
   expect(fence).toEqual({
-    reason: 'PersonDecides',
+    kind: 'Undecided',
     message: expect.stringMatching(/eu-west is not fenced, because .*DNS/),
   });
 });

@@ -15,6 +15,13 @@ import {
   isObservedFenced,
   mayUnfence,
 } from '../../../domain/fencing/decisions.ts';
+import {
+  type FencingState,
+  inProgress,
+  isChanging,
+  stateAtRest,
+  undecided,
+} from '../../../domain/fencing/state.ts';
 import { withoutRetired } from '../../../domain/fencing/unfenced-regions.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
@@ -31,7 +38,7 @@ import {
   withMoveHistory,
 } from './read-fences.ts';
 import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
-import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
+import type { FencingRequest, FencingResult } from './request.ts';
 import { liftStandbyFence, withStandbyFence } from './standby-fence.ts';
 
 type Facts = Omit<FencingFacts, 'observations'> & {
@@ -48,11 +55,11 @@ export async function reconcileFences(
   const observations = await readFences(request, deps, signal);
   const newest = newestPlacement(request, before?.placement, observations);
   let placement = newest && withoutRetired(newest, request.spec.failover.retiredRegions);
-  const toResult = (state: Pick<FencingResult, 'placement' | 'condition' | 'divergence'>): FencingResult => ({
-    ...state,
-    divergence: state.divergence ?? before?.divergence,
+  const toResult = (found: Pick<FencingResult, 'placement' | 'state' | 'divergence'>): FencingResult => ({
+    ...found,
+    divergence: found.divergence ?? before?.divergence,
     gates: [...observations].map(([region, observation]) =>
-      regionFenceStatus(region, observation, state.placement),
+      regionFenceStatus(region, observation, found.placement),
     ),
     denials: [...observations.values()].flatMap(({ denied }) => denied ?? []),
   });
@@ -65,14 +72,14 @@ export async function reconcileFences(
   )
     return toResult({
       placement,
-      condition: decisionRequired(
-        request,
+      state: undecided(
+        request.scenario,
         `${active} was fenced by an execution whose result is unknown to this operator`,
       ),
     });
   try {
     if (placement !== undefined && (await liftStandbyFence(request, placement, observations, signal))) {
-      const lifted = toResult({ placement: undefined, condition: undefined });
+      const lifted = toResult({ placement: undefined, state: undefined });
       return {
         ...lifted,
         gates: lifted.gates.map(({ region, closable }) => ({ region, closable })),
@@ -80,7 +87,7 @@ export async function reconcileFences(
       };
     }
     placement = await withStandbyFence(request, placement, observations, deps, signal);
-    if (placement === undefined) return toResult({ placement, condition: undefined });
+    if (placement === undefined) return toResult({ placement, state: undefined });
     const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
     placement = withMoveHistory(placement, request, observations);
     placement = await withCurrentMembers(request, placement, deps, signal);
@@ -97,75 +104,43 @@ export async function reconcileFences(
       placement.left && (await fencePreviousRegion(request, facts, placement.left, signal));
     const isEmpty = fenceProblem === undefined && observations.has(placement.left?.region ?? '');
     const unfenceProblem = await unfenceActiveRegion(facts, { isEmpty, isAwake }, signal);
-    const condition =
+    const state =
       fenceProblem && unfenceProblem
         ? { ...unfenceProblem, message: `${unfenceProblem.message}: ${fenceProblem.message}` }
         : (unfenceProblem ?? fenceProblem);
-    if (condition?.reason === 'RegionSilent')
+    if (state?.kind === 'PreviousUnreachable')
       placement = await reverseIfDue(request, placement, observations, deps, signal);
-    if (condition !== undefined) return toResult({ placement, condition });
+    if (state !== undefined) return toResult({ placement, state });
     if (isEmpty && placement.closedAt === undefined) {
       // The remaining stages take longer. Yield first, because other scenarios may be waiting to fence.
       const closedAt = toRfc3339(deps.clock.now());
       return toResult({
         placement: { ...placement, closedAt },
-        condition: inProgress(`listing the unreplicated changes in ${placement.left?.region}`),
+        state: inProgress(`listing the unreplicated changes in ${placement.left?.region}`),
       });
     }
     const settled = await settlePlacement(request, placement, observations, deps, signal);
     placement = await reverseIfDue(request, settled.placement, observations, deps, signal);
-    const final = settledCondition(request, placement);
+    const final = stateAtRest(request.scenario, placement);
     const risk =
-      final.reason === 'OtherRegionClosed'
-        ? await remainingRisk(request, placement, observations, signal)
-        : undefined;
-    return toResult({ ...settled, placement, condition: risk ?? final });
+      final.kind === 'Undecided' ? undefined : await remainingRisk(request, placement, observations, signal);
+    return toResult({ ...settled, placement, state: risk ?? final });
   } catch (error) {
     signal.throwIfAborted();
-    const condition = inProgress(`${explainFailure(error)}; retrying`);
+    const state = inProgress(`${explainFailure(error)}; retrying`);
     const { namespace, name } = request.scenario;
-    if (condition.message !== before?.condition?.message)
+    if (state.message !== before?.state?.message)
       deps.log.warn(
         { scenario: `${namespace}/${name}`, error: describeError(error) },
         'cannot reconcile the fences',
       );
-    return { ...toResult({ placement, condition }), hasFailed: true };
+    return { ...toResult({ placement, state }), hasFailed: true };
   }
 }
 
 /** Whether that run found the region unfenced, with no Pods left to recreate. */
-const wasUnfenced = ({ gates, condition }: FencingResult, active: string): boolean =>
-  gates.some(({ region, state }) => region === active && state === 'Open') &&
-  condition?.reason !== 'GateClosed' &&
-  condition?.reason !== 'RegionClosing';
-
-const inProgress = (message: string): FencedCondition => ({ reason: 'RegionClosing', message });
-
-export const decisionRequired = (
-  { scenario: { namespace, name } }: Pick<FencingRequest, 'scenario'>,
-  why: string,
-): FencedCondition => ({
-  reason: 'PersonDecides',
-  message: `${why}. Choose the region to run the application in, and Antipode will fence the other one: kubectl dr open ${name} REGION -n ${namespace}`,
-});
-
-function settledCondition(
-  request: FencingRequest,
-  { active, left, state, settled }: Placement,
-): FencedCondition {
-  if (left === undefined && state === 'Partial')
-    return decisionRequired(
-      request,
-      `the application only partly started in ${active.region}, so no region is fenced until another failover completes`,
-    );
-  if (left !== undefined && settled !== true)
-    return {
-      reason: 'RegionSilent',
-      message: `${left.region} is fenced. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
-    };
-  const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
-  return { reason: 'OtherRegionClosed', message };
-}
+const wasUnfenced = ({ gates, state }: FencingResult, active: string): boolean =>
+  gates.some((gate) => gate.region === active && gate.state === 'Open') && !isChanging(state);
 
 /** @returns why the region is not fenced yet, or undefined if it is. @throws KubeError */
 async function fencePreviousRegion(
@@ -173,17 +148,17 @@ async function fencePreviousRegion(
   facts: Facts,
   left: Side,
   signal: AbortSignal,
-): Promise<FencedCondition | undefined> {
+): Promise<FencingState | undefined> {
   const { region } = left;
   const decision = decideFencing(facts, left);
   const observed = facts.observations.get(region);
   if (decision.kind === 'denied')
     return {
-      reason: 'NotFenced',
+      kind: 'Unfenceable',
       message: `${region} is not fenced. Stop the application there manually (split-brain risk). Cause: ${decision.why}`,
     };
   if (decision.kind === 'doubt')
-    return decisionRequired(request, `${region} is not fenced, because ${decision.why}`);
+    return undecided(request.scenario, `${region} is not fenced, because ${decision.why}`);
   if (decision.kind === 'close' && observed !== undefined) {
     const { kind, message } = await fenceRegion(
       observed.place,
@@ -195,7 +170,7 @@ async function fencePreviousRegion(
   }
   if (facts.placement.closedAt !== undefined) return undefined;
   return {
-    reason: 'RegionSilent',
+    kind: 'PreviousUnreachable',
     message: `${region} is not fenced: its API server is unreachable. Workloads there may still accept writes (split-brain risk). Antipode keeps retrying; block traffic to ${region} until fencing completes.`,
   };
 }
@@ -209,13 +184,13 @@ async function unfenceActiveRegion(
   facts: Facts,
   { isEmpty, isAwake }: { readonly isEmpty: boolean; readonly isAwake: boolean },
   signal: AbortSignal,
-): Promise<FencedCondition | undefined> {
+): Promise<FencingState | undefined> {
   const { placement, observations } = facts;
   const { region } = placement.active;
   const observed = observations.get(region);
   const wasFenced = isObservedFenced(observed, region);
-  const stillFenced: FencedCondition = {
-    reason: 'GateClosed',
+  const stillFenced: FencingState = {
+    kind: 'ActiveFenced',
     message: `the active region, ${region}, is still fenced`,
   };
   if (observed === undefined || !mayUnfence(facts, isEmpty)) return wasFenced ? stillFenced : undefined;

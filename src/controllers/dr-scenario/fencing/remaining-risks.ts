@@ -3,13 +3,14 @@
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/fencing/lost-nodes.ts';
 import { withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { fenceRegion } from '../../../fencing/fence.ts';
 import { NODES } from '../../../kube/resource-types.ts';
 import type { FencingDeps, ObservedFence } from './read-fences.ts';
-import type { FencedCondition, FencingRequest } from './request.ts';
+import type { FencingRequest } from './request.ts';
 
 type Observations = ReadonlyMap<string, ObservedFence>;
 
@@ -44,20 +45,17 @@ export async function fenceEarlierRegions(
   return withoutEarlier(placement, fenced);
 }
 
-export const FORMER_REGION_ADVICE =
-  'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
-
 /** @returns undefined if the application can run only in the active region. @throws KubeError */
 export async function remainingRisk(
   request: FencingRequest,
   { earlier = [], left, closedAt = '' }: Placement,
   observations: Observations,
   signal: AbortSignal,
-): Promise<FencedCondition | undefined> {
+): Promise<FencingState | undefined> {
   if (earlier.length > 0) {
     const regions = earlier.map(({ region }) => region).join(', ');
     const message = `the application ran in ${regions}, which has not been fenced since or has lost nodes (split-brain risk). ${FORMER_REGION_ADVICE}`;
-    return { reason: 'EarlierRegionNotFenced', message };
+    return { kind: 'FormerRegionUnfenced', message };
   }
   const observed = left && observations.get(left.region);
   const fencedAt = fromRfc3339(closedAt);
@@ -69,7 +67,7 @@ export async function remainingRisk(
   const lost = await lostNodesIn(observed, fencedAt, signal);
   if (lost.length === 0) return undefined;
   const message = `${left?.region} is fenced, but Pods that were force-deleted may still run on lost nodes: ${firstFew(lost, 3)}. Bring the nodes back, or power them off and run there: kubectl taint node NODE ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;
-  return { reason: 'NodesUnconfirmed', message };
+  return { kind: 'NodesUnconfirmed', message };
 }
 
 const lostNodesIn = async (

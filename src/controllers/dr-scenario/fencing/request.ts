@@ -3,15 +3,16 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { type Placement, RUNS_IN_ANNOTATION } from '../../../api/v1alpha1/placement.ts';
-import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { fenceAccessProblem } from '../../../domain/access/spec.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
+import type { FencingState } from '../../../domain/fencing/state.ts';
 import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import type { ExecutionView } from '../../executions.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface FencingRegion {
@@ -39,11 +40,6 @@ export interface FencingRequest {
   readonly point?: string | undefined;
 }
 
-export interface FencedCondition {
-  readonly reason: DRScenarioReason;
-  readonly message: string;
-}
-
 export interface FencingResult {
   readonly placement: Placement | undefined;
   /** Only includes reachable regions. */
@@ -51,8 +47,8 @@ export interface FencingResult {
   /** The reasons why regions may not be fenced. */
   readonly denials: readonly string[];
   /** Undefined if the application has never moved. */
-  readonly condition: FencedCondition | undefined;
-  /** The run ended with an error, which `fence` describes. */
+  readonly state: FencingState | undefined;
+  /** The run ended with an error, which `state` describes. */
   readonly hasFailed?: boolean;
   readonly divergence?: DivergenceStatus | undefined;
   /** The epoch of a standby placement whose fences this run has removed. */
@@ -105,5 +101,7 @@ export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undef
   };
 }
 
-export const isMoving = ({ executions }: ScenarioInputs): boolean =>
-  executions.some(({ spec, status }) => moves(spec.kind) && status.phase === 'Running');
+export const runningMoveOf = ({ executions }: ScenarioInputs): ExecutionView | undefined =>
+  executions.find(({ spec, status }) => moves(spec.kind) && status.phase === 'Running');
+
+export const isMoving = (inputs: ScenarioInputs): boolean => runningMoveOf(inputs) !== undefined;

@@ -38,7 +38,7 @@ test.for<[string, string | undefined, DRScenarioStatus, FakeRegions]>([
   ['it has just been fenced', 'False RegionClosing', { placement: moved }, both],
   [
     'it was lost again before its changes were listed',
-    'False RegionSilent',
+    'True OtherRegionClosed',
     { placement: closed },
     { north: {} },
   ],

@@ -4,10 +4,10 @@ import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { withConditions } from '../../../domain/conditions.ts';
+import type { FencingState } from '../../../domain/fencing/state.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, tick, toRfc3339 } from '../../../domain/time.ts';
 import { decide } from '../decide.ts';
-import type { FencedCondition } from './request.ts';
 import { fencingView } from './view.ts';
 
 const now = instant(1_800_000_000_000);
@@ -29,10 +29,10 @@ const point = {
   verifiedAt: toRfc3339(now),
 };
 
-const viewOf = (status: DRScenarioStatus, placement: Placement, condition?: FencedCondition) =>
+const viewOf = (status: DRScenarioStatus, placement: Placement, state?: FencingState) =>
   fencingView(aScenarioInputs({ status: { acceptedSpec: shopSpec, ...status } }), undefined, {
     placement,
-    condition,
+    state,
     gates: [],
     denials: [],
   });
@@ -55,7 +55,7 @@ test.for([
   const { conditions } = viewOf(
     { gates: [{ region, closable }] },
     { ...away, left: side(region) },
-    { reason: 'RegionSilent', message: '' },
+    { kind: 'PreviousUnreachable', message: '' },
   );
 
   expect(conditions).toContainEqual(expect.objectContaining({ type: 'Fenced', status: 'False', reason }));

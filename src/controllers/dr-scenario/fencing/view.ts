@@ -6,20 +6,25 @@ import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { mergedMoves, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import {
+  currentState,
+  type FencingState,
+  fencedCondition,
+  inProgress,
+} from '../../../domain/fencing/state.ts';
 import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { withoutVerification } from '../../recovery-point/known-points.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
-import { decisionRequired } from './reconcile-fences.ts';
-import { FORMER_REGION_ADVICE } from './remaining-risks.ts';
-import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
-import { isMoving } from './request.ts';
+import { type FencingRequest, type FencingResult, runningMoveOf } from './request.ts';
 
 export interface FencingView {
   readonly inputs: ScenarioInputs;
   /** Whether replication has just changed direction. */
   readonly hasReversed: boolean;
   readonly conditions: readonly ConditionUpdate[];
+  /** Undefined if the published state still applies. */
+  readonly fence: FencingState | undefined;
 }
 
 export function fencingView(
@@ -48,20 +53,31 @@ export function fencingView(
     gates,
     divergence: result?.divergence ?? before.divergence,
   };
-  const status = { ...placed, movedBy: movedBy(inputs, placed) };
+
   const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
-  const checked = isCurrent ? result.condition : isNew ? CHECKING : undefined;
-  const fence =
-    runningFailover(inputs) ??
-    attemptCondition(inputs, status, checked) ??
-    (checked && unlessUnfenceable(checked, status));
+  const fence = currentState({
+    scenario: identityOf(inputs),
+    status: placed,
+    observed: isCurrent ? result.state : isNew ? CHECKING : undefined,
+    runningMove: runningMoveOf(inputs),
+  });
+  const status = {
+    ...placed,
+    movedBy: movedBy(inputs, placed),
+    fencingState: fence?.kind ?? before.fencingState,
+  };
   const conditions = [
     ...closableCondition(gates ?? [], result, before),
     ...(fence === undefined ? [] : [fencedCondition(fence)]),
   ];
   if (effectiveSpec(status)?.source.region === effectiveSpec(before)?.source.region)
-    return { inputs: { ...inputs, parsed: { ...inputs.parsed, status } }, hasReversed: false, conditions };
+    return {
+      inputs: { ...inputs, parsed: { ...inputs.parsed, status } },
+      hasReversed: false,
+      fence,
+      conditions,
+    };
   // The existing points were verified against a region that is no longer the source.
   const points = { ...inputs.points, offered: inputs.points.offered.map(withoutVerification) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
@@ -69,7 +85,7 @@ export function fencingView(
     ...inputs.parsed,
     status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
   };
-  return { inputs: { ...inputs, parsed, points }, hasReversed: true, conditions };
+  return { inputs: { ...inputs, parsed, points }, hasReversed: true, fence, conditions };
 }
 
 function withoutLiftedPlacement(
@@ -80,6 +96,7 @@ function withoutLiftedPlacement(
   return {
     ...status,
     placement: undefined,
+    fencingState: undefined,
     conditions: status.conditions?.filter(({ type }) => type !== 'Fenced'),
   };
 }
@@ -95,75 +112,7 @@ export const isFencedIn = ({ gates = [] }: DRScenarioStatus, region: string): bo
 /** Conditions that depend on the direction of replication. The first capture after a reversal sets them again. */
 const DIRECTIONAL_CONDITIONS = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
 
-const CHECKING: FencedCondition = {
-  reason: 'RegionClosing',
-  message: 'checking the fences after the execution',
-};
-
-/**
- * A failover unfences its target without fencing its source first. The condition changes when it starts, because the
- * scenario is not reconciled for each of its steps.
- */
-function runningFailover({ executions, parsed }: ScenarioInputs): FencedCondition | undefined {
-  const running = executions.find(
-    ({ spec, status }) => spec.kind === 'Failover' && status.phase === 'Running',
-  );
-  if (running === undefined || findCondition(parsed.status.conditions, 'Fenced') === undefined)
-    return undefined;
-  const message = `DRExecution ${running.name} is failing over, so the application may run in both regions until it finishes`;
-  return { reason: 'RegionClosing', message };
-}
-
-/** Reports a failover that has started workloads in its target without making it the active region. */
-function attemptCondition(
-  inputs: ScenarioInputs,
-  { attemptedPlacement: attempted, placement, conditions }: DRScenarioStatus,
-  checked: FencedCondition | undefined,
-): FencedCondition | undefined {
-  if (attempted === undefined || attempted.epoch === placement?.epoch) return undefined;
-  const what = `DRExecution ${attempted.execution} has started workloads in ${attempted.active.region}`;
-  if (isMoving(inputs))
-    return (
-      findCondition(conditions, 'Fenced') && {
-        reason: 'RegionClosing',
-        message: `${what} and is still running`,
-      }
-    );
-  if (checked?.reason === 'PersonDecides' || checked?.reason === 'GateClosed') return undefined;
-  return decisionRequired(
-    { scenario: identityOf(inputs) },
-    `${what} but did not complete, so the application may run there and in ${attempted.left?.region} (split-brain risk). Another failover completes it`,
-  );
-}
-
-/** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
-function unlessUnfenceable(
-  fence: FencedCondition,
-  { placement, gates = [], acceptedSpec }: DRScenarioStatus,
-): FencedCondition {
-  if (placement === undefined || (fence.reason !== 'RegionSilent' && fence.reason !== 'PersonDecides'))
-    return fence;
-  const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
-  const region = placement.left?.region ?? own.find((candidate) => candidate !== placement.active.region);
-  const isRemoved = fence.reason === 'RegionSilent' && acceptedSpec !== undefined && !own.includes(region);
-  if (!isRemoved && !gates.some((gate) => gate.region === region && gate.closable === false)) return fence;
-  if (isRemoved)
-    return {
-      reason: 'EarlierRegionNotFenced',
-      message: `${region} is unreachable and not fenced (split-brain risk). ${FORMER_REGION_ADVICE}`,
-    };
-  return {
-    reason: 'NotFenced',
-    message: `${region} is not fenced, and Antipode cannot fence it. Make sure manually that the application runs in only one region (split-brain risk)`,
-  };
-}
-
-const fencedCondition = (fence: FencedCondition): ConditionUpdate => ({
-  type: 'Fenced',
-  status:
-    fence.reason === 'OtherRegionClosed' ? 'True' : fence.reason === 'NodesUnconfirmed' ? 'Unknown' : 'False',
-  ...fence,
-});
+const CHECKING = inProgress('checking the fences after the execution');
 
 /** Builds the `Closable` condition. An unreachable region keeps its last known state. */
 function closableCondition(

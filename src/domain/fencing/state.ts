@@ -1,0 +1,138 @@
+/** Names the states of fencing, derives the current one, and renders it as the `Fenced` condition. Pure. */
+import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import {
+  type AttemptedPlacement,
+  type FencingStateName,
+  fencingState,
+  type Placement,
+} from '../../api/v1alpha1/placement.ts';
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { type ConditionUpdate, findCondition } from '../conditions.ts';
+
+export interface FencingState {
+  readonly kind: FencingStateName;
+  readonly message: string;
+}
+
+const CONDITIONS: Readonly<
+  Record<FencingStateName, { readonly status: ConditionUpdate['status']; readonly reason: DRScenarioReason }>
+> = {
+  Fenced: { status: 'True', reason: 'OtherRegionClosed' },
+  // There is no split-brain risk, but a planned move has to wait for the list.
+  ChangesUnlisted: { status: 'True', reason: 'OtherRegionClosed' },
+  InProgress: { status: 'False', reason: 'RegionClosing' },
+  PreviousUnreachable: { status: 'False', reason: 'RegionSilent' },
+  FormerRegionUnfenced: { status: 'False', reason: 'EarlierRegionNotFenced' },
+  NodesUnconfirmed: { status: 'Unknown', reason: 'NodesUnconfirmed' },
+  Unfenceable: { status: 'False', reason: 'NotFenced' },
+  Undecided: { status: 'False', reason: 'PersonDecides' },
+  ActiveFenced: { status: 'False', reason: 'GateClosed' },
+};
+
+export const fencedCondition = ({ kind, message }: FencingState): ConditionUpdate => ({
+  type: 'Fenced',
+  ...CONDITIONS[kind],
+  message,
+});
+
+/** Reads the published state, which is undefined if the application has never moved. Earlier releases stored only the condition. */
+export function fencingStateOf(
+  status: Pick<DRScenarioStatus, 'fencingState' | 'conditions'>,
+): FencingState | undefined {
+  const condition = findCondition(status.conditions, 'Fenced');
+  const kind =
+    status.fencingState ?? fencingState.options.find((name) => CONDITIONS[name].reason === condition?.reason);
+  return kind && { kind, message: condition?.message ?? '' };
+}
+
+/** Whether the fence reconciler is still changing a fence. */
+export const isChanging = (state: FencingState | undefined): boolean =>
+  state?.kind === 'InProgress' || state?.kind === 'ActiveFenced';
+
+export const inProgress = (message: string): FencingState => ({ kind: 'InProgress', message });
+
+interface Named {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export const undecided = ({ namespace, name }: Named, why: string): FencingState => ({
+  kind: 'Undecided',
+  message: `${why}. Choose the region to run the application in, and Antipode will fence the other one: kubectl dr open ${name} REGION -n ${namespace}`,
+});
+
+export const FORMER_REGION_ADVICE =
+  'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
+
+/** The state once the fences match the placement. */
+export function stateAtRest(scenario: Named, { active, left, state, settled }: Placement): FencingState {
+  if (left === undefined && state === 'Partial')
+    return undecided(
+      scenario,
+      `the application only partly started in ${active.region}, so no region is fenced until another failover completes`,
+    );
+  if (left !== undefined && settled !== true)
+    return {
+      kind: 'ChangesUnlisted',
+      message: `${left.region} is fenced. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
+    };
+  const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
+  return { kind: 'Fenced', message };
+}
+
+export interface StateFacts {
+  readonly scenario: Named;
+  /** With the current placement and fences, and the last published state. */
+  readonly status: DRScenarioStatus;
+  /** What the fence reconciler found for this placement. */
+  readonly observed: FencingState | undefined;
+  readonly runningMove: { readonly name: string; readonly spec: Pick<DRExecutionSpec, 'kind'> } | undefined;
+}
+
+/** @returns undefined to keep the published state */
+export function currentState({
+  scenario,
+  status,
+  observed,
+  runningMove,
+}: StateFacts): FencingState | undefined {
+  const { attemptedPlacement, placement } = status;
+  const attempted = attemptedPlacement?.epoch === placement?.epoch ? undefined : attemptedPlacement;
+  // A failover unfences its target without fencing its source, and the scenario is not reconciled for each step.
+  const mayRunTwice = runningMove?.spec.kind === 'Failover' || attempted !== undefined;
+  if (runningMove !== undefined && mayRunTwice && fencingStateOf(status) !== undefined)
+    return inProgress(
+      `DRExecution ${runningMove.name} is running, so the application may run in both regions until it finishes`,
+    );
+  const isBlocked = observed?.kind === 'Undecided' || observed?.kind === 'ActiveFenced';
+  if (runningMove === undefined && attempted !== undefined && !isBlocked)
+    return undecided(scenario, describeAttempt(attempted));
+  return observed && unlessUnfenceable(observed, status);
+}
+
+const describeAttempt = ({ execution, active, left }: AttemptedPlacement): string =>
+  `DRExecution ${execution} has started workloads in ${active.region} but did not complete, so the application may run there and in ${left?.region} (split-brain risk). Another failover completes it`;
+
+/** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
+function unlessUnfenceable(
+  fence: FencingState,
+  { placement, gates = [], acceptedSpec }: DRScenarioStatus,
+): FencingState {
+  if (placement === undefined || (fence.kind !== 'PreviousUnreachable' && fence.kind !== 'Undecided'))
+    return fence;
+  const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
+  const region = placement.left?.region ?? own.find((candidate) => candidate !== placement.active.region);
+  const isRemoved =
+    fence.kind === 'PreviousUnreachable' && acceptedSpec !== undefined && !own.includes(region);
+  if (!isRemoved && !gates.some((gate) => gate.region === region && gate.closable === false)) return fence;
+  if (isRemoved)
+    return {
+      kind: 'FormerRegionUnfenced',
+      message: `${region} is unreachable and not fenced (split-brain risk). ${FORMER_REGION_ADVICE}`,
+    };
+  return {
+    kind: 'Unfenceable',
+    message: `${region} is not fenced, and Antipode cannot fence it. Make sure manually that the application runs in only one region (split-brain risk)`,
+  };
+}
