@@ -51,13 +51,13 @@ describe('antipode switchover and failback', () => {
   });
 
   it.each([
-    ['failback shop --yes', 1, 'already runs in its primary region eu-west', inPrimary],
+    ['failback shop --yes', 1, 'already its primary region', inPrimary],
     ['switchover shop --yes', 1, 'already runs in eu-north', inRecovery],
-    ['switchover shop --yes --from eu-north', 1, 'not in eu-north', inPrimary],
+    ['switchover shop --yes --from eu-north', 1, 'runs in eu-west', inPrimary],
     [
       'switchover shop --yes',
       1,
-      'cannot be fenced',
+      'must allow fencing',
       scenario({
         status: { ...status, conditions: [{ ...closable, status: 'False', reason: 'MayNotClose' }] },
       }),

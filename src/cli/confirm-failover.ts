@@ -1,7 +1,9 @@
 /** Shows the data loss and risks of a failover, and asks for confirmation. */
+
 import { counted } from '../domain/counted.ts';
 import { firstFew } from '../domain/first-few.ts';
-import { isReversed, type ScenarioFacts } from '../domain/overview/facts.ts';
+import { expectedRefusal } from '../domain/overview/admission-preview.ts';
+import { type ScenarioFacts } from '../domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../domain/overview/failover-preview.ts';
 import { unverifiedData } from '../domain/overview/volume-lines.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';
@@ -17,31 +19,22 @@ export async function confirmFailover(
   cli: CliContext,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
-  const preview = previewFailover(facts, options.point ?? 'latest');
+  const recoveryPoint = options.point ?? 'latest';
+  const preview = previewFailover(facts, recoveryPoint);
   const { from, to, source } = preview;
-  // A repeated failover continues with the point of the first.
-  if (preview.mustNamePoint === true && !isFailoverUnfinished(facts))
-    return problem(`${name} cannot fail over: ${preview.noPoint}`);
-  const needsFromOption = isReversed(facts.scenario) && options.from === undefined && mayServe(preview);
+  const refusal = expectedRefusal(facts, { ...options, kind: 'Failover', recoveryPoint });
+  if (refusal?.rule === 'MuchVanished') return problem(`${name} cannot fail over: ${refusal.message}`);
   const unverified = unverifiedData(facts.scenario);
   const lines = [
     ...describeLoss(preview),
     ...(unverified === undefined ? [] : [unverified]),
     `source: ${preview.closes === true && source !== 'Left' ? describeFencing(preview) : SOURCE_STATES[source](from)}`,
-    ...(needsFromOption
-      ? [
-          `${from} is not Failed, so a failover to the primary region requires --from ${from}. Use failback instead to avoid data loss`,
-        ]
-      : []),
+    // The cause may be gone by the time the user confirms, so the operator decides.
+    ...(refusal === undefined ? [] : [`expected to be refused: ${refusal.message}`]),
   ];
   progressPrinter(options.output, cli)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
   return promptForName(name, 'fail over', options, cli);
 }
-
-const isFailoverUnfinished = ({ scenario: { status } }: ScenarioFacts): boolean =>
-  status.attemptedPlacement !== undefined || status.placement?.state === 'Partial';
-
-const mayServe = ({ source }: FailoverPreview): boolean => source === 'Serves' || source === 'Unknown';
 
 const describeFencing = ({ from, source }: FailoverPreview): string =>
   source === 'Serves'

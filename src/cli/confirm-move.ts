@@ -1,6 +1,7 @@
 /** Shows the steps of a switchover or failback, and asks for confirmation. */
+import { expectedRefusal } from '../domain/overview/admission-preview.ts';
 import type { ScenarioFacts } from '../domain/overview/facts.ts';
-import { type MovePreview, type PlannedKind, previewMove } from '../domain/overview/move-preview.ts';
+import { type PlannedKind, previewMove } from '../domain/overview/move-preview.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -20,26 +21,12 @@ export async function confirmMove(
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
   const preview = previewMove(facts, options.skipPreflight);
-  const obstacle = checkDirection(kind, options.from, preview) ?? preview.blocker;
-  if (obstacle !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${obstacle}`);
+  const refusal = expectedRefusal(facts, { ...options, kind });
+  if (refusal !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${refusal.message}`);
   const lines = ['the application is DOWN during the move', ...preview.consequences];
   progressPrinter(
     options.output,
     cli,
   )(announcement(`${kind} of ${name} from ${preview.from} to ${preview.to}`, lines));
   return promptForName(name, VERBS[kind], options, cli);
-}
-
-/** Running the same command twice must not move the application back. */
-function checkDirection(
-  requested: PlannedKind,
-  requestedFrom: string | undefined,
-  { kind, from, to }: MovePreview,
-): string | undefined {
-  if (requestedFrom !== undefined)
-    return requestedFrom === from ? undefined : `it runs in ${from}, not in ${requestedFrom}`;
-  if (requested === kind) return undefined;
-  return requested === 'Failback'
-    ? `it already runs in its primary region ${from}`
-    : `it already runs in ${from}. To move it to ${to}, run failback or pass --from ${from}`;
 }

@@ -101,6 +101,7 @@ const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>
   ...parsed,
   namespace: object.metadata.namespace ?? '',
   name: object.metadata.name,
+  uid: object.metadata.uid,
 });
 
 /** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */

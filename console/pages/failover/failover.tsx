@@ -1,17 +1,15 @@
 /** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
+
 import { useState } from 'preact/hooks';
-import { blocks } from '../../../src/domain/execution/move-kinds.ts';
+import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
 import {
-  activeRegionOf,
   directionOf,
   gatherScenarioFacts,
   isLost,
-  isMoved,
   type ScenarioFacts,
   type ScenarioObject,
 } from '../../../src/domain/overview/facts.ts';
 import { lossEnds } from '../../../src/domain/overview/figures.ts';
-import { executionsOf } from '../../live/executions.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import type { World } from '../../live/world.ts';
@@ -40,8 +38,12 @@ export function Failover({ scenario, world }: Props) {
   const [typed, setTyped] = useState('');
   const facts = gatherScenarioFacts(scenario, world);
   const [reason, setReason] = useState(() => defaultReason(facts));
+  const { whyDisabled } = useLive();
+  const expected = expectedRefusal(facts, { kind: 'Failover', from, recoveryPoint: point });
   const disabledReason =
-    useFailoverBlocker(scenario, world) ?? (isStarting ? 'Starting…' : missing(name, typed, reason));
+    (expected && formatMessage(expected.message)) ??
+    whyDisabled(namespace) ??
+    (isStarting ? 'Starting…' : missing(name, typed, reason));
   const confirm = (): void => {
     if (disabledReason === undefined)
       start({ scenario: name, kind: 'Failover', from, recoveryPoint: point, reason: reason.trim() });
@@ -68,17 +70,6 @@ export function Failover({ scenario, world }: Props) {
       </footer>
     </Dialog>
   );
-}
-
-/** Why a failover is not possible now, regardless of the input. */
-function useFailoverBlocker(scenario: ScenarioObject, { executions }: World): string | undefined {
-  const { whyDisabled } = useLive();
-  const { namespace } = scenario;
-
-  const running = executionsOf(scenario, executions).find(blocks('Failover'));
-  if (running !== undefined) return `${running.name} is already running.`;
-  if (isMoved(scenario)) return `The application already runs in ${activeRegionOf(scenario)}.`;
-  return whyDisabled(namespace);
 }
 
 const defaultReason = (facts: ScenarioFacts): string =>

@@ -7,13 +7,11 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import {
   type AdmissionFacts,
+  admit,
   type Refusal,
   refuse,
   shouldSearchStore,
 } from '../../domain/execution/admit.ts';
-import { admitMove } from '../../domain/execution/admit-move.ts';
-import { admitRestore } from '../../domain/execution/admit-restore.ts';
-import { admitTest } from '../../domain/execution/admit-test.ts';
 import type { FoundPoint } from '../../domain/execution/choose-point.ts';
 import { pointData } from '../../domain/protection/point-data.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
@@ -29,14 +27,6 @@ import type { AdmissionWorld } from './gather-admission.ts';
 import { waitingFor, waitingToRead } from './open-point.ts';
 import type { Admitted } from './plan-execution.ts';
 
-const ADMIT: Readonly<Record<Execution['spec']['kind'], typeof admitMove>> = {
-  Failover: admitMove,
-  Switchover: admitMove,
-  Failback: admitMove,
-  Restore: admitRestore,
-  Test: admitTest,
-};
-
 /** @throws StoreError, ReadTimeoutError, InvalidRulesError */
 export async function decideAdmission(
   { facts, scenarioUid }: AdmissionWorld,
@@ -45,13 +35,12 @@ export async function decideAdmission(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Admitted | Waiting | Refusal> {
-  const decide = ADMIT[execution.spec.kind];
-  const decided = decide(facts);
+  const decided = admit(facts);
   if (decided.kind === 'admitted' || !shouldSearchStore(facts, decided)) return decided;
   const found = await pointsInStore(facts, scenarioUid, execution, cache, deps, signal);
   if (found.kind !== 'found') return found;
   const { scenario } = facts;
-  return decide({ ...facts, scenario: scenario && { ...scenario, found: found.points } });
+  return admit({ ...facts, scenario: scenario && { ...scenario, found: found.points } });
 }
 
 type Found = { readonly kind: 'found'; readonly points: readonly FoundPoint[] } | Waiting | Refusal;

@@ -4,16 +4,12 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
+import { accessProblem } from '../../domain/access/spec.ts';
 import type { PublishedTargets } from '../../domain/dns/desired.ts';
+import { scenarioFactsOf } from '../../domain/execution/admission-facts.ts';
 import { type AdmissionFacts, isAutomatic, RESUMES_ANNOTATION } from '../../domain/execution/admit.ts';
-import { lastEndedMove } from '../../domain/execution/failover-cooldown.ts';
-import { lastMove } from '../../domain/execution/last-move.ts';
 import { blocks } from '../../domain/execution/move-kinds.ts';
-import { moveObstacleOf } from '../../domain/execution/move-obstacle.ts';
-import { unfinishedOf } from '../../domain/execution/resume.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
-import { summarizePvcData } from '../../domain/protection/data-at-risk.ts';
-import { unconfirmedDeletion } from '../../domain/protection/unconfirmed-deletion.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -84,13 +80,7 @@ export async function gatherAdmission(
       ? []
       : readPublishedRecords(execution, objective, signal),
   ]);
-  const { rules, ...whereabouts } = moveHistoryOf(
-    execution.name,
-    scenario?.status ?? {},
-    others,
-    scenario?.uid,
-  );
-  const move = lastMove(others, scenario?.uid, whereabouts.placement);
+  const whereabouts = moveHistoryOf(scenario?.status ?? {}, others, scenario?.uid);
   return {
     executionUid: execution.object.metadata.uid ?? '',
     lastProven: scenario?.status.proven?.recoveryPoint,
@@ -101,27 +91,13 @@ export async function gatherAdmission(
       spec: execution.spec,
       automatic: isAutomatic(execution.object),
       resumes: execution.object.metadata.annotations?.[RESUMES_ANNOTATION],
-      scenario:
-        scenario === undefined
-          ? undefined
-          : {
-              acceptedSpec,
-              ...rules,
-              moveObstacle: moveObstacleOf(scenario.status, execution.spec.skipPreflight === true),
-              // The scenario's status lags behind a finished move until the scenario is reconciled.
-              activeRegion: move?.isWhole === true ? move.region : scenario.status.activeRegion,
-              points: knownPoints(objects, scenario.status, accepted).offered,
-              unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
-              moved: lastEndedMove(others, scenario.uid),
-              lastCaptureMillis: scenario.status.replication?.lastCaptureMillis,
-              volumes: scenario.status.volumes,
-              vanished: unconfirmedDeletion(scenario.status),
-              vanishedFrom: scenario.status.vanished?.point,
-              replicators: scenario.status.replicators,
-              atRisk:
-                acceptedSpec === undefined ? [] : summarizePvcData(scenario.status, acceptedSpec).atRisk,
-              rights: { namespace: execution.namespace, policy: accessPolicy },
-            },
+      scenario: scenario && {
+        ...scenarioFactsOf(scenario, others, { ...execution.spec, name: execution.name }),
+        acceptedSpec,
+        points: knownPoints(objects, scenario.status, accepted).offered,
+        checkAccess: (used, regions) =>
+          accessProblem(used, { namespace: execution.namespace, policy: accessPolicy, ...regions }),
+      },
       running: others.filter(blocks(execution.spec.kind)).map((other) => other.name),
       source,
       recovery,

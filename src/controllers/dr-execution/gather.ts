@@ -13,6 +13,7 @@ import { type DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
@@ -22,7 +23,6 @@ import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { hasFinalizer, isGone } from '../fencing-finalizer.ts';
-import { regionFactsOf } from '../region-facts.ts';
 import { resourceOf } from '../resources.ts';
 import { type FoundScenario, scenarioOf } from './scenario-of.ts';
 

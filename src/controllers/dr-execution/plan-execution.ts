@@ -16,7 +16,7 @@ import { namedIn, unmatchedNames } from '../../domain/execution/exclusions.ts';
 import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
 import { checkStep, planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
-import { ranBefore } from '../../domain/execution/resume.ts';
+import { ranBefore } from '../../domain/execution/ran-before.ts';
 import { pendingStep } from '../../domain/execution/step-kinds.ts';
 import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts';
 import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';

@@ -13,13 +13,13 @@ import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../ap
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
+import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { isGone } from '../fencing-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
-import { regionFactsOf } from '../region-facts.ts';
 import { resourceOf } from '../resources.ts';
 import type { RegionView, ScenarioInputs } from './inputs.ts';
 

@@ -5,7 +5,7 @@ import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { reversedSpec } from '../fencing/reverse-replication.ts';
 import { instant, toRfc3339 } from '../time.ts';
 import type { ScenarioFacts } from './admit.ts';
-import { admitMove } from './admit-move.ts';
+import { admit } from './admit.ts';
 
 const now = instant(1_800_000_000_000);
 const acceptedSpec = drScenarioSpec.parse({
@@ -114,7 +114,7 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
   ],
 ])('%s: %s', ([, expected, request, scenario, verdict = 'Healthy']) => {
   const spec = drExecutionSpec.parse({ scenario: 'shop', ...request });
-  const answer = admitMove({
+  const answer = admit({
     spec,
     scenario,
     automatic: false,

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { accessProblem } from '../access/spec.ts';
 import { instant } from '../time.ts';
 import type { AdmissionFacts, ScenarioFacts } from './admit.ts';
-import { admitRestore } from './admit-restore.ts';
+import { admit } from './admit.ts';
 
 const acceptedSpec = drScenarioSpec.parse({
   source: { region: 'eu-west' },
@@ -50,7 +51,7 @@ function facts(scenario: Partial<ScenarioFacts> = {}, changes: Partial<Admission
 }
 
 test('objects are restored in the active region, and no DNS record is switched', () => {
-  expect(admitRestore(facts())).toMatchObject({
+  expect(admit(facts())).toMatchObject({
     kind: 'admitted',
     point: { name: 'p2' },
     spec: {
@@ -64,14 +65,14 @@ test('objects are restored in the active region, and no DNS record is switched',
 
 test('after a failover, objects are restored in the recovery region with its namespace mapping', () => {
   const { transforms } = acceptedSpec.replication;
-  expect(admitRestore(facts({ activeRegion: 'eu-north' }))).toMatchObject({
+  expect(admit(facts({ activeRegion: 'eu-north' }))).toMatchObject({
     spec: { source: { region: 'eu-north' }, recovery: { region: 'eu-north' }, replication: { transforms } },
   });
 });
 
 test('during an unconfirmed mass deletion, latest is the point that has the deleted objects', () => {
   const scenario = { vanished: '7 of 8 objects are gone', vanishedFrom: 'p1' };
-  expect(admitRestore(facts(scenario))).toMatchObject({ point: { name: 'p1' } });
+  expect(admit(facts(scenario))).toMatchObject({ point: { name: 'p1' } });
 });
 
 test.each([
@@ -81,7 +82,14 @@ test.each([
   [
     'the access rules of the region forbid writes',
     facts(
-      { rights: { namespace: 'dr', policy: { isClosed: false, stores: undefined } } },
+      {
+        checkAccess: (used, regions) =>
+          accessProblem(used, {
+            namespace: 'dr',
+            policy: { isClosed: false, stores: undefined },
+            ...regions,
+          }),
+      },
       {
         source: {
           ...facts().source,
@@ -92,5 +100,5 @@ test.each([
     'AccessDenied',
   ],
 ])('a Restore is refused when %s', (_why, given, rule) => {
-  expect(admitRestore(given)).toMatchObject({ kind: 'refused', rule });
+  expect(admit(given)).toMatchObject({ kind: 'refused', rule });
 });

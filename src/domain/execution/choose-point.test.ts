@@ -91,3 +91,21 @@ describe('with a verified point', () => {
     expect(choose('p1', listed, [found('p2'), found('p1')])).toMatchObject(chosen('p1', {}));
   });
 });
+
+test.each<[string, FoundPoint, string]>([
+  ['is newer and not listed', found('p4'), 'p4'],
+  ['is older', found('p1'), 'p2'],
+  ['is listed as unverified', found('p3'), 'p2'],
+  ['belongs to another objective cluster', lost('p4', 'uid-a'), 'p2'],
+  ['is from the other region', found('p4', { sourceRegion: 'eu-north' }), 'p2'],
+])('a failover weighs the verified point against a stored one that %s', (_, stored, name) => {
+  const wanted = {
+    scenario: 'shop',
+    recoveryPoint: 'latest',
+    sourceRegion: 'eu-west',
+    recoveryRegion: 'eu-north',
+    prefersNewer: true,
+  };
+
+  expect(choosePoint(wanted, [verified('p2'), point('p3')], [stored])).toMatchObject({ point: { name } });
+});

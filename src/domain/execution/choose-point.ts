@@ -51,6 +51,8 @@ export interface Wanted {
   readonly recoveryPoint: string;
   readonly sourceRegion: string;
   readonly recoveryRegion: string;
+  /** For `latest`: a newer point that only the store knows takes precedence over the verified ones. */
+  readonly prefersNewer?: boolean;
 }
 
 export type Choice =
@@ -71,7 +73,8 @@ export function choosePoint(
   const verified = newestFirst(listed.filter((point) => isVerifiedFor(point, recoveryRegion)));
   if (recoveryPoint === 'latest') {
     const [newest] = verified;
-    if (newest !== undefined) return { kind: 'chosen', point: newest };
+    if (newest !== undefined)
+      return newerFound(wanted, newest, listed, found ?? []) ?? { kind: 'chosen', point: newest };
     return newestFound(wanted, found ?? []) ?? none(describeNoPoint(wanted, listed, found));
   }
   const named = verified.find(({ name }) => name === recoveryPoint);
@@ -103,10 +106,43 @@ const chosen = ({
 });
 
 /**
- * Prefers the points of this objective cluster. Other points come from a lost cluster, or from one that shares the
- * store and has a scenario with the same name. If several clusters qualify, the user must choose.
- * @returns undefined when there is nothing to choose from
+ * An objective cluster that was restored from a backup has forgotten its latest points. A point that is listed but
+ * unverified is not forgotten, and may have failed its verification.
  */
+function newerFound(
+  wanted: Wanted,
+  verified: PointFacts,
+  listed: readonly PointFacts[],
+  found: readonly FoundPoint[],
+): Choice | undefined {
+  if (wanted.prefersNewer !== true) return undefined;
+  const known = new Set(listed.map(({ name }) => name));
+  const isNewer = (point: FoundPoint): boolean =>
+    // The sequence numbers of different stores are unrelated.
+    verified.store === undefined
+      ? newestFirst([verified, point])[0] === point
+      : point.capturedAt > verified.capturedAt;
+  return newestFound(
+    wanted,
+    found.filter((point) => point.foreign !== true && !known.has(point.name) && isNewer(point)),
+  );
+}
+
+/**
+ * Returns the candidates for `latest` among the points in a store: the newest of this objective cluster, or else the
+ * newest of each other one. That may be a lost cluster, or one that shares the store and has a scenario with the same
+ * name, so if there are several candidates, the user must choose.
+ */
+export function latestCandidates<Point extends Omit<FoundPoint, 'digest' | 'sourceRegion'>>(
+  points: readonly Point[],
+): readonly Point[] {
+  const ordered = newestFirst(points);
+  const own = ordered.find(({ foreign }) => foreign !== true);
+  if (own !== undefined) return [own];
+  return ordered.filter((point) => point === ordered.find(({ objective }) => objective === point.objective));
+}
+
+/** @returns undefined when there is nothing to choose from */
 function newestFound(
   { scenario, sourceRegion, recoveryRegion }: Wanted,
   found: readonly FoundPoint[],
@@ -114,11 +150,9 @@ function newestFound(
   const usable = newestFirst(
     found.filter((point) => point.sourceRegion === sourceRegion && !isDataElsewhere(point, recoveryRegion)),
   );
-  const own = usable.filter(({ foreign }) => foreign !== true);
-  const [newest, ...others] = own.length > 0 ? own : usable;
+  const [newest, ...others] = latestCandidates(usable);
   if (newest === undefined) return undefined;
-  if (own.length > 0 || others.every(({ objective }) => objective === newest.objective))
-    return chosen(newest);
+  if (others.length === 0) return chosen(newest);
   return none(
     `${scenario} has no verified recovery point, and its store has points from several objective clusters. Create another DRExecution with one of these in spec.recoveryPoint: ${namesOf(usable)}`,
   );

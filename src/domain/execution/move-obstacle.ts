@@ -2,19 +2,12 @@
 
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
-import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../conditions.ts';
 import { fencingStateOf } from '../fencing/state.ts';
-
-export interface MoveObstacle {
-  readonly rule: DRExecutionReason;
-  readonly message: string;
-  /** The operator is about to remove the cause. */
-  readonly isTemporary?: true;
-}
+import type { Violation } from './admission-rules.ts';
 
 /** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
-export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): MoveObstacle | undefined =>
+export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>
   fencingObstacle(status) ?? (skipPreflight ? undefined : preflightObstacle(status));
 
 /** These states concern a risk that a move does not increase. */
@@ -25,7 +18,7 @@ const TOLERATED_STATES: readonly FencingStateName[] = [
   'NodesUnconfirmed',
 ];
 
-function fencingObstacle(status: DRScenarioStatus): MoveObstacle | undefined {
+function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
   const { conditions, placement } = status;
   const [closable, dns] = ['Closable', 'DNSReady'].map((type) => findCondition(conditions, type));
   const fenced = fencingStateOf(status);
@@ -34,7 +27,11 @@ function fencingObstacle(status: DRScenarioStatus): MoveObstacle | undefined {
     return { rule: 'NotClosable', message, isTemporary: true };
   }
   if (closable.status !== 'True')
-    return { rule: 'NotClosable', message: `both regions must allow fencing: ${closable.message}` };
+    return {
+      rule: 'NotClosable',
+      message: `both regions must allow fencing: ${closable.message}`,
+      summary: 'a region cannot be fenced: see the Closable condition',
+    };
   // The move itself clears what a failed first failover has left in the target.
   const isAfterFailedFailover = fenced?.kind === 'Undecided' && placement === undefined;
   if (fenced !== undefined && !TOLERATED_STATES.includes(fenced.kind) && !isAfterFailedFailover) {
@@ -51,7 +48,7 @@ function fencingObstacle(status: DRScenarioStatus): MoveObstacle | undefined {
 
 export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
 
-function preflightObstacle({ conditions }: DRScenarioStatus): MoveObstacle | undefined {
+function preflightObstacle({ conditions }: DRScenarioStatus): Violation | undefined {
   const [replicated, dns] = ['Replicated', 'DNSReady'].map((type) => findCondition(conditions, type));
   if (replicated?.reason === 'CaptureFailed' || replicated?.reason === 'VerificationFailed') {
     const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;

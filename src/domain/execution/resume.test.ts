@@ -3,7 +3,8 @@ import { aWorkload } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
-import { pointToResumeWith, ranBefore, unfinishedOf } from './resume.ts';
+import { ranBefore } from './ran-before.ts';
+import { pointToResumeWith, unfinishedOf } from './resume.ts';
 
 const plan: ExecutionPlan = {
   scenarioUid: 'uid-1',

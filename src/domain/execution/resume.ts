@@ -2,18 +2,12 @@
  * Finds the execution to resume from: the scenario's last one that restored something but did not finish.
  * The new execution uses the same recovery point and restores only what is missing. Pure.
  */
-import { at } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { sourceReadAt } from '../protection/point-age.ts';
 import { isVerified } from '../protection/point-data.ts';
 import { fromRfc3339 } from '../time.ts';
 import type { PointFacts } from './choose-point.ts';
-import { runsToCompletion } from './dns-dependencies.ts';
-import { type Ran } from './plan.ts';
 import { type ExecutionPlan, isMove } from './plan-kind.ts';
-import { hasTimedOut } from './reducer.ts';
-import { subjectOf } from './step-kinds.ts';
 
 export interface Unfinished {
   readonly plan: ExecutionPlan;
@@ -59,24 +53,4 @@ export function pointToResumeWith(
   const began = fromRfc3339(startedAt) ?? 0;
   const isNewer = points.some((point) => isVerified(point) && (sourceReadAt(point) ?? 0) > began);
   return isNewer ? undefined : plan.recoveryPoint;
-}
-
-/**
- * Returns the run-once units that must not run again, by unit ID, for the same point and region. An unfinished Job
- * counts only if it has a TTL, because its absence then means that it finished. Other Jobs still exist to be checked.
- */
-export function ranBefore(
-  { steps }: Unfinished,
-  objectOf: (key: string) => KubeObject | undefined,
-): ReadonlyMap<string, Ran> {
-  return new Map(
-    steps.flatMap((step): (readonly [string, Ran])[] => {
-      const unit = subjectOf(step);
-      const object = objectOf(unit);
-      if (step.kind !== 'Restore' || !runsToCompletion(object)) return [];
-      if (step.phase === 'Succeeded') return [[unit, 'ended']];
-      const hasTtl = at(object, 'spec', 'ttlSecondsAfterFinished') !== undefined;
-      return hasTtl && step.appliedAt !== undefined && hasTimedOut(step) ? [[unit, 'begun']] : [];
-    }),
-  );
 }

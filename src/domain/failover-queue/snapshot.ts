@@ -2,13 +2,17 @@
  * Derives from the watched objects which automatic failovers have started and which are queued. Every decision scans
  * all objects, so the few fields it needs are read without schema validation. Pure.
  */
+
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
-import { isAutomatic } from '../execution/admit.ts';
+import { isLiftedBy } from '../execution/admission-rules.ts';
+import { isAutomatic, type RegionFacts } from '../execution/admit.ts';
 import { isEndPhase } from '../execution/ended.ts';
+import { orientedRegions } from '../fencing/reverse-replication.ts';
+import { isUnused } from '../health/takeover.ts';
 import { executionName } from '../protection/automatic-failover.ts';
 import { denyingRule } from '../stored-text.ts';
 import { fromRfc3339, type Instant } from '../time.ts';
@@ -28,16 +32,16 @@ export interface QueueSnapshot {
 }
 
 /** Keys are region names. */
-export type Verdicts = ReadonlyMap<
-  string,
-  { readonly verdict: string | undefined; readonly since?: Instant | undefined }
->;
+export type Verdicts = ReadonlyMap<string, Pick<RegionFacts, 'verdict' | 'since' | 'isUnproven'>>;
 
 export const verdictsOf = (regions: readonly KubeObject[]): Verdicts =>
   new Map(
     regions.map((region) => {
-      const { verdict, verdictSince = '' } = storedRegion(region).status ?? {};
-      return [region.metadata.name, { verdict, since: fromRfc3339(verdictSince) }];
+      const { verdict = 'Unknown', verdictSince = '', conditions } = storedRegion(region).status ?? {};
+      return [
+        region.metadata.name,
+        { verdict, since: fromRfc3339(verdictSince), isUnproven: isUnused({ conditions }) },
+      ];
     }),
   );
 
@@ -74,8 +78,9 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     activeRegion,
     conditions,
     failoverDeniedBy,
+    placement,
   } = storedScenario(scenario).status ?? {};
-  const { source } = regionsOf(scenario);
+  const { from: source, to } = orientedRegions(spec, placement);
   const { verdict, since } = verdicts.get(source) ?? {};
   const { reason, message = '' } = findCondition(conditions, 'AutomaticFailover') ?? {};
   const isDenied = reason === ('FailoverDenied' satisfies DRScenarioReason);
@@ -85,18 +90,10 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     activeRegion === source &&
     spec?.failover?.mode === 'Automatic' &&
     spec.suspend !== true &&
-    (!isDenied || hasPassed(denyingRule(failoverDeniedBy, message), scenario, verdicts));
+    (!isDenied || isLiftedBy(verdicts.get(to), denyingRule(failoverDeniedBy, message)));
   if (!isExpected) return [];
   const key = keyOf(scenario, executionName(scenario.metadata.name, since));
   return [{ key, priority: priorityOf(scenario) }];
-}
-
-/** The source and recovery regions in the current direction of replication. */
-function regionsOf(scenario: KubeObject): { readonly source: string; readonly recovery: string } {
-  const { acceptedSpec, placement } = storedScenario(scenario).status ?? {};
-  const [source, recovery] = [acceptedSpec?.source?.region ?? '', acceptedSpec?.recovery?.region ?? ''];
-  const isReversed = placement?.reversed?.home === source && placement.reversed.away === recovery;
-  return isReversed ? { source: recovery, recovery: source } : { source, recovery };
 }
 
 /** The `Admitted` reasons with which an execution could use a slot. */
@@ -112,19 +109,13 @@ const QUEUED_REASONS: ReadonlySet<string | undefined> = new Set<DRExecutionReaso
 function isQueued(execution: KubeObject, scenario: KubeObject, verdicts: Verdicts): boolean {
   const { spec, status } = storedExecution(execution);
   const reason = findCondition(status?.conditions, 'Admitted')?.reason;
+  const { acceptedSpec, placement } = storedScenario(scenario).status ?? {};
+  // A recovery region returns for all executions at once, but they notice it in any order.
+  const recovery = verdicts.get(orientedRegions(acceptedSpec, placement).to);
   return (
     phaseOf(execution) === 'Pending' &&
-    (QUEUED_REASONS.has(reason) || hasPassed(reason, scenario, verdicts)) &&
+    (QUEUED_REASONS.has(reason) || isLiftedBy(recovery, reason)) &&
     (spec?.approval === undefined || spec.control?.approved === true)
-  );
-}
-
-/** Whether the blocking rule no longer applies. A recovery region returns for all at once; they notice in any order. */
-function hasPassed(rule: string | undefined, scenario: KubeObject, verdicts: Verdicts): boolean {
-  const { verdict } = verdicts.get(regionsOf(scenario).recovery) ?? {};
-  return (
-    rule === ('RecoveryRegionUnhealthy' satisfies DRExecutionReason) &&
-    (verdict === 'Healthy' || verdict === 'Degraded')
   );
 }
 

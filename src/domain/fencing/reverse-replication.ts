@@ -7,15 +7,29 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { Placement, Reversed } from '../../api/v1alpha1/placement.ts';
+import type { Unparsed } from '../../api/v1alpha1/stored.ts';
 import { namespaceMapper, renameNamespaceInKey } from '../namespace-mapping.ts';
 import { reversedReplicator } from '../replicators/subjects.ts';
 
 type Direction = Pick<Placement, 'reversed'> | undefined;
+type Regions = Unparsed<Pick<DRScenarioSpec, 'source' | 'recovery'>>;
 
 /** Returns undefined if replication is not reversed, or the spec's regions have been changed since. */
-export function reversalOf({ source, recovery }: DRScenarioSpec, placement: Direction): Reversed | undefined {
+export function reversalOf<Reversal extends Unparsed<Reversed>>(
+  { source, recovery }: Regions,
+  placement: { readonly reversed?: Reversal | undefined } | undefined,
+): Reversal | undefined {
   const { reversed } = placement ?? {};
-  return reversed?.home === source.region && reversed.away === recovery.region ? reversed : undefined;
+  return reversed?.home === source?.region && reversed?.away === recovery?.region ? reversed : undefined;
+}
+
+/** Returns the names of the regions in the current direction of replication. */
+export function orientedRegions(
+  spec: Regions = {},
+  placement?: Unparsed<Direction>,
+): { readonly from: string; readonly to: string } {
+  const [home = '', away = ''] = [spec.source?.region, spec.recovery?.region];
+  return reversalOf(spec, placement) === undefined ? { from: home, to: away } : { from: away, to: home };
 }
 
 export function oriented(spec: DRScenarioSpec, placement: Direction): DRScenarioSpec {

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
+import { orientedRegions } from '../fencing/reverse-replication.ts';
 import { elapsed, fromRfc3339, parseDuration } from '../time.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
@@ -54,7 +55,7 @@ function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | un
       since,
       occasion: reason,
       summary: `Scenario ${name} no longer finds its application in ${about.region}: ${message}.`,
-      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).recovery} with: kubectl dr failover ${commandTarget(scenario)}${from}`,
+      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).to} with: kubectl dr failover ${commandTarget(scenario)}${from}`,
     }),
   ];
 }
@@ -97,7 +98,7 @@ function waiting(scenario: KubeObject): readonly StatusNotification[] {
   const automatic = conditionOf(scenario, 'AutomaticFailover');
   if (replicated.reason !== 'SourceFailed' || !WAITING_REASONS.includes(automatic.reason)) return [];
   const { name, about } = subjectOf(scenario);
-  const { recovery } = regionsOf(scenario);
+  const { to: recovery } = regionsOf(scenario);
   return [
     createNotification(scenario, {
       ...about,
@@ -150,15 +151,13 @@ function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof con
 function subjectOf(scenario: KubeObject) {
   const { namespace = '', name } = scenario.metadata;
   const text = `${namespace}/${name}`;
-  return { name: text, about: { scenario: text, region: regionsOf(scenario).source } };
+  return { name: text, about: { scenario: text, region: regionsOf(scenario).from } };
 }
 
 /** Returns the regions in the current direction of replication. */
 function regionsOf(scenario: KubeObject) {
   const { spec, status } = storedScenario(scenario);
-  const [source, recovery] = [spec?.source?.region, spec?.recovery?.region];
-  const { home, away } = status?.placement?.reversed ?? {};
-  return home === source && away === recovery ? { source: away, recovery: home } : { source, recovery };
+  return orientedRegions(spec, status?.placement);
 }
 
 function conditionOf(object: KubeObject, type: string) {

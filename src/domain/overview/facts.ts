@@ -1,10 +1,11 @@
 /** The inputs of an overview: objects read from the objective cluster, and the time of the read. Pure. */
+
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { moves } from '../execution/move-kinds.ts';
-import { reversalOf } from '../fencing/reverse-replication.ts';
+import { orientedRegions, reversalOf } from '../fencing/reverse-replication.ts';
 import type { Instant } from '../time.ts';
 
 interface Named {
@@ -57,8 +58,7 @@ export const isReversed = ({ spec, status }: ScenarioObject): boolean =>
 
 /** The current direction of replication. */
 export function directionOf(scenario: ScenarioObject): { readonly from: string; readonly to: string } {
-  const [home, away] = [scenario.spec.source.region, scenario.spec.recovery.region];
-  return isReversed(scenario) ? { from: away, to: home } : { from: home, to: away };
+  return orientedRegions(scenario.spec, scenario.status.placement);
 }
 
 /** The region where a scenario runs. */

@@ -1,10 +1,10 @@
 /** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
 
-import { choosePoint } from '../execution/choose-point.ts';
+import { pointFor } from '../execution/admit.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
-import { describePointChoice } from '../protection/unconfirmed-deletion.ts';
 import type { Millis } from '../time.ts';
+import { expectedRefusal, visibleFacts } from './admission-preview.ts';
 import { conditionOf } from './assessment.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from './facts.ts';
 import { lossWith } from './figures.ts';
@@ -16,8 +16,6 @@ export interface FailoverPreview {
   readonly point?: string;
   /** Why no recovery point is eligible, and what to do. */
   readonly noPoint?: string;
-  /** Set if the operator would refuse `latest`, because a mass deletion is unconfirmed. */
-  readonly mustNamePoint?: true;
   /** Absent without a recovery point, or if its timestamp is in the future because of clock skew. */
   readonly lossMillis?: Millis;
   /** The number of PVCs that would be restored empty. `emptyClaimNames` lists those whose names are known. */
@@ -35,24 +33,17 @@ export interface FailoverPreview {
 /** @param recoveryPoint the name of a recovery point, or `latest` */
 export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): FailoverPreview {
   const { scenario } = facts;
-  const { recoveryPoints = [] } = scenario.status;
   const { from, to } = directionOf(scenario);
-  const request = { scenario: scenario.name, recoveryPoint, sourceRegion: from, recoveryRegion: to };
-  const choice = choosePoint(request, recoveryPoints, undefined);
+  const request = { kind: 'Failover', from, recoveryPoint } as const;
+  const choice = pointFor(visibleFacts(facts, request));
   const closes = conditionOf(facts, 'Closable')?.status === 'True';
   const common = { from, to, source: sourceOf(facts), ...(closes && { closes }) };
   if (choice.kind === 'none')
     return { ...common, noPoint: choice.message, emptyClaims: 0, emptyClaimNames: [] };
   const { point } = choice;
-  const { point: intact, message = '' } = scenario.status.vanished ?? {};
-  if (recoveryPoint === 'latest' && intact !== undefined && intact !== point.name)
-    return {
-      ...common,
-      noPoint: describePointChoice(message, intact, point.name),
-      mustNamePoint: true,
-      emptyClaims: 0,
-      emptyClaimNames: [],
-    };
+  const refusal = expectedRefusal(facts, request);
+  if (refusal?.rule === 'MuchVanished')
+    return { ...common, noPoint: refusal.message, emptyClaims: 0, emptyClaimNames: [] };
   const loss = lossWith(point, facts);
   return {
     ...common,

@@ -74,12 +74,12 @@ const rows: readonly Row[] = [
   {
     when: 'it would lose more than twice its RPO',
     status: { recoveryPoint: late, recoveryPoints: [late] },
-    concern: '11m20s of data would be lost, which exceeds failover.maxDataLoss (10m)',
+    concern: expect.stringContaining('10m that failover.maxDataLoss'),
   },
   {
     when: 'its recovery region is unreachable',
     seen: north({ verdict: 'Unreachable', message: 'no route' }),
-    concern: 'recovery region north is Unreachable: no route',
+    concern: 'the recovery region north is Unreachable',
   },
   {
     when: 'no probe has passed yet in its recovery region',
@@ -107,7 +107,7 @@ const rows: readonly Row[] = [
   {
     when: 'a Restore is running',
     executions: [anExecution('Restore', { phase: 'Running' })],
-    concern: 'run is still running',
+    concern: undefined,
   },
   {
     when: 'a DR test is running',
@@ -116,8 +116,8 @@ const rows: readonly Row[] = [
   },
   {
     when: 'a mass deletion was detected',
-    conditions: [['SourceIntact', 'MuchVanished']],
-    concern: 'words of MuchVanished',
+    status: { vanished: { point: 'p1', message: 'words of MuchVanished' } },
+    concern: expect.stringContaining('words of MuchVanished'),
   },
 ];
 

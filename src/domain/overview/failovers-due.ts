@@ -3,18 +3,10 @@
  * entry has the expected data loss and any reason to review the scenario first. Pure.
  */
 
-import { canTakeOver, isUnused } from '../health/takeover.ts';
-import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
-import { formatDuration } from '../time.ts';
-import { conditionOf, hasReason } from './assessment.ts';
-import {
-  directionOf,
-  gatherScenarioFacts,
-  isLost,
-  isMoved,
-  type OverviewFacts,
-  type ScenarioFacts,
-} from './facts.ts';
+import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
+import { violationsOf } from '../execution/admit.ts';
+import { visibleFacts } from './admission-preview.ts';
+import { gatherScenarioFacts, isLost, isMoved, type OverviewFacts, type ScenarioFacts } from './facts.ts';
 import { type FailoverPreview, previewFailover } from './failover-preview.ts';
 import { automaticFailoverBlocker } from './outage-rules.ts';
 import { type AssessedScenario, type ScenarioLine } from './overview.ts';
@@ -41,40 +33,20 @@ export const failoversDue = (
 const isDue = ({ active, scenario, running }: ScenarioFacts, { urgency }: ScenarioLine): boolean =>
   urgency === 'Act' && isLost(active) && !isMoved(scenario) && running?.spec.kind !== 'Failover';
 
-/** Problems that would prevent recovery take precedence over those that would only miss an objective. */
+/** The dialog lists empty PVCs separately, and the other rules only keep a failover from starting unasked. */
+const NO_CONCERN: readonly DRExecutionReason[] = ['VolumeDataMissing', 'ManualMode', 'WaitPeriod'];
+
+/** Failovers that are started together get little review, so the rules of an automatic one serve as warnings. */
 function findConcern(facts: ScenarioFacts, line: ScenarioLine, preview: FailoverPreview): string | undefined {
-  const sourceIntact = conditionOf(facts, 'SourceIntact');
+  const violation = violationsOf({ ...visibleFacts(facts, { kind: 'Failover' }), automatic: true }).find(
+    ({ rule }) => !NO_CONCERN.includes(rule),
+  );
   return (
     preview.noPoint ??
-    unhealthyRecoveryRegion(facts) ??
-    conflictingExecution(facts) ??
     // The line names an execution only if a failover failed during this outage.
     (line.execution === undefined ? undefined : line.why) ??
     automaticFailoverBlocker(facts) ??
-    (hasReason(sourceIntact, 'MuchVanished') ? sourceIntact?.message : undefined) ??
-    excessiveDataLoss(facts, preview)
+    violation?.summary ??
+    violation?.message
   );
-}
-
-/** A running DR test does not count, because a failover preempts it. */
-const conflictingExecution = ({ running }: ScenarioFacts): string | undefined =>
-  running === undefined || running.spec.kind === 'Test' ? undefined : `${running.name} is still running`;
-
-function unhealthyRecoveryRegion({ recovery, scenario }: ScenarioFacts): string | undefined {
-  const { status = {} } = recovery ?? {};
-  const { verdict = 'Unknown', message = 'no health data' } = status;
-  if (canTakeOver({ verdict, isUnproven: isUnused(status) })) return undefined;
-  return `recovery region ${directionOf(scenario).to} is ${verdict}: ${message}`;
-}
-
-function excessiveDataLoss(
-  { scenario: { spec } }: ScenarioFacts,
-  { lossMillis }: FailoverPreview,
-): string | undefined {
-  const allowed = allowedDataLoss(spec);
-  if (lossMillis === undefined)
-    return 'the data loss is unknown: the recovery point has a timestamp in the future (clock skew)';
-  return lossMillis > allowed
-    ? `${formatDuration(lossMillis)} of data would be lost, which exceeds failover.maxDataLoss (${formatDuration(allowed)})`
-    : undefined;
 }

@@ -1,13 +1,12 @@
 /** Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision. Pure. */
 
-import { type Downtime, describeSlowCapture, predictDowntime } from '../execution/move-downtime.ts';
-import { moveObstacleOf } from '../execution/move-obstacle.ts';
+import { type Downtime, predictDowntime } from '../execution/move-downtime.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { formatBytes } from '../mover/progress.ts';
-import { describeAtRisk, emptyVolumes, summarizePvcData } from '../protection/data-at-risk.ts';
-import { describeUnconfirmedDeletion, unconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
+import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
 import { formatDuration, type Millis, millis, seconds } from '../time.ts';
-import { activeRegionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
+import { expectedRefusal } from './admission-preview.ts';
+import { activeRegionOf, type ScenarioFacts } from './facts.ts';
 
 export type PlannedKind = 'Switchover' | 'Failback';
 
@@ -37,8 +36,9 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
       : []),
     `if a step fails before DNS is switched, the application is rolled back to ${from}`,
   ];
-  const blocker = findBlocker(facts, skipPreflight) ?? emptyVolumes(atRisk, spec);
-  return { kind: isInPrimary ? 'Switchover' : 'Failback', from, to, blocker, consequences };
+  const kind = isInPrimary ? 'Switchover' : 'Failback';
+  const refusal = expectedRefusal(facts, { kind, from, skipPreflight });
+  return { kind, from, to, blocker: refusal?.summary ?? refusal?.message, consequences };
 }
 
 const wholeSeconds = (time: Millis): Millis => seconds(Math.max(1, Math.round(time / 1000)));
@@ -51,30 +51,4 @@ function describeDowntime(downtime: Downtime | undefined): string {
   const reads = bytesRead === 0 ? '' : ` (reads ${formatBytes(bytesRead)})`;
   const downloads = bytesDownloaded === 0 ? '' : ` (downloads ${formatBytes(bytesDownloaded)})`;
   return `the predicted downtime is about ${formatDuration(millis(capture + restore))}: ${formatDuration(capture)} for the final capture${reads} and ${formatDuration(restore)} for the restore${downloads}`;
-}
-
-/** Ignores temporary obstacles, because the operator waits for them to clear. */
-function findBlocker(
-  { scenario, running, active }: ScenarioFacts,
-  skipPreflight: boolean,
-): string | undefined {
-  // A running DR test does not count, because a move preempts it.
-  if (running?.status.phase === 'Running' && running.spec.kind !== 'Test')
-    return `DRExecution ${running.name} is still running`;
-  if (isLost(active)) return `a final capture is not possible because ${activeRegionOf(scenario)} is down`;
-  const obstacle = moveObstacleOf(scenario.status, skipPreflight);
-  // Without fencing, which is the default, the console always shows this text, so it has to be short.
-  if (obstacle !== undefined && obstacle.isTemporary !== true)
-    return obstacle.rule === 'NotClosable'
-      ? 'a region cannot be fenced: see the Closable condition'
-      : obstacle.message;
-  if (isMoved(scenario) && scenario.spec.failover.reprotect === 'Manual')
-    return 'the application is not protected in its active region: set failover.reprotect to Automatic';
-  const deletion = unconfirmedDeletion(scenario.status);
-  if (deletion !== undefined) return describeUnconfirmedDeletion(deletion);
-  const { replication, volumes } = scenario.status;
-  // Until replication is reversed, the last capture is that of the other region.
-  return isMoved(scenario)
-    ? undefined
-    : describeSlowCapture(scenario.spec, replication?.lastCaptureMillis, volumes);
 }

@@ -62,11 +62,11 @@ it('a planned move that has not started does not hide that the region is down', 
 
 it.each([
   ['cannot be fenced', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
-  ['west is down', factsOf(aScenario({}, [closable]), 'west')],
+  ['west is Failed', factsOf(aScenario({}, [closable]), 'west')],
   ['is not complete', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionSilent']]))],
-  ['not protected in its active region', factsOf(withoutReprotection(aScenario(moved, [closable])))],
+  ['failover.reprotect', factsOf(withoutReprotection(aScenario(moved, [closable])))],
   [
-    'run is still running',
+    'run is running',
     factsOf(aScenario({}, [closable]), undefined, anExecution('Restore', { phase: 'Running' })),
   ],
 ])('the preview reports why a planned move would be refused: %s', (words, facts) => {

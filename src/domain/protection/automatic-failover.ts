@@ -7,27 +7,21 @@
 
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../access/spec.ts';
 import { findCondition } from '../conditions.ts';
-import { admit, type RegionFacts, type ScenarioFacts } from '../execution/admit.ts';
-import type { PointFacts } from '../execution/choose-point.ts';
-import { tooSoonAfter } from '../execution/failover-cooldown.ts';
+import {
+  type AdmissionFacts,
+  admit,
+  type RegionFacts,
+  type ScenarioFacts,
+  violationsOf,
+} from '../execution/admit.ts';
 import { canTakeOver } from '../health/takeover.ts';
-import { describeLagging } from '../replicators/lag.ts';
 import type { Instant } from '../time.ts';
-import { elapsed, formatDuration, fromRfc3339, instant } from '../time.ts';
-import { allowedDataLoss } from './allowed-data-loss.ts';
-import { emptyVolumes } from './data-at-risk.ts';
-import { currentAsOf } from './point-age.ts';
-import { isVerifiedFor } from './point-data.ts';
-import { newestFirst } from './point-order.ts';
-import { describeUnconfirmedDeletion } from './unconfirmed-deletion.ts';
+import { fromRfc3339 } from '../time.ts';
 
-export interface FailoverFacts {
+export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly scenarioName: string;
   readonly spec: DRScenarioSpec;
-  /** Undefined while it is not known. */
-  readonly activeRegion: string | undefined;
   /** Why the application may already be serving in the recovery region, which a failover would disrupt. */
   readonly undecided?: string | undefined;
   /** Whether an administrator chose the active region after the last execution. */
@@ -36,15 +30,6 @@ export interface FailoverFacts {
   readonly arrivedAt?: Instant | undefined;
   readonly source: RegionFacts;
   readonly recovery: RegionFacts;
-  readonly points: readonly PointFacts[];
-  /** PVCs that would unintentionally be restored empty. */
-  readonly atRisk?: readonly string[];
-  readonly replicators?: ScenarioFacts['replicators'];
-  /** Describes a mass deletion in the source that has not been confirmed. */
-  readonly vanished?: string | undefined;
-  readonly moved?: ScenarioFacts['moved'];
-  readonly rights?: ScenarioFacts['rights'];
-  readonly unfinished?: ScenarioFacts['unfinished'];
   /** Names of the scenario's executions that have not ended. */
   readonly running: readonly string[];
   /** All its executions, by name. */
@@ -88,7 +73,12 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     return { kind: 'withheld', message };
   }
   if (source.verdict !== 'Failed' || source.since === undefined) {
-    const why = obstaclesInAdvance(facts);
+    const why = [
+      ...(source.withheld === undefined ? [] : [source.withheld]),
+      ...violationsOf(admissionFactsOf(afterFailure(facts))).map(
+        ({ summary, message }) => summary ?? message,
+      ),
+    ];
     return why.length === 0 ? { kind: 'armed' } : { kind: 'withheld', message: why.join('; ') };
   }
   // The probes of a fenced region keep failing for some time after the application has returned.
@@ -104,29 +94,12 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     : { kind: 'started', name, phase: existing.phase ?? 'Pending', message: existing.message };
 }
 
-/** Lists what would block a failover if the source failed now. The messages do not change while their cause lasts. */
-function obstaclesInAdvance(facts: FailoverFacts): readonly string[] {
-  const { spec, source, recovery, rights } = facts;
-  return [
-    source.withheld,
-    rights && accessProblem(spec, { ...rights, source: source.access, recovery: recovery.access }),
-    canTakeOver(recovery) ? undefined : `the recovery region ${spec.recovery.region} is ${recovery.verdict}`,
-    pointObstacle(facts),
-    facts.vanished && describeUnconfirmedDeletion(facts.vanished),
-    tooSoonAfter(facts.moved, spec, facts.now),
-    emptyVolumes(facts.atRisk, spec),
-  ].filter((text) => text !== undefined);
-}
-
-function pointObstacle({ spec, points, source, replicators, now }: FailoverFacts): string | undefined {
-  const [newest] = newestFirst(points.filter((point) => isVerifiedFor(point, spec.recovery.region)));
-  if (newest === undefined) return 'there is no verified recovery point';
+/** The facts if the source failed now. A running move would only delay the failover, so it does not count. */
+function afterFailure(facts: FailoverFacts): FailoverFacts {
+  const { source, now } = facts;
   // An unreachable region may be about to be marked Failed, and the loss then counts only until it stopped serving.
-  const until = source.verdict === 'Unreachable' ? (source.since ?? now) : now;
-  const allowed = allowedDataLoss(spec);
-  return elapsed(currentAsOf(newest) ?? instant(0), until) > allowed
-    ? `the newest recovery point is older than the ${formatDuration(allowed)} that failover.maxDataLoss allows`
-    : describeLagging(replicators, allowed, until, now);
+  const failingSince = source.verdict === 'Unreachable' ? (source.since ?? now) : now;
+  return { ...facts, running: [], source: { ...source, verdict: 'Failed', since: now, failingSince } };
 }
 
 /** A failover that fails this often has a cause other than its recovery region. */
@@ -168,8 +141,8 @@ function resumptionOf(facts: FailoverFacts): Start | undefined {
     : undefined;
 }
 
-function admitFailover(facts: FailoverFacts, start: Start): FailoverDecision {
-  const { spec, source } = facts;
+function admissionFactsOf(facts: FailoverFacts): AdmissionFacts {
+  const { spec, source, recovery, running, now } = facts;
   const execution: DRExecutionSpec = {
     scenario: facts.scenarioName,
     kind: 'Failover',
@@ -177,28 +150,15 @@ function admitFailover(facts: FailoverFacts, start: Start): FailoverDecision {
     ...(spec.failover.mode === 'AutomaticWithApproval' ? { approval: 'Required' as const } : {}),
     reason: `region ${spec.source.region} was marked Failed: ${source.message}`.slice(0, 1024),
   };
-  const admission = admit({
-    spec: execution,
-    automatic: true,
-    resumes: start.resumes,
-    scenario: {
-      acceptedSpec: spec,
-      activeRegion: facts.activeRegion,
-      points: facts.points,
-      atRisk: facts.atRisk ?? [],
-      replicators: facts.replicators,
-      vanished: facts.vanished,
-      moved: facts.moved,
-      unfinished: facts.unfinished,
-      rights: facts.rights,
-    },
-    running: facts.running,
-    source,
-    recovery: facts.recovery,
-    now: facts.now,
-  });
+  const scenario = { ...facts, acceptedSpec: spec };
+  return { spec: execution, automatic: true, scenario, running, source, recovery, now };
+}
+
+function admitFailover(facts: FailoverFacts, start: Start): FailoverDecision {
+  const request = { ...admissionFactsOf(facts), resumes: start.resumes };
+  const admission = admit(request);
   return admission.kind === 'admitted'
-    ? { kind: 'start', ...start, spec: execution }
+    ? { kind: 'start', ...start, spec: request.spec }
     : { kind: 'denied', rule: admission.rule, message: admission.message };
 }
 

@@ -3,7 +3,6 @@
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
-import type { ScenarioFacts } from '../../../domain/execution/admit.ts';
 import { nextEpoch } from '../../../domain/fencing/epochs.ts';
 import { type Executed, placementAfter } from '../../../domain/fencing/placement.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
@@ -19,16 +18,12 @@ export interface MoveHistory {
   readonly unfenced?: readonly Side[];
 }
 
-type Rules = Pick<ScenarioFacts, 'isReversed' | 'hasRun'>;
-
-/** @param name the name of the new execution */
 export function moveHistoryOf(
-  name: string,
   status: DRScenarioStatus,
   others: readonly Executed[],
   scenarioUid: string | undefined,
-): MoveHistory & { readonly rules: Rules } {
-  const { acceptedSpec, gates = [], movedBy = [] } = status;
+): MoveHistory {
+  const { acceptedSpec, gates = [] } = status;
   const placement = placementAfter(status.placement, others, scenarioUid);
   const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
   const attempted = attemptedAfter({ ...status, placement }, others, scenarioUid);
@@ -38,9 +33,5 @@ export function moveHistoryOf(
     placement,
     gates,
     reversed,
-    rules: {
-      isReversed: reversed !== undefined,
-      hasRun: movedBy.includes(name),
-    },
   };
 }

@@ -1,12 +1,10 @@
 /** Collects the inputs of the automatic failover decision. Pure. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { accessProblem } from '../../../domain/access/spec.ts';
 import { findCondition } from '../../../domain/conditions.ts';
-import { lastEndedMove } from '../../../domain/execution/failover-cooldown.ts';
-import { unfinishedOf } from '../../../domain/execution/resume.ts';
+import { protectionFactsOf } from '../../../domain/execution/admission-facts.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
-import { summarizePvcData } from '../../../domain/protection/data-at-risk.ts';
-import { unconfirmedDeletion } from '../../../domain/protection/unconfirmed-deletion.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { isFailingOver } from '../../executions.ts';
 import { accessContextOf, type ScenarioInputs } from '../inputs.ts';
@@ -22,6 +20,11 @@ export function failoverFacts(
   const mayRunInRecovery =
     placement?.left?.region === spec.recovery.region && fenced?.reason === 'PersonDecides';
   return {
+    ...protectionFactsOf(
+      { uid: inputs.object.metadata.uid, status: inputs.parsed.status },
+      inputs.executions,
+      spec,
+    ),
     undecided: mayRunInRecovery ? fenced.message : undefined,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
     scenarioName: inputs.object.metadata.name,
@@ -30,12 +33,7 @@ export function failoverFacts(
     source: inputs.regions.get(spec.source.region) ?? unknownRegion,
     recovery: inputs.regions.get(spec.recovery.region) ?? unknownRegion,
     points: inputs.points.offered,
-    atRisk: summarizePvcData(inputs.parsed.status, spec).atRisk,
-    vanished: unconfirmedDeletion(inputs.parsed.status),
-    replicators: inputs.parsed.status.replicators,
-    moved: lastEndedMove(inputs.executions, inputs.object.metadata.uid),
-    rights: accessContextOf(inputs),
-    unfinished: unfinishedOf(inputs.executions, inputs.object.metadata.uid, spec.recovery.region),
+    checkAccess: (used, regions) => accessProblem(used, { ...accessContextOf(inputs), ...regions }),
     isChosenManually:
       placement !== undefined && placement.execution === undefined && attemptedPlacement === undefined,
     running: inputs.executions.filter(isFailingOver).map(({ name }) => name),
