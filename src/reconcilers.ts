@@ -164,6 +164,7 @@ export function createReconcilers(
     points: recoveryPointReconciler(common),
     drills: drTestCleanupReconciler({ clusters, objectiveUid, log }),
     executions: drExecutionReconciler({
+      mayMissMoves: true,
       ...common,
       ...dns,
       observer: metrics,

@@ -5,12 +5,12 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { resolveRecord } from '../dns/external-dns.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { pendingStep } from '../domain/execution/step-kinds.ts';
-import { emergencyPlacement, emergencyStatus } from '../domain/fencing/emergency.ts';
+import { emergencyStatus } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import type { JournalEntry } from '../emergency/journal.ts';
 import { localObjective } from '../emergency/local-objective.ts';
+import { moveRecorder, recordedEpoch } from '../emergency/record-move.ts';
 import { runExecution } from '../emergency/run-execution.ts';
-import { unfenceRegion } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
@@ -44,6 +44,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
     .option('--context <name>', 'its context (default: the current context)')
     .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
     .option('--restart', 'restore again although this cluster has an earlier recovery, such as a rehearsal')
+    .option('--rehearsal', 'the cluster is a spare one: do not record a move in the store')
     .option(
       '--journal-namespace <name>',
       "namespace in that cluster for the recovery's journal",
@@ -105,7 +106,14 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
         }),
         status: {},
       };
-  const recordMove = moveRecorder(recovery);
+  const recordMove = moveRecorder({
+    scenario,
+    target,
+    store: options.rehearsal === true ? undefined : recovery.store,
+    fence: facts.fence,
+    clock: cli.clock,
+    log: warningsTo(cli),
+  });
   const save = async (entry: JournalEntry, signal: AbortSignal): Promise<void> => {
     if (entry.status.plan !== undefined) await journal.save(entry, signal);
     await recordMove(entry, signal);
@@ -115,7 +123,10 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   const earlier = isContinued ? undefined : last;
   const objective = localObjective({
     scenario,
-    status: emergencyStatus(facts),
+    status: {
+      ...emergencyStatus(facts),
+      inheritedEpoch: await recordedEpoch(recovery.store, scenario, cli.clock, cli.signal),
+    },
     lostRegion: spec.source.region,
     execution,
     earlier,
@@ -146,30 +157,6 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
         ...problem('the recovery is incomplete: fix the failed steps, then run the same command again'),
         text,
       };
-}
-
-/** Returns a function that keeps the region's fence in step with the execution. It throws KubeError. */
-function moveRecorder({
-  scenario,
-  target,
-  facts,
-}: Recovery): (execution: JournalEntry, signal: AbortSignal) => Promise<void> {
-  let written = facts.fence;
-  return async (execution, signal) => {
-    const placement = emergencyPlacement(execution);
-    if (
-      placement === undefined ||
-      (written !== undefined && written.state !== 'Moving' && written.epoch >= placement.epoch)
-    )
-      return;
-    const { kind, message } = await unfenceRegion(
-      { cluster: target, scenario, assertLeading: () => undefined },
-      placement,
-      signal,
-    );
-    if (kind === 'failed') throw new KubeError('Conflict', message, { cluster: target.name });
-    written = placement;
-  };
 }
 
 /** The execution ran without the scenario's DNS records, so it cannot know that users reach the application. */

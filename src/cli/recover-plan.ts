@@ -34,6 +34,7 @@ export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOptio
   readonly filename?: string;
   readonly journalNamespace: string;
   readonly restart?: boolean;
+  readonly rehearsal?: boolean;
 }
 
 export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'store' | 'place' | 'secrets'> {

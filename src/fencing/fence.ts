@@ -9,7 +9,7 @@ import { seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { KubeError } from '../kube/errors.ts';
-import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../kube/resource-types.ts';
+import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, NAMESPACES } from '../kube/resource-types.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import { epochMessage, fenceBinding, fenceName, fencePolicy, placementIn } from './policy.ts';
 import { describeTerminating, livePods, terminatePods } from './stop-pods.ts';
@@ -153,4 +153,13 @@ async function isEnforced(
     }
   }
   return true;
+}
+
+/** Identifies one deployment of the application in one cluster. @throws KubeError */
+export async function namespaceUidOf(
+  cluster: Cluster,
+  { namespaces: [name] }: Side,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  return name === undefined ? undefined : (await cluster.get(NAMESPACES, { name }, signal))?.metadata.uid;
 }

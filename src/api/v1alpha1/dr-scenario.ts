@@ -77,6 +77,12 @@ export const drScenarioStatus = z.object({
   attemptedPlacement: attemptedPlacement.optional(),
   gates: fencesStatus.optional().describe('State of the fence in each region.'),
   fencingState: fencingState.optional(),
+  inheritedEpoch: z
+    .int()
+    .optional()
+    .describe(
+      'Internal: the highest epoch of earlier moves that only the store remembers. Later moves exceed it.',
+    ),
   divergence: divergenceStatus
     .optional()
     .describe('Unreplicated changes in the region that the last failover left.'),

@@ -99,6 +99,9 @@ export const placement = z.object({
   settled: flag.describe("The previous region's unreplicated changes have been recorded."),
   emergency: flag.describe('Made by `antipode recover`, without the operator.'),
   standby: flag.describe('The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.'),
+  dnsOutdated: flag.describe(
+    'The objective cluster was restored from before this move, and its DNS records have yet to follow.',
+  ),
   movedBy: movedBy.optional(),
   reversed: reversed.optional(),
 });
@@ -106,6 +109,9 @@ export type Placement = z.infer<typeof placement>;
 
 export const attemptedPlacement = placement
   .pick({ epoch: true, execution: true, startedAt: true, active: true, left: true, earlier: true })
+  .extend({
+    fromStore: flag.describe('Only the store records this move. No region has confirmed that it completed.'),
+  })
   .describe(
     'The target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.',
   );

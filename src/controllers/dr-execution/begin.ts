@@ -26,6 +26,7 @@ import type { Cache, ExecutionDeps } from './deps.ts';
 import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
 import { type Execution, gather } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
+import { waitForMissedMove } from './missed-moves.ts';
 import { addMoveFinalizers } from './move/finalizers.ts';
 import { readPoint, reasonOf, waitingFor, waitingToRead } from './open-point.ts';
 import type { Admitted } from './plan-execution.ts';
@@ -90,6 +91,12 @@ export async function beginExecution(
     await addMoveFinalizers(execution, deps.objective, signal);
     return REQUEUE_NOW;
   }
+  const missed = deps.mayMissMoves && (await waitForMissedMove(execution, plan, world, deps, signal));
+  if (missed !== undefined) {
+    await publish(execution, waitingStatus(execution, missed, now), deps, signal);
+    return after(missed.retryAfter);
+  }
+  cache.isJournalCurrent = true;
   // Publish the plan and mark the first step Running in a single write.
   const unobserved = {
     observations: new Map(),

@@ -50,6 +50,7 @@ import {
   regionFacts,
   type World,
 } from './gather.ts';
+import { checkJournal } from './missed-moves.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
 import { openIfPrompt } from './open-point.ts';
 import { type Journal, runSteps } from './run-steps.ts';
@@ -188,6 +189,19 @@ async function advance(
       priority: scenario.spec.priority ?? 0,
     });
   const acting = { ...world, acceptedSpec: scenario.spec };
+  if (deps.mayMissMoves === true && cache.isJournalCurrent !== true) {
+    const journal = await checkJournal(acting, deps, signal);
+    if (typeof journal !== 'string') {
+      await cache.runs.abort();
+      return refuseExecution(
+        { ...execution, status: { ...execution.status, conditions: [] } },
+        journal,
+        deps,
+        signal,
+      );
+    }
+    cache.isJournalCurrent = journal === 'current';
+  }
   const { control = {} } = execution.spec;
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);

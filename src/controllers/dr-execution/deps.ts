@@ -71,6 +71,8 @@ export interface ExecutionDeps {
   readonly executions?: Pick<WorkQueue, 'addAfter'>;
   /** The UID of the objective cluster, or undefined if it could not be read. */
   readonly objectiveUid: string | undefined;
+  /** Whether the objective cluster can miss moves. `antipode recover` builds its own from the store and the fence. */
+  readonly mayMissMoves?: true;
   /** The image for the isolation probe of a DR test. It must contain Node.js. */
   readonly probeImage: string;
   /** The Secret in the objective cluster with which that image is pulled. */
@@ -104,6 +106,8 @@ export const depsFor = (principal: Principal, deps: ControllerDeps): ExecutionDe
  * Results for the report belong in the journal instead: see `StepContext.record`.
  */
 export interface Cache {
+  /** Whether this process has started the execution, or found that nothing has superseded its journal. */
+  isJournalCurrent?: boolean;
   scenario: FoundScenario | undefined;
   /** Holds the access rules as of the admission. After a restart, the current rules apply. */
   principal: Principal | undefined;

@@ -37,6 +37,16 @@ export async function checkNotRunBefore(
   return undefined;
 }
 
+/** Whether this very object has run and ended, which etcd forgets when it is restored from a backup. @throws StoreError */
+export async function hasReportedRun(
+  { namespace, name, spec, object }: Execution,
+  store: Store,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const key = reportKey({ namespace, name: spec.scenario }, { name, uid: object.metadata.uid ?? '' });
+  return reportIn(await store.get(`${key}.json`, signal))?.startedAt !== undefined;
+}
+
 /** The signature is not checked: a new objective cluster has another key, and a forged report can only refuse a name. */
 function reportIn(file: Uint8Array | undefined): ExecutionRecord | undefined {
   const payload = file && openEnvelope(Buffer.from(file).toString())?.payload;

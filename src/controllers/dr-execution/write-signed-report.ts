@@ -19,6 +19,7 @@ import { reportPage } from '../../report/page/page.ts';
 import { signReport } from '../../report/signed-report.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import { resourceOf } from '../resources.ts';
+import { hasReportedRun } from './earlier-run.ts';
 import { type Execution } from './gather.ts';
 import { publishReport } from './publish-report.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
@@ -96,6 +97,8 @@ async function write(
   signal: AbortSignal,
 ): Promise<EvidenceStatus> {
   const { object, namespace, name, spec } = execution;
+  if (execution.status.startedAt === undefined && (await hasReportedRun(execution, store, signal)))
+    return { state: 'None', message: 'the store keeps the report of the earlier run of this execution' };
   deps.assertLeading();
   const key = await reportKey(deps, signal);
   const report = recordOf(execution, deps.version);

@@ -4,6 +4,7 @@ import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
+import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import { rpoState } from '../../domain/protection/capture-schedule.ts';
 import type { PvcDataSummary } from '../../domain/protection/data-at-risk.ts';
@@ -112,6 +113,12 @@ export function protectedCondition(
         `the newest verified recovery point, ${point.name}, is older than the RPO of ${formatDuration(rpo)}${where}`,
       );
 }
+
+/** A recovery point protects nothing if it is a copy of a region that the application has left. */
+export const unlessInDoubt = (protection: ConditionUpdate, doubt: Doubt | undefined): ConditionUpdate =>
+  protection.status === 'True' && doubt !== undefined
+    ? condition('Protected', 'Unknown', 'ActiveRegionUnconfirmed', doubt.message)
+    : protection;
 
 const inFormerStore = ({ store }: PointStatus, { replication }: DRScenarioSpec): string =>
   store === undefined

@@ -229,6 +229,10 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       namespacePoller: appearances,
       feasibility: reviews,
       volumeInspection: { start: () => undefined, cancel: () => undefined },
+      moveRecords: {
+        start: () => ({ records: [], problem: undefined, refreshAfter: seconds(5) }),
+        cancel: ignore,
+      },
       objectLock: { start: () => undefined, cancel: () => undefined },
       replicators: { start: () => [], cancel: () => undefined },
       garbageCollection: {

@@ -31,6 +31,7 @@ import { startFailover } from './failover/start-failover.ts';
 import { feasibilityRequestOf } from './feasibility/request.ts';
 import { feasibilityView } from './feasibility/view.ts';
 import { finalizeScenario } from './fencing/finalize.ts';
+import { moveRecordRequestOf } from './fencing/move-recorder.ts';
 import { fencingRequestOf } from './fencing/request.ts';
 import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
@@ -114,14 +115,15 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
 function forgetScenario(key: Key, context: Context): Next {
   resetReplication(key, context);
   context.jobs.fencing.cancel(key);
+  context.jobs.moveRecords.cancel(key);
   context.metrics.forgetScenario(keyText(key));
   return done;
 }
 
-/** Cancels every job except fencing, and drops what is cached about the source and recovery regions. */
+/** Cancels every job that depends on the direction of replication, and drops what is cached about the source and recovery regions. */
 function resetReplication(key: Key, { jobs, histories, engines }: Context): void {
   histories.delete(keyText(key));
-  const { fencing: _fencing, ...replicationJobs } = jobs;
+  const { fencing: _fencing, moveRecords: _moveRecords, ...replicationJobs } = jobs;
   for (const job of Object.values(replicationJobs)) job.cancel(key);
   engines.forget({ ...key, namespace: key.namespace ?? '' });
 }
@@ -137,19 +139,26 @@ async function reconcileFencing(
   context: Context,
   signal: AbortSignal,
 ): Promise<FencingPhase> {
-  const { fencing } = context.jobs;
-  const request = fencingRequestOf(gathered);
+  const { fencing, moveRecords } = context.jobs;
+  const recordRequest = moveRecordRequestOf(gathered);
+  const recorded = moveRecords.start(key, recordRequest);
+  // A new scenario may be a recreated one, and the application may have been recovered while the operator was stopped.
+  // Only the store and the fences tell.
+  const { recoveryPoint, placement } = gathered.parsed.status;
+  const mustLocate = (recoveryPoint === undefined && placement === undefined) || fencing.isStarting(key);
+  // The first attempt to read the store ends within seconds, and queues the scenario.
+  if (mustLocate && recordRequest !== undefined && recorded === undefined)
+    return { kind: 'stop', next: after(seconds(2)) };
+  const request = fencingRequestOf(gathered, recorded?.records);
   const view = fencingView(gathered, request, fencing.start(key, request));
   const { object, parsed } = view.inputs;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted || view.hasReversed) resetReplication(key, context);
   if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isChecked(), context, signal) };
-  // A new scenario may be a recreated one. Only its fences then record that the application has left the source.
-  const isNew = parsed.status.recoveryPoint === undefined && parsed.status.placement === undefined;
-  // After a restart, only the fences tell whether the application was recovered without the operator.
+
   // The fence reconciler queues the scenario as soon as it has read them.
-  if ((isNew || fencing.isStarting(key)) && !isChecked()) return { kind: 'stop', next: after(seconds(2)) };
+  if (mustLocate && !isChecked()) return { kind: 'stop', next: after(seconds(2)) };
   if (hasFences(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view };
 }

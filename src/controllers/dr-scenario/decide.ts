@@ -195,6 +195,9 @@ function captureBlocker(
   if (inputs.regions.get(spec.source.region)?.verdict === 'Failed') {
     return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} has failed` };
   }
+  // A first capture would also publish DNS records for the region that the application may have left.
+  if (inputs.doubt?.isRecorded === true && inputs.parsed.status.replication?.lastFinishedAt === undefined)
+    return { kind: 'held', reason: 'ActiveRegionUnconfirmed', message: inputs.doubt.message };
   if (isFencedIn(inputs.parsed.status, spec.source.region)) {
     return {
       kind: 'held',

@@ -9,6 +9,7 @@ import type { PublishedRecord } from '../../dns/external-dns.ts';
 import { type AccessPolicy, grantIn, isTenant } from '../../domain/access/grant.ts';
 import type { AccessFacts } from '../../domain/access/spec.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
+import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { ExecutionView } from '../executions.ts';
@@ -28,6 +29,8 @@ export interface ScenarioInputs {
   readonly accessPolicy: AccessPolicy;
   readonly points: KnownPoints;
   /** The executions of this scenario. */
+  /** Set by `fencingView`. */
+  readonly doubt?: Doubt | undefined;
   readonly executions: readonly ExecutionView[];
   /** The scenario's published DNS records, by hostname. */
   readonly names: ReadonlyMap<string, PublishedRecord>;

@@ -37,6 +37,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures finds garbage gates inspections integrity locks lookouts looks names replicators reviews standbys volumes',
+    'appearances captures finds garbage gates inspections integrity locks lookouts looks moves names replicators reviews standbys volumes',
   );
 });

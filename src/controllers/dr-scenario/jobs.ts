@@ -19,6 +19,7 @@ import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
 import { createDnsChecks, type DnsChecksDeps } from './dns/dns-checks.ts';
 import { createFeasibilityJob } from './feasibility/job.ts';
 import { createFenceReconciler } from './fencing/fence-reconciler.ts';
+import { createMoveRecorder } from './fencing/move-recorder.ts';
 import { createReachabilityPoller } from './fencing/reachability-poller.ts';
 import type { FencingDeps } from './fencing/read-fences.ts';
 import { createDiscovery } from './points/discovery.ts';
@@ -105,6 +106,7 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     replicators: declareJob({ name: 'replicators', workers: 64 }, (queue) =>
       createReplicatorJobs(withQueue(queue)),
     ),
+    moveRecords: declareJob({ name: 'moves', workers: 8 }, (queue) => createMoveRecorder(withQueue(queue))),
     fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
       const poller = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
         createReachabilityPoller({

@@ -33,6 +33,7 @@ import {
   operatorCondition,
   protectedCondition,
   replicatedCondition,
+  unlessInDoubt,
   volumesCondition,
 } from './conditions.ts';
 import type { Decision } from './decide.ts';
@@ -231,13 +232,16 @@ function conditionUpdates(
   ];
   return [
     ...accepted,
-    protectedCondition(
-      decision,
-      effectiveSpec,
-      point,
-      ageOf(point, now),
-      elsewhere ?? noPointReason(points, outcome, effectiveSpec),
-      describeLagging(replicators, parseDuration(effectiveSpec.objectives.rpo) ?? millis(0), now),
+    unlessInDoubt(
+      protectedCondition(
+        decision,
+        effectiveSpec,
+        point,
+        ageOf(point, now),
+        elsewhere ?? noPointReason(points, outcome, effectiveSpec),
+        describeLagging(replicators, parseDuration(effectiveSpec.objectives.rpo) ?? millis(0), now),
+      ),
+      inputs.doubt,
     ),
     failoverCondition(decision),
     ...optional.filter((condition) => condition !== undefined),

@@ -5,6 +5,7 @@ import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthSpec, RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { type Executed, placementAfter } from '../fencing/placement.ts';
 import { effectiveSpec, reversalOf } from '../fencing/reverse-replication.ts';
+import { describeAttempt } from '../fencing/state.ts';
 import { isUnused } from '../health/takeover.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
 import { unconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
@@ -51,6 +52,7 @@ export const protectionFactsOf = (
 ): Omit<ScenarioFacts, 'acceptedSpec' | 'activeRegion' | 'points'> => ({
   unfinished: unfinishedOf(executions, uid, spec?.recovery.region),
   moved: lastEndedMove(executions, uid),
+  unconfirmedMove: status.attemptedPlacement?.fromStore && describeAttempt(status.attemptedPlacement),
   lastCaptureMillis: status.replication?.lastCaptureMillis,
   volumes: status.volumes,
   vanished: unconfirmedDeletion(status),

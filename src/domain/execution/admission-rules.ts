@@ -84,6 +84,7 @@ export const ADMISSION_RULES: readonly Rule[] = [
 
   // Nobody reviews an automatic failover, so it takes no risk that a user could accept.
   { appliesTo: automatic, check: recoveryRegionCanTakeOver },
+  { appliesTo: automatic, check: ({ scenario }) => violation('LastMoveUnsettled', scenario.unconfirmedMove) },
   { appliesTo: automatic, check: noUnconfirmedDeletion },
   { appliesTo: automatic, check: volumesHaveData },
   { appliesTo: automatic, check: waitPeriodHasPassed },

@@ -45,6 +45,8 @@ export interface RegionFacts {
 }
 
 export interface ScenarioFacts {
+  /** Describes a move that only the store records. */
+  readonly unconfirmedMove?: string | undefined;
   /** Undefined until a spec has been accepted. */
   readonly acceptedSpec: DRScenarioSpec | undefined;
   /** Region that serves now; undefined before the first protection. */

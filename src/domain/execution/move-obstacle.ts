@@ -33,7 +33,8 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
       summary: 'a region cannot be fenced: see the Closable condition',
     };
   // The move itself clears what a failed first failover has left in the target.
-  const isAfterFailedFailover = fenced?.kind === 'Undecided' && placement === undefined;
+  const isAfterFailedFailover =
+    fenced?.kind === 'Undecided' && placement === undefined && status.attemptedPlacement?.fromStore !== true;
   if (fenced !== undefined && !TOLERATED_STATES.includes(fenced.kind) && !isAfterFailedFailover) {
     const message = `fencing after the last move is not complete: ${fenced.message}`;
     return {

@@ -42,3 +42,7 @@ export function placementAt(
 /** Returns an epoch whose stages all come after those of the known moves, placements and fences. */
 export const nextEpoch = (known: readonly ({ readonly epoch?: number | undefined } | undefined)[]): number =>
   Math.max(0, ...known.map((entry) => entry?.epoch ?? 0)) + Object.keys(STAGES).length;
+
+/** Whether the fence was written after the move had ended, or by a later one. */
+export const isFenceAfterMove = (fence: Placement | undefined, move: Pick<MovePlan, 'epoch'>): boolean =>
+  fence !== undefined && fence.epoch > placementEpoch(fence.state === 'Moving' ? 'back' : 'before', move);

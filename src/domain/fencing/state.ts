@@ -111,8 +111,16 @@ export function currentState({
   return observed && unlessUnfenceable(observed, status);
 }
 
-const describeAttempt = ({ execution, active, left }: AttemptedPlacement): string =>
-  `DRExecution ${execution} has started workloads in ${active.region} but did not complete, so the application may run there and in ${left?.region} (split-brain risk). Another failover completes it`;
+export const describeAttempt = ({
+  execution,
+  startedAt,
+  active,
+  left,
+  fromStore,
+}: AttemptedPlacement): string =>
+  fromStore === true
+    ? `the store records a move to ${active.region} at ${startedAt}${execution === undefined ? '' : ` (${execution})`} that this cluster does not know and ${active.region} has not confirmed, so the application may run there and in ${left?.region} (split-brain risk)`
+    : `DRExecution ${execution} has started workloads in ${active.region} but did not complete, so the application may run there and in ${left?.region} (split-brain risk). Another failover completes it`;
 
 /** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
 function unlessUnfenceable(

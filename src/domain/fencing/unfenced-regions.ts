@@ -24,10 +24,13 @@ export function attemptedAfter(
     placement?.epoch === newest?.epoch && placement?.state === 'Partial' && placement.left === undefined;
   if (newest === undefined || (newest.epoch <= (placement?.epoch ?? 0) && !isSamePartial)) return undefined;
   const { state: _state, departure: _departure, ...attempted } = newest;
-  return attempted;
+  return known?.epoch === attempted.epoch && known.fromStore === true ? known : attempted;
 }
 
-export const asPlacement = (attempted: AttemptedPlacement): Placement => ({ ...attempted, state: 'Whole' });
+export const asPlacement = ({ fromStore: _fromStore, ...attempted }: AttemptedPlacement): Placement => ({
+  ...attempted,
+  state: 'Whole',
+});
 
 /** Lists every side that a move has started or left and that was not fenced afterwards. */
 export function unfencedSides(

@@ -27,6 +27,7 @@ export function previewActivation(scenario: Scenario, executions: readonly Execu
   return {
     regions: regionsOfLastMove(scenario, executions),
     epoch: nextEpoch([
+      { epoch: scenario.status.inheritedEpoch },
       placement,
       attemptedPlacement,
       ...gates,

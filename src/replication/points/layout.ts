@@ -33,6 +33,9 @@ export function reportKey(
   const folder = boundedName(`${scenario.namespace}.${scenario.name}`, MAX_NAME_LENGTH);
   return `${REPORTS}${folder}/${boundedName(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
 }
+export const moveRecordFolder = ({ namespace, name }: ScenarioName): string =>
+  `antipode/moves/${boundedName(`${namespace}.${name}`, MAX_NAME_LENGTH)}/`;
+
 export const BACKUPS = 'velero/backups/';
 export const backupFolder = (name: string): string => `${BACKUPS}${name}/`;
 export const archiveKey = (name: string): string => `${backupFolder(name)}${name}.tar.gz`;

@@ -35,7 +35,7 @@ export type DecryptedManifest = Exclude<ManifestFile, { kind: 'other-key' }>;
 const UNREADABLE: ManifestFile = { kind: 'damaged', problem: 'its manifest cannot be read' };
 
 /** Stored signatures rely on this derivation. */
-function signingKeyOf({ secret, id }: RecoveryKey): SigningKey {
+export function signingKeyOf({ secret, id }: RecoveryKey): SigningKey {
   const seed = Buffer.from(hkdfSync('sha256', secret, '', 'antipode.dev/recovery-point-signature/v1', 32));
   return {
     id,

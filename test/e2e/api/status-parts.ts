@@ -119,11 +119,13 @@ export const placement: Whole<Placement> = {
   settled: true,
   standby: true,
   emergency: true,
+  dnsOutdated: true,
   movedBy: ['go'],
 };
 export const attemptedPlacement: Whole<AttemptedPlacement> = {
   epoch: 6,
   execution: 'again',
+  fromStore: true,
   startedAt: time,
   active: side('eu-west'),
   left: side('eu-north'),

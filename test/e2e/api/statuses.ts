@@ -51,6 +51,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
     keptUntil: time,
   },
   movedBy: ['go'],
+  inheritedEpoch: 3,
   fencingState: 'Fenced',
   acceptedGeneration: 1,
   acceptedSpec: drScenarioSpec.parse(scenario(dnsOf(['192.0.2.1'], ['192.0.2.2'])).spec),

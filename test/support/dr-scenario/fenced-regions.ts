@@ -1,4 +1,5 @@
 /** Runs the fence reconciler of `dr/shop` once against in-memory regions, and returns the scenario's view of the result. */
+import type { MoveRecord } from '../../../src/api/move-record.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
 import { reconcileFences } from '../../../src/controllers/dr-scenario/fencing/reconcile-fences.ts';
@@ -45,13 +46,17 @@ function unexpected(): never {
   throw new UnexpectedCallError('unexpected call');
 }
 
-export async function viewAfterFencing(status: DRScenarioStatus, { west, north }: FakeRegions) {
+export async function viewAfterFencing(
+  status: DRScenarioStatus,
+  { west, north }: FakeRegions,
+  records: readonly MoveRecord[] | 'unreadable' = [],
+) {
   const regions = new Map([
     ['eu-west', west],
     ['eu-north', north],
   ]);
   const inputs = aScenarioInputs({ status: { acceptedSpec: shopSpec, ...status } });
-  const request = fencingRequestOf(inputs) ?? unexpected();
+  const request = fencingRequestOf(inputs, records === 'unreadable' ? undefined : records) ?? unexpected();
   const result = await reconcileFences(
     request,
     undefined,

@@ -3043,6 +3043,9 @@ spec:
                     standby:
                       description: The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.
                       type: boolean
+                    dnsOutdated:
+                      description: The objective cluster was restored from before this move, and its DNS records have yet to follow.
+                      type: boolean
                     movedBy:
                       description: Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.
                       type: array
@@ -3211,6 +3214,9 @@ spec:
                           - namespaces
                       maxItems: 12
                       x-kubernetes-list-type: atomic
+                    fromStore:
+                      description: Only the store records this move. No region has confirmed that it completed.
+                      type: boolean
                   required:
                     - epoch
                     - startedAt
@@ -3260,6 +3266,10 @@ spec:
                     - Unfenceable
                     - Undecided
                     - ActiveFenced
+                inheritedEpoch:
+                  description: 'Internal: the highest epoch of earlier moves that only the store remembers. Later moves exceed it.'
+                  type: integer
+                  format: int64
                 divergence:
                   description: Unreplicated changes in the region that the last failover left.
                   type: object

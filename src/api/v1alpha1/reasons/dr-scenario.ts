@@ -20,6 +20,8 @@ export const drScenarioReasons = {
   // Protected
   RecoveryPointVerified: 'A recovery point younger than the RPO exists and has been verified.',
   RecoveryPointTooOld: 'The newest verified recovery point is older than the RPO.',
+  ActiveRegionUnconfirmed:
+    'The application may have moved without this operator, which has yet to confirm where it runs.',
   RecoveryPointAhead:
     'The newest verified recovery point has a timestamp in the future, so its age is unknown until the next capture.',
   NoRecoveryPoint: 'There is no verified recovery point yet whose data the recovery region can use.',

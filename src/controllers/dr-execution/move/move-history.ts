@@ -29,7 +29,13 @@ export function moveHistoryOf(
   const attempted = attemptedAfter({ ...status, placement }, others, scenarioUid);
   return {
     unfenced: unfencedSides(placement, attempted),
-    epoch: nextEpoch([placement, attempted, ...gates, ...others.map((other) => other.status.plan?.move)]),
+    epoch: nextEpoch([
+      { epoch: status.inheritedEpoch },
+      placement,
+      attempted,
+      ...gates,
+      ...others.map((other) => other.status.plan?.move),
+    ]),
     placement,
     gates,
     reversed,

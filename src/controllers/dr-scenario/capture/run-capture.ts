@@ -48,6 +48,9 @@ export async function runCapture(
       took: between(startedAt, deps.clock.tick()),
     };
   });
+  // A store that cannot be read may hold a move that these records would undo.
+  if (inputs.doubt !== undefined && (await captured).kind === 'failed')
+    return { capture: await captured, announcements: [] };
   const [outcome, announcements] = await Promise.all([captured, publishRecords(inputs, spec, deps, signal)]);
   return { capture: outcome, announcements };
 }

@@ -54,7 +54,8 @@ function intervalAfter(result: FencingResult | undefined): Millis {
   const isFencingEarlier = result?.gates.some(
     ({ region, state: fence }) => fence === 'Closing' && region !== result.placement?.left?.region,
   );
-  if (!isChanging(result?.state) && isFencingEarlier !== true) return IDLE_INTERVAL;
+  const isBehind = (result?.whereabouts?.doubt ?? result?.placement?.dnsOutdated) !== undefined;
+  if (!isChanging(result?.state) && isFencingEarlier !== true) return isBehind ? RETRY_DELAY : IDLE_INTERVAL;
   return result?.hasFailed === true && result.placement?.closedAt !== undefined
     ? RETRY_DELAY
     : TRANSITION_INTERVAL;

@@ -1,7 +1,7 @@
 /** Reads a scenario's fences, and determines the newest placement from its status, the fences and its annotation. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import type { DnsPublisher } from '../../../dns/external-dns.ts';
 import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
@@ -68,22 +68,27 @@ export async function readFences(
   return new Map((await Promise.all(request.regions.filter(shouldRead).map(readRegion))).flat());
 }
 
+/** Write access to a fence or to the store must not allow fencing namespaces outside the scenario. */
+export const isOwnPlacement = (
+  { regions }: FencingRequest,
+  { active, left = active }: Pick<Placement, 'active' | 'left'>,
+): boolean =>
+  [active, left].every((side) =>
+    regions.some(
+      ({ region, namespaces }) =>
+        region === side.region && side.namespaces.every((namespace) => namespaces.includes(namespace)),
+    ),
+  );
+
 /** @param fromLastRun the placement that the last run found, which may not be in the status yet */
 export function newestPlacement(
   request: FencingRequest,
   fromLastRun: Placement | undefined,
   observations: ReadonlyMap<string, FenceObservation>,
 ): Placement | undefined {
-  // Write access to a fence in one region must not allow fencing namespaces outside the scenario.
-  const isOwn = (side: Side | undefined) =>
-    side === undefined ||
-    request.regions.some(
-      ({ region, namespaces }) =>
-        region === side.region && side.namespaces.every((namespace) => namespaces.includes(namespace)),
-    );
   const gates = [...observations.values()]
     .flatMap(({ gate }) => gate ?? [])
-    .filter(({ active, left }) => isOwn(active) && isOwn(left));
+    .filter((gate) => isOwnPlacement(request, gate));
   const ended = gates.filter(({ state }) => state !== 'Moving');
   const known = newestOf([
     fromLastRun,

@@ -29,14 +29,9 @@ import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { reverseIfDue, settlePlacement } from './after-fencing.ts';
-import { switchDnsAfterEmergency } from './emergency-dns.ts';
-import {
-  type FencingDeps,
-  newestPlacement,
-  type ObservedFence,
-  readFences,
-  withMoveHistory,
-} from './read-fences.ts';
+import { catchUpDns } from './catch-up-dns.ts';
+import { locate } from './locate.ts';
+import { type FencingDeps, type ObservedFence, readFences, withMoveHistory } from './read-fences.ts';
 import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
 import { liftStandbyFence, withStandbyFence } from './standby-fence.ts';
@@ -53,10 +48,11 @@ export async function reconcileFences(
   signal: AbortSignal,
 ): Promise<FencingResult> {
   const observations = await readFences(request, deps, signal);
-  const newest = newestPlacement(request, before?.placement, observations);
+  const { placement: newest, whereabouts } = await locate(request, before, observations, deps.clock, signal);
   let placement = newest && withoutRetired(newest, request.spec.failover.retiredRegions);
   const toResult = (found: Pick<FencingResult, 'placement' | 'state' | 'divergence'>): FencingResult => ({
     ...found,
+    whereabouts,
     divergence: found.divergence ?? before?.divergence,
     gates: [...observations].map(([region, observation]) =>
       regionFenceStatus(region, observation, found.placement),
@@ -77,6 +73,8 @@ export async function reconcileFences(
         `${active} was fenced by an execution whose result is unknown to this operator`,
       ),
     });
+  // The placement is outdated, and enforcing it could stop the region that serves users.
+  if (whereabouts.attempted !== undefined) return toResult({ placement, state: undefined });
   try {
     if (placement !== undefined && (await liftStandbyFence(request, placement, observations, signal))) {
       const lifted = toResult({ placement: undefined, state: undefined });
@@ -92,7 +90,7 @@ export async function reconcileFences(
     placement = withMoveHistory(placement, request, observations);
     placement = await withCurrentMembers(request, placement, deps, signal);
     placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
-    await switchDnsAfterEmergency(request, placement, deps, signal);
+    placement = await catchUpDns(request, placement, deps, signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
     const facts = {
       placement,

@@ -1,16 +1,23 @@
 /** The request and result types of the fence reconciler. Pure. */
+import type { MoveRecord } from '../../../api/move-record.ts';
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import { type Placement, RUNS_IN_ANNOTATION } from '../../../api/v1alpha1/placement.ts';
+import {
+  type AttemptedPlacement,
+  type Placement,
+  RUNS_IN_ANNOTATION,
+} from '../../../api/v1alpha1/placement.ts';
 import { fenceAccessProblem } from '../../../domain/access/spec.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
+import { type Doubt, knownEpoch } from '../../../domain/fencing/recorded-moves.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/fencing/state.ts';
 import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
+import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { ExecutionView } from '../../executions.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
@@ -38,10 +45,22 @@ export interface FencingRequest {
   readonly movedBy?: readonly string[] | undefined;
   /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
   readonly point?: string | undefined;
+  /** The records in the store that the status does not account for, newest first. Undefined until it has been read. */
+  readonly recorded?: readonly MoveRecord[] | undefined;
+  /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
+  readonly createdAt?: Instant | undefined;
+  readonly inheritedEpoch?: number | undefined;
+}
+
+export interface Whereabouts {
+  readonly attempted?: AttemptedPlacement | undefined;
+  readonly inheritedEpoch?: number | undefined;
+  readonly doubt: Doubt | undefined;
 }
 
 export interface FencingResult {
   readonly placement: Placement | undefined;
+  readonly whereabouts?: Whereabouts;
   /** Only includes reachable regions. */
   readonly gates: readonly FenceStatus[];
   /** The reasons why regions may not be fenced. */
@@ -55,14 +74,20 @@ export interface FencingResult {
   readonly liftedEpoch?: number;
 }
 
+export const writtenSpecOf = ({ parsed }: ScenarioInputs): DRScenarioSpec | undefined =>
+  parsed.status.acceptedSpec ?? (parsed.kind === 'valid' ? parsed.spec : undefined);
+
 /** @returns undefined without a spec, or while a move is running and controls the fences itself */
-export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undefined {
+export function fencingRequestOf(
+  inputs: ScenarioInputs,
+  records: readonly MoveRecord[] | undefined,
+): FencingRequest | undefined {
   const {
     object: { metadata },
     parsed,
     executions,
   } = inputs;
-  const spec = parsed.status.acceptedSpec ?? (parsed.kind === 'valid' ? parsed.spec : undefined);
+  const spec = writtenSpecOf(inputs);
   if (spec === undefined || isMoving(inputs)) return undefined;
   const placement = placementAfter(parsed.status.placement, executions, metadata.uid);
   const { namespaces } = spec.resources;
@@ -86,16 +111,25 @@ export function fencingRequestOf(inputs: ScenarioInputs): FencingRequest | undef
     const { verdict = 'Unknown', access } = inputs.regions.get(region) ?? {};
     return { ...side, verdict, forbidden: fenceAccessProblem(side, access, accessContextOf(inputs)) };
   });
+  const own = executions.filter(({ status }) => status.plan?.scenarioUid === metadata.uid);
+  const known = knownEpoch(parsed.status, own);
+  const isOpen = ({ epoch, move }: MoveRecord): boolean =>
+    epoch > known ||
+    (move?.epoch === attemptedPlacement?.epoch &&
+      (attemptedPlacement?.fromStore ?? move?.outcome === 'Complete'));
   return {
     scenario: identityOf(inputs),
+    recorded: records?.filter(isOpen).toSorted((a, b) => b.epoch - a.epoch),
+    createdAt: fromRfc3339(metadata.creationTimestamp ?? ''),
     spec,
     regions,
     placement,
     targetPlacement: newestOf([
-      ...executions.filter(({ status }) => status.plan?.scenarioUid === metadata.uid).map(intendedPlacement),
+      ...own.map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
     movedBy: parsed.status.movedBy,
+    inheritedEpoch: parsed.status.inheritedEpoch,
     point: isReplicated && needsObjects ? recoveryPoint?.name : undefined,
     requestedRegion: metadata.annotations?.[RUNS_IN_ANNOTATION],
   };

@@ -19,7 +19,7 @@ type Observations = ReadonlyMap<string, ObservedFence>;
  * @throws StoreError
  */
 export async function withStandbyFence(
-  { scenario, spec, point, targetPlacement }: FencingRequest,
+  { scenario, spec, point, targetPlacement, inheritedEpoch }: FencingRequest,
   placement: Placement | undefined,
   observations: Observations,
   deps: Pick<FencingDeps, 'engine' | 'clock'>,
@@ -34,7 +34,10 @@ export async function withStandbyFence(
     return placement;
   const manifest = await deps.engine(spec, scenario).manifest(point, signal);
   if (manifest?.sourceRegion !== spec.source.region) return placement;
-  const start = { epoch: nextEpoch([placement]), startedAt: toRfc3339(deps.clock.now()) };
+  const start = {
+    epoch: nextEpoch([placement, { epoch: inheritedEpoch }]),
+    startedAt: toRfc3339(deps.clock.now()),
+  };
   return standbyPlacement(spec, placement, manifest.objects, start);
 }
 

@@ -8,6 +8,7 @@ import { mergedMoves, newestOf, placementAfter } from '../../../domain/fencing/p
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import {
   currentState,
+  describeAttempt,
   type FencingState,
   fencedCondition,
   inProgress,
@@ -41,13 +42,25 @@ export function fencingView(
   const gates =
     request?.regions.map(({ region }) => lastSeen.find((gate) => gate.region === region) ?? { region }) ??
     before.gates;
+  const { attempted, inheritedEpoch = 0, doubt: unconfirmed } = result?.whereabouts ?? {};
   const attemptedPlacement = attemptedAfter(
-    { ...before, placement },
+    {
+      placement,
+      attemptedPlacement:
+        (attempted?.epoch ?? 0) >= (before.attemptedPlacement?.epoch ?? 0)
+          ? attempted
+          : before.attemptedPlacement,
+    },
     inputs.executions,
     inputs.object.metadata.uid,
   );
+  const doubt =
+    attemptedPlacement?.fromStore === true
+      ? { message: `${describeAttempt(attemptedPlacement)}. See the Fenced condition`, isRecorded: true }
+      : unconfirmed;
   const placed = {
     ...before,
+    ...(inheritedEpoch > (before.inheritedEpoch ?? 0) && { inheritedEpoch }),
     placement,
     attemptedPlacement,
     gates,
@@ -73,7 +86,7 @@ export function fencingView(
   ];
   if (effectiveSpec(status)?.source.region === effectiveSpec(before)?.source.region)
     return {
-      inputs: { ...inputs, parsed: { ...inputs.parsed, status } },
+      inputs: { ...inputs, doubt, parsed: { ...inputs.parsed, status } },
       hasReversed: false,
       fence,
       conditions,
@@ -85,7 +98,7 @@ export function fencingView(
     ...inputs.parsed,
     status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
   };
-  return { inputs: { ...inputs, parsed, points }, hasReversed: true, fence, conditions };
+  return { inputs: { ...inputs, doubt, parsed, points }, hasReversed: true, fence, conditions };
 }
 
 function withoutLiftedPlacement(

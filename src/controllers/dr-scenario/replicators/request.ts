@@ -31,7 +31,9 @@ export function replicatorRequestsOf(
 ): readonly ReplicatorRequest[] {
   const { effectiveSpec: spec } = decision;
   if (spec === undefined || whyReplicatorsPause(inputs, decision) !== undefined) return [];
-  const epoch = inputs.parsed.status.placement?.epoch ?? 0;
+  const { placement, attemptedPlacement, inheritedEpoch = 0 } = inputs.parsed.status;
+  // While a move is unresolved, the older epoch lets the replicated system refuse an outdated request.
+  const epoch = Math.max(placement?.epoch ?? 0, attemptedPlacement === undefined ? inheritedEpoch : 0);
   const common = {
     scenario: identityOf(inputs),
     spec,
@@ -42,7 +44,7 @@ export function replicatorRequestsOf(
 }
 
 function standbyOf(
-  { parsed, executions, object, regions }: ScenarioInputs,
+  { parsed, executions, object, regions, doubt }: ScenarioInputs,
   { source, recovery: { region } }: DRScenarioSpec,
   epoch: number,
 ): Standby {
@@ -53,10 +55,10 @@ function standbyOf(
       (plan?.move?.epoch ?? 0) > epoch &&
       (hasBegun(steps, 'StartPromotion') || hasBegun(steps, 'Promote')),
   );
-  if (wasPromoted || attemptedPlacement !== undefined) return 'InDoubt';
+  if (wasPromoted || attemptedPlacement !== undefined || doubt?.isRecorded === true) return 'InDoubt';
   if (placement?.left?.region !== region) return 'Unused';
   if (!gates.some((gate) => gate.region === region && gate.state === 'Closed')) return 'InDoubt';
-  // While the source is down, a primary in the fenced region may be the only live copy.
+  // While the source is down or may have been left, a primary in the fenced region may be the only live copy.
   const { verdict } = regions.get(source.region) ?? {};
-  return verdict === 'Failed' || verdict === 'Unreachable' ? 'Unused' : 'Fenced';
+  return verdict === 'Failed' || verdict === 'Unreachable' || doubt !== undefined ? 'Unused' : 'Fenced';
 }

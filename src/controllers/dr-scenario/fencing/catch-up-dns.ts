@@ -1,6 +1,6 @@
 /**
- * Switches DNS after `antipode recover`, which cannot do that itself. When the objective cluster returns, its Services
- * still name the old region, and external-dns would send users back there.
+ * Switches DNS after a move that this objective cluster has missed: one by `antipode recover`, or one after the backup
+ * that it was restored from. Its Services still name the old region, and external-dns sends users back there.
  */
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { listPublishedRecords } from '../../../dns/external-dns.ts';
@@ -8,13 +8,17 @@ import type { FencingDeps } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
 /** A record that cannot be switched yet is tried again in the next run. @throws KubeError */
-export async function switchDnsAfterEmergency(
+export async function catchUpDns(
   { scenario, spec }: FencingRequest,
-  { emergency, state, active, left }: Placement,
+  placement: Placement,
   deps: FencingDeps,
   signal: AbortSignal,
-): Promise<void> {
-  if (emergency !== true || state !== 'Whole' || spec.dns.records.length === 0) return;
+): Promise<Placement> {
+  const { dnsOutdated, ...caughtUp } = placement;
+  const { emergency, state, active, left } = placement;
+  if ((emergency ?? dnsOutdated) !== true || state !== 'Whole' || spec.dns.records.length === 0)
+    return caughtUp;
+  let isComplete = true;
   const published = await listPublishedRecords(deps.objective, scenario, signal);
   const side = active.region === spec.source.region ? 'source' : 'recovery';
   for (const record of spec.dns.records) {
@@ -29,13 +33,12 @@ export async function switchDnsAfterEmergency(
       region: deps.clusters.region(active.region, scenario),
     } as const;
     const result = await deps.announcer.announce(request, signal);
+    isComplete &&= result.kind === 'announced';
     const fields = { scenario: `${scenario.namespace}/${scenario.name}`, hostname };
     if (result.kind === 'announced')
-      deps.log.info(fields, `switched a DNS record to ${active.region} after an emergency recovery`);
+      deps.log.info(fields, `switched a DNS record to ${active.region} after a missed move`);
     else
-      deps.log.warn(
-        { ...fields, problem: result.message },
-        'cannot switch a DNS record after an emergency recovery',
-      );
+      deps.log.warn({ ...fields, problem: result.message }, 'cannot switch a DNS record after a missed move');
   }
+  return isComplete ? caughtUp : placement;
 }

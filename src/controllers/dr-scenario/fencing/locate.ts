@@ -1,0 +1,126 @@
+/** Determines where the application runs from the status, the fences and the store, and whether that is certain. */
+import type { RecordedMove } from '../../../api/move-record.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { newestOf } from '../../../domain/fencing/placement.ts';
+import { judgeMove, type MoveEvidence } from '../../../domain/fencing/recorded-moves.ts';
+import { type Clock, fromRfc3339 } from '../../../domain/time.ts';
+import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../fencing/fence.ts';
+import { livePods } from '../../../fencing/stop-pods.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { isOwnPlacement, newestPlacement, type ObservedFence } from './read-fences.ts';
+import type { FencingRequest, FencingResult, Whereabouts } from './request.ts';
+
+type Observations = ReadonlyMap<string, ObservedFence>;
+type Learned = Pick<Whereabouts, 'attempted' | 'inheritedEpoch'> & {
+  readonly placement: Placement | undefined;
+  readonly hasUnchecked?: true;
+};
+
+export async function locate(
+  request: FencingRequest,
+  before: FencingResult | undefined,
+  observations: Observations,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<{ readonly placement: Placement | undefined; readonly whereabouts: Whereabouts }> {
+  const fromFences = newestPlacement(request, before?.placement, observations);
+  const { placement, hasUnchecked, ...learned } = await learnFromStore(
+    request,
+    fromFences,
+    observations,
+    clock,
+    signal,
+  );
+  // Only this operator moves the application, unless it was stopped or cut off.
+  const wasCertain = before !== undefined && before.whereabouts?.doubt === undefined && observations.size > 0;
+  const message = wasCertain ? undefined : whyUncertain(request, placement, observations);
+  const doubt = message === undefined ? undefined : { message, isRecorded: hasUnchecked === true };
+  const known = newestOf([before?.placement, request.placement]);
+  const isMissed =
+    placement?.execution !== undefined &&
+    placement.epoch > (known?.epoch ?? 0) &&
+    (fromRfc3339(placement.startedAt) ?? 0) > (request.createdAt ?? Infinity);
+  return {
+    placement: isMissed ? { ...placement, dnsOutdated: true } : placement,
+    whereabouts: { ...learned, doubt },
+  };
+}
+
+/** `antipode recover` may have been unable to write to the store, and a read-only region has no fence. */
+function whyUncertain(
+  { spec, regions, recorded }: FencingRequest,
+  placement: Placement | undefined,
+  observations: Observations,
+): string | undefined {
+  const { region: other } = placement?.active.region === spec.recovery.region ? spec.source : spec.recovery;
+  if (regions.some(({ region, verdict }) => region === other && verdict === 'Failed')) return undefined;
+  const observed = observations.get(other);
+  const question = `so the operator cannot tell whether the application was recovered in ${other} without it`;
+  if (observed === undefined) return `${other} is unreachable, ${question}. Restore access to its API server`;
+  return observed.denied !== undefined && recorded === undefined
+    ? `the store cannot be read, ${question}. Restore access to the store`
+    : undefined;
+}
+
+async function learnFromStore(
+  request: FencingRequest,
+  placement: Placement | undefined,
+  observations: Observations,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Learned> {
+  const { scenario, spec, recorded = [] } = request;
+  const active = placement?.active.region ?? spec.source.region;
+  const isNewer = ({ epoch }: { readonly epoch: number }): boolean => epoch > (placement?.epoch ?? 0);
+  let inheritedEpoch: number | undefined;
+  for (const { scenario: writer, epoch, move } of recorded.filter(isNewer)) {
+    const isSameObject = writer.uid === scenario.uid;
+    const isElsewhere =
+      move !== undefined &&
+      isNewer(move) &&
+      isOwnPlacement(request, move) &&
+      (move.active.region !== active || move.outcome !== 'Complete');
+    // A scenario with a history of its own has no use for the epochs of another installation.
+    if (isSameObject || placement === undefined) inheritedEpoch ??= epoch;
+    if (!isElsewhere) {
+      if (isSameObject) break;
+      continue;
+    }
+    const target = await observeTarget(move, observations, clock, signal);
+    const { outcome: _outcome, namespaceUid: _uid, emergency, ...sides } = move;
+    switch (judgeMove(move, { isSameObject, target })) {
+      case 'adopt':
+        return { placement: { ...sides, state: 'Whole', ...(emergency && { emergency }) }, inheritedEpoch };
+      case 'doubt':
+        return { placement, attempted: { ...sides, fromStore: true }, inheritedEpoch };
+      case 'unchecked':
+        return { placement, hasUnchecked: true };
+      case 'dismiss':
+        break;
+    }
+  }
+  return { placement, inheritedEpoch };
+}
+
+async function observeTarget(
+  { active, namespaceUid }: RecordedMove,
+  observations: Observations,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<MoveEvidence['target']> {
+  const observed = observations.get(active.region);
+  if (observed === undefined) return undefined;
+  const { cluster } = observed.place;
+  const answer = await answerWithin(
+    clock,
+    FENCE_READ_TIMEOUT,
+    signal,
+    async (bounded) =>
+      namespaceUid !== undefined &&
+      (await namespaceUidOf(cluster, active, bounded)) === namespaceUid &&
+      (await livePods(cluster, active, bounded)).length > 0,
+  );
+  return answer.kind === 'answered'
+    ? { runsIt: answer.value, isFenceable: observed.denied === undefined }
+    : undefined;
+}

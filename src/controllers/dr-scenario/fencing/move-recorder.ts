@@ -1,0 +1,145 @@
+/**
+ * The background job that reads a scenario's move records from the store, and keeps its own up to date. It is apart
+ * from the fence reconciler, because it also runs during a move, and a slow store must not delay fencing.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { MoveRecord } from '../../../api/move-record.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { Side } from '../../../api/v1alpha1/placement.ts';
+import { mayReplaceRecord, recordOfScenario } from '../../../domain/fencing/recorded-moves.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { type Millis, minutes, seconds } from '../../../domain/time.ts';
+import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../fencing/fence.ts';
+import { after, keyText } from '../../../kube/reconciler.ts';
+import {
+  listMoveRecords,
+  readMoveRecord,
+  writeMoveRecord,
+} from '../../../replication/points/move-records.ts';
+import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import type { Store } from '../../../store/store.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import type { FencingDeps } from './read-fences.ts';
+import { writtenSpecOf } from './request.ts';
+
+export interface MoveRecordRequest {
+  readonly scenario: ScenarioIdentity;
+  readonly spec: DRScenarioSpec;
+  readonly wanted: MoveRecord | undefined;
+  /** The store is read again when these change, because the application may have moved during an outage. */
+  readonly verdicts: readonly (string | undefined)[];
+  /** Whether an execution may be waiting for the scenario to catch up with the store. */
+  readonly isAwaited: boolean;
+}
+
+export interface RecordedMoves {
+  /** Undefined until the store has been read. */
+  readonly records: readonly MoveRecord[] | undefined;
+  readonly problem: string | undefined;
+  readonly refreshAfter: Millis;
+}
+
+type Deps = Pick<FencingDeps, 'store' | 'clusters' | 'clock' | 'log' | 'assertLeading'> & JobQueues;
+
+/** The scenario waits for the first attempt. */
+const FIRST_TIMEOUT = seconds(3);
+const TIMEOUT = seconds(20);
+const RETRY_INTERVAL = seconds(5);
+const IDLE_INTERVAL = minutes(2);
+
+export function moveRecordRequestOf(inputs: ScenarioInputs): MoveRecordRequest | undefined {
+  const {
+    parsed: { status },
+    executions,
+    regions,
+  } = inputs;
+  const spec = writtenSpecOf(inputs);
+  const scenario = identityOf(inputs);
+  return (
+    spec && {
+      scenario,
+      spec,
+      wanted: recordOfScenario(scenario, status, executions),
+      verdicts: [spec.source, spec.recovery].map(({ region }) => regions.get(region)?.verdict),
+      isAwaited: executions.some((execution) => execution.status.phase === 'Pending'),
+    }
+  );
+}
+
+export const createMoveRecorder = (deps: Deps): BackgroundJobs<MoveRecordRequest, RecordedMoves> =>
+  createBackgroundJobs<MoveRecordRequest, RecordedMoves>({
+    queue: deps.queue,
+    callers: deps.callers,
+    cache: {
+      clock: deps.clock,
+      inputKey: ({ spec, ...request }) => JSON.stringify([spec.replication.store, request]),
+      refreshAfter: ({ refreshAfter }) => refreshAfter,
+    },
+    work: (request, before, signal) => synchronize(request, before, deps, signal),
+    isNews: (before, result) => before === undefined || !isDeepStrictEqual(before.records, result?.records),
+    next: (result) => after(result?.refreshAfter ?? RETRY_INTERVAL),
+  });
+
+async function synchronize(
+  { scenario, spec, wanted, isAwaited }: MoveRecordRequest,
+  before: RecordedMoves | undefined,
+  deps: Deps,
+  signal: AbortSignal,
+): Promise<RecordedMoves> {
+  const store = deps.store(spec, scenario);
+  const limit = before === undefined ? FIRST_TIMEOUT : TIMEOUT;
+  // The first run only reads, so that the scenario starts sooner.
+  const written =
+    wanted &&
+    before &&
+    (await answerWithin(deps.clock, limit, signal, (bounded) => save(wanted, store, deps, bounded)));
+  const read = await answerWithin(deps.clock, limit, signal, (bounded) =>
+    listMoveRecords(store, scenario, bounded),
+  );
+  const { records = before?.records, unusable = [] } = read.kind === 'answered' ? read.value : {};
+  const failure = [read, written].find((answer) => answer?.kind === 'failed');
+  const problem =
+    failure?.problem ??
+    (unusable.length === 0
+      ? undefined
+      : `ignoring ${firstFew(unusable, 3)}: damaged, or not signed with an installed key`);
+  if (problem !== undefined && problem !== before?.problem)
+    deps.log.warn({ scenario: keyText(scenario), problem }, 'cannot use all records of moves in the store');
+  const isPending = wanted !== undefined && (before === undefined || wanted.move?.outcome === 'Running');
+  return {
+    records,
+    problem,
+    refreshAfter: failure !== undefined || isPending || isAwaited ? RETRY_INTERVAL : IDLE_INTERVAL,
+  };
+}
+
+/** @throws StoreError, KubeError */
+async function save(wanted: MoveRecord, store: Store, deps: Deps, signal: AbortSignal): Promise<void> {
+  const { scenario, move } = wanted;
+  const stored = await readMoveRecord(store, scenario, 'operator', signal);
+  if (!mayReplaceRecord(stored, wanted)) return;
+  const known = stored?.move?.epoch === move?.epoch ? stored?.move?.namespaceUid : undefined;
+  const identified = move && {
+    ...move,
+    namespaceUid: known ?? (await identify(scenario, move.active, deps, signal)),
+  };
+  deps.assertLeading();
+  await writeMoveRecord(store, { ...wanted, move: identified }, 'operator', signal);
+}
+
+/** @returns undefined while the region is unreachable. A later run adds the UID. */
+async function identify(
+  scenario: ScenarioIdentity,
+  side: Side,
+  { clusters, clock }: Deps,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const access = clusters.region(side.region, scenario);
+  if (access.kind === 'unavailable') return undefined;
+  const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
+    namespaceUidOf(access.cluster, side, bounded),
+  );
+  return answer.kind === 'answered' ? answer.value : undefined;
+}

@@ -1,0 +1,85 @@
+/** Records an emergency recovery where an operator will find it: in the target's fence, and in the store. */
+import type { Placement } from '../api/v1alpha1/placement.ts';
+import { answerWithin } from '../controllers/optional-read.ts';
+import { emergencyPlacement } from '../domain/fencing/emergency.ts';
+import { recordedMoveOf } from '../domain/fencing/recorded-moves.ts';
+import { type Clock, seconds } from '../domain/time.ts';
+import { namespaceUidOf, unfenceRegion } from '../fencing/fence.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import type { Log } from '../kube/log.ts';
+import { listMoveRecords, writeMoveRecord } from '../replication/points/move-records.ts';
+import type { ScenarioIdentity, ScenarioName } from '../replication/scenario.ts';
+import type { Store } from '../store/store.ts';
+import type { JournalEntry } from './journal.ts';
+
+interface Places {
+  readonly scenario: ScenarioIdentity;
+  readonly target: Cluster;
+  /** Undefined in a rehearsal. */
+  readonly store: Store | undefined;
+  readonly fence: Placement | undefined;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+const STORE_TIMEOUT = seconds(5);
+
+/** Returns a function that keeps both records in step with the execution. It throws KubeError. */
+export function moveRecorder(
+  places: Places,
+): (execution: JournalEntry, signal: AbortSignal) => Promise<void> {
+  const { scenario, target } = places;
+  let written = places.fence;
+  let storedEpoch = 0;
+  return async (execution, signal) => {
+    const placement = emergencyPlacement(execution);
+    if (placement === undefined) return;
+    if (written === undefined || written.state === 'Moving' || written.epoch < placement.epoch) {
+      const { kind, message } = await unfenceRegion(
+        { cluster: target, scenario, assertLeading: () => undefined },
+        placement,
+        signal,
+      );
+      if (kind === 'failed') throw new KubeError('Conflict', message, { cluster: target.name });
+      written = placement;
+    }
+    if (storedEpoch < placement.epoch) await recordInStore(placement, places, signal);
+    storedEpoch = placement.epoch;
+  };
+}
+
+/** Read-only credentials are enough for a recovery, so a failure is only a warning. */
+async function recordInStore(
+  placement: Placement,
+  { scenario, target, store, clock, log }: Places,
+  signal: AbortSignal,
+): Promise<void> {
+  if (store === undefined) return;
+  const answer = await answerWithin(clock, STORE_TIMEOUT, signal, async (bounded) => {
+    const move = {
+      ...recordedMoveOf(placement),
+      namespaceUid: await namespaceUidOf(target, placement.active, bounded),
+    };
+    await writeMoveRecord(store, { version: 1, scenario, epoch: placement.epoch, move }, 'recover', bounded);
+  });
+  if (answer.kind === 'failed')
+    log.warn(
+      {},
+      `the move is not recorded in the store, so an operator learns of it only if it can reach this cluster: ${answer.problem}`,
+    );
+}
+
+/** The highest epoch that an operator or an earlier recovery has used. A replicator would refuse a lower one. */
+export async function recordedEpoch(
+  store: Store,
+  scenario: ScenarioName,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<number> {
+  const answer = await answerWithin(clock, STORE_TIMEOUT, signal, (bounded) =>
+    listMoveRecords(store, scenario, bounded),
+  );
+  // The recovery point and the fence have epochs too.
+  return answer.kind === 'failed' ? 0 : Math.max(0, ...answer.value.records.map(({ epoch }) => epoch));
+}
