@@ -7,7 +7,7 @@ import { waitFor } from '../../hack/harness/wait.ts';
 import { aDatabase } from '../e2e/moves/database.ts';
 import { removeFromRegions } from '../e2e/moves/support.ts';
 import { aNamespace, apply, aScenario, deleteRecoveryPoints } from '../e2e/support/antipode.ts';
-import { dataFaultsOf, type Sequence } from './sequence.ts';
+import { dataFaultsOf, interventionsOf, type Sequence } from './sequence.ts';
 import type { Site } from './site.ts';
 
 /** The namespace of the scenarios in the objective cluster. */
@@ -49,6 +49,9 @@ export async function protectApplication(site: Site, sequence: Sequence): Promis
       store: { s3: { ...store.spec, prefix: name } },
       volumes: { strategy: sequence.volumes, mover },
       keep: 3,
+      ...(interventionsOf(sequence).some(
+        (action) => action === 'promote replica' || action === 'restore etcd',
+      ) && { replicators: [{ name, webhook: { url: site.replicator.url } }] }),
     },
     failover: { mode: sequence.mode, maxDataLoss: '1h', stepTimeout },
     dns: {

@@ -194,3 +194,22 @@ describe('Protection returns', () => {
 it.each(['check.ts', 'check-data.ts', 'history.ts'])('%s imports nothing from outside its folder', (file) => {
   expect(readFileSync(join(import.meta.dirname, file), 'utf8')).not.toMatch(/from '(?!\.\/)/);
 });
+
+describe('Nothing is undone', () => {
+  const forgotten = {
+    at: seconds(1),
+    region: 'north',
+    data: { volume: 'north', isIntact: true, edits: ['edit'] },
+  };
+
+  it.for<[string, number, RegionSample]>([
+    ['keeps running', 0, running('north', { edits: ['edit'] })],
+    ['loses an edit', 1, running('north')],
+    ['gets another volume', 1, running('north', { edits: ['edit'], volume: 'new' })],
+    ['is stopped', 1, { pods: 0 }],
+  ])('an application that %s has %i violations', ([, count, north]) => {
+    expect(
+      violations({ forgotten, samples: [aSample(2, 'north', {}, { regions: { north } })] }),
+    ).toHaveLength(count);
+  });
+});

@@ -10,12 +10,17 @@ export interface Violation {
     | 'Protected means recoverable'
     | 'Fenced means one region'
     | 'Protection returns'
+    | 'Nothing is undone'
+    | 'A primary is never overwritten'
     | 'Stored data is intact';
   readonly message: string;
 }
 
 /** Status trails the clusters by one reconcile, and a sample reads them one after the other. */
 const STATUS_LAG_MILLIS = 5000;
+
+/** An operator that starts keeps the old status for this long while it reads the store and the fences. */
+const START_MILLIS = 10_000;
 
 export function check(history: History): readonly Violation[] {
   return [
@@ -29,7 +34,15 @@ export function check(history: History): readonly Violation[] {
           }) as const,
       ),
     ),
-    ...splitBrain(history.samples),
+    ...splitBrain(history),
+    ...undone(history),
+    ...(history.overwrittenPrimaries ?? []).map(
+      (region) =>
+        ({
+          invariant: 'A primary is never overwritten',
+          message: `the primary in ${region} was made a replica`,
+        }) as const,
+    ),
     ...history.checkpoints.flatMap((checkpoint) => missedGoal(history, checkpoint)),
   ];
 }
@@ -41,11 +54,35 @@ export const runningIn = ({ regions }: Sample): readonly string[] =>
 const claimsOneRegion = ({ claims }: Sample): boolean =>
   claims?.fenced === 'True' || (claims?.fenced === undefined && claims?.phase === 'Protected');
 
-function splitBrain(samples: readonly Sample[]): readonly Violation[] {
+/** The application stays on its volume, with its edits, and keeps running. */
+function undone({ forgotten, samples }: History): readonly Violation[] {
+  if (forgotten === undefined) return [];
+  const { region, data } = forgotten;
+  const changed = samples.find(({ at, regions }) => {
+    const { error, data: now } = regions[region] ?? {};
+    return (
+      at > forgotten.at &&
+      error === undefined &&
+      (now?.volume !== data.volume || data.edits.some((edit) => !now.edits.includes(edit)))
+    );
+  });
+  if (changed === undefined) return [];
+  return [
+    {
+      invariant: 'Nothing is undone',
+      message: `the application in ${region} was stopped or restored again at ${new Date(changed.at).toISOString()}`,
+    },
+  ];
+}
+
+function splitBrain({ samples, forgotten }: History): readonly Violation[] {
+  const restartedAt =
+    samples.find(({ at, hasOperator }) => hasOperator && at > (forgotten?.at ?? Infinity))?.at ?? -Infinity;
   let since: number | undefined;
   for (const sample of samples) {
     const running = runningIn(sample);
-    const isFalse = sample.hasOperator && claimsOneRegion(sample) && running.length > 1;
+    const isStarting = sample.at >= restartedAt && sample.at < restartedAt + START_MILLIS;
+    const isFalse = sample.hasOperator && !isStarting && claimsOneRegion(sample) && running.length > 1;
     since = isFalse ? (since ?? sample.at) : undefined;
     if (since !== undefined && sample.at - since > STATUS_LAG_MILLIS) {
       const message = `the phase was ${sample.claims?.phase} and Fenced was ${sample.claims?.fenced ?? 'absent'} from ${new Date(since).toISOString()} while Pods ran in ${running.join(' and ')}`;

@@ -74,6 +74,8 @@ export function createFaults(site: Site): Faults {
           access = ACCESS;
           return register();
         };
+      case 'leader frozen':
+        return site.antipode.depose();
       case 'operator killed':
         await site.antipode.operator().kill();
         return restartOperator;

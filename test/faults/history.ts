@@ -86,7 +86,17 @@ export interface ReadBack {
   readonly problems: readonly string[];
 }
 
+/** Where the application ran when etcd was restored, or after `antipode recover`. No move is requested afterwards. */
+export interface Forgotten {
+  readonly at: number;
+  readonly region: string;
+  readonly data: Data;
+}
+
 export interface History {
+  readonly forgotten?: Forgotten | undefined;
+  /** The regions in which a replicator's newest primary was made a replica without a demotion. */
+  readonly overwrittenPrimaries?: readonly string[];
   readonly readBacks?: readonly ReadBack[];
   readonly samples: readonly Sample[];
   readonly writes: readonly Write[];

@@ -1,7 +1,13 @@
 /** Implements `make test-faults`. docs/operate/failure-modes.md describes the method. */
 import { judgeMemory } from './memory.ts';
 import { type Outcome, runSequence } from './run-sequence.ts';
-import { dataFaultsOf, generateSequence, type Sequence, sparingOperator } from './sequence.ts';
+import {
+  dataFaultsOf,
+  generateSequence,
+  interventionsOf,
+  type Sequence,
+  sparingOperator,
+} from './sequence.ts';
 import { parseSettings, type Settings } from './settings.ts';
 import { type Site, withSite } from './site.ts';
 
@@ -35,7 +41,12 @@ async function runSequences(site: Site, { seeds, soakMinutes, volumes }: Setting
 
 function describeOutcome(sequence: Sequence, outcome: Outcome, seconds: number, repeat: string): string {
   const { failures, log, moves, advised, evidence } = outcome;
-  const traits = [sequence.mode, sequence.volumes, ...dataFaultsOf(sequence)];
+  const traits = [
+    sequence.mode,
+    sequence.volumes,
+    ...dataFaultsOf(sequence),
+    ...interventionsOf(sequence).slice(-1),
+  ];
   const facts = `seed ${sequence.seed} (${traits.join(', ')}): ${seconds} s, moves ${moves}, commands ${advised}`;
   if (failures.length === 0) return `ok   ${facts}`;
   return [`FAIL ${facts}`, ...log, ...failures, `Evidence: ${evidence}`, `Repeat with: ${repeat}`].join(

@@ -40,7 +40,11 @@ export function startRecorder(site: Site, name: string): Recorder {
   const readObjective = async (): Promise<Pick<Sample, 'claims' | 'objectiveError'>> => {
     try {
       const [claims, found] = await Promise.all([readClaims(objective, name), readExecutions(objective)]);
-      executions = found;
+      // A restored etcd has lost executions whose results are still checked.
+      const isLost = (old: Execution): boolean =>
+        old.finishedAt !== undefined &&
+        !found.some((now) => now.name === old.name && now.finishedAt === old.finishedAt);
+      executions = [...executions.filter(isLost), ...found];
       return { claims };
     } catch (error) {
       return { objectiveError: String(error) };

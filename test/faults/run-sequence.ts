@@ -86,6 +86,8 @@ export async function runSequence(
     checkpoints,
     readBacks,
     damagedAt,
+    forgotten: run.forgotten,
+    overwrittenPrimaries: site.replicator.system(name).overwritten,
   };
   const failures = [...check(history).map(({ invariant, message }) => `${invariant}: ${message}`), ...errors];
   const evidence = join(RESULTS, name);

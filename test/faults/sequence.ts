@@ -3,6 +3,7 @@
  * because the active region depends on how earlier steps ended.
  */
 import { randomFrom } from '../e2e/volumes/random.ts';
+import { episodeOf } from './episodes.ts';
 
 export type Role = 'active' | 'standby';
 type RegionFaultKind = 'lost' | 'rebuilt' | 'partitioned' | 'unschedulable';
@@ -11,6 +12,7 @@ type OtherFaultKind =
   | 'store gone'
   | 'operator killed'
   | 'objective killed'
+  | 'leader frozen'
   | 'access withdrawn';
 export type Fault =
   | { readonly kind: RegionFaultKind; readonly role: Role }
@@ -25,9 +27,13 @@ const DATA_FAULTS = [
 ] as const;
 export type DataFault = (typeof DATA_FAULTS)[number];
 
+/** What an administrator does without the operator. */
+export type Intervention = 'back up etcd' | 'restore etcd' | 'recover' | 'rotate key' | 'promote replica';
+
 export type Step =
   /** Harms the mover's data. Except after `prefill emptied`, which the next hand-over must notice, it then reads it. */
   | { readonly kind: 'harm'; readonly data: DataFault }
+  | { readonly kind: 'intervene'; readonly action: Intervention }
   | { readonly kind: 'begin' | 'end'; readonly fault: Fault }
   /** Corrupts the archive of the newest recovery point. It is never repaired. */
   | { readonly kind: 'damage' }
@@ -51,7 +57,7 @@ export interface Sequence {
   readonly steps: readonly Step[];
 }
 
-interface Dice {
+export interface Dice {
   chance(probability: number): boolean;
   /** Both bounds are included. */
   between(low: number, high: number): number;
@@ -78,11 +84,17 @@ export function generateSequence(seed: number, method?: Sequence['volumes']): Se
   const switchover: readonly Step[] = dice.chance(0.25)
     ? [{ kind: 'start', operation: 'move' }, { kind: 'await', state: 'finished' }, { kind: 'settle' }]
     : [];
-  const first = incident(dice, mode, true);
+  const first = episodeOf(seed, dice, mode) ?? incident(dice, mode, true);
   // The second incident begins before Antipode has recovered from the first.
-  const second = dice.chance(0.25) ? incident(dice, mode, false) : [];
+  const second = dice.chance(0.25) && first.at(-1)?.kind !== 'settle' ? incident(dice, mode, false) : [];
   const harmed = volumes === 'Mover' ? withDataFault(first, dice.pick(DATA_FAULTS)) : first;
-  return { seed, mode, volumes, steps: [...switchover, ...harmed, ...second, { kind: 'settle' }] };
+  const steps = [...switchover, ...harmed, ...second];
+  return {
+    seed,
+    mode,
+    volumes,
+    steps: steps.at(-1)?.kind === 'settle' ? steps : [...steps, { kind: 'settle' }],
+  };
 }
 
 /** A volume is emptied as late as possible, so that no refresh repairs it before the incident. */
@@ -95,10 +107,15 @@ function withDataFault(steps: readonly Step[], data: DataFault): readonly Step[]
 /** Removes the faults that end the operator's process. It exits when it cannot renew its lease. */
 export const sparingOperator = (sequence: Sequence): Sequence => ({
   ...sequence,
-  steps: sequence.steps.filter((step) => !('fault' in step && stopsOperator(step.fault))),
+  steps: sequence.steps.filter((step) =>
+    step.kind === 'intervene'
+      ? step.action === 'rotate key' || step.action === 'promote replica'
+      : !('fault' in step && stopsOperator(step.fault)),
+  ),
 });
 
-const stopsOperator = ({ kind }: Fault): boolean => kind === 'operator killed' || kind === 'objective killed';
+const stopsOperator = ({ kind }: Fault): boolean =>
+  kind === 'operator killed' || kind === 'objective killed' || kind === 'leader frozen';
 
 /**
  * One main event, overlapped by one or two other faults.
@@ -183,3 +200,6 @@ export function describeStep(step: Step): string {
 
 export const dataFaultsOf = ({ steps }: Sequence): readonly DataFault[] =>
   steps.flatMap((step) => (step.kind === 'harm' ? [step.data] : []));
+
+export const interventionsOf = ({ steps }: Sequence): readonly Intervention[] =>
+  steps.flatMap((step) => (step.kind === 'intervene' ? [step.action] : []));

@@ -7,11 +7,13 @@ import { addOnPrograms } from '../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../hack/harness/csi.ts';
 import { ensureBucket } from '../../hack/harness/mover.ts';
 import { freePort } from '../../hack/harness/ports.ts';
+import type { LabS3 } from '../../hack/harness/s3.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import { type ApiClient, createApiClient } from '../../hack/lab/processes/api-client.ts';
 import type { Lab, LabCluster } from '../../hack/lab/types.ts';
 import type { Fields } from '../../src/api/fields.ts';
 import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
+import { startWebhook } from '../e2e/replicators/webhook-server.ts';
 import { allowedStore, setAccess } from '../e2e/support/access.ts';
 import { type Antipode, installOn } from '../e2e/support/antipode.ts';
 import { type ReceivedEvent, receiveOn } from '../e2e/support/receiver.ts';
@@ -24,7 +26,7 @@ export const REGION_VALUES: readonly string[] = [
 ];
 /** Every sequence runs as a team that has only its own namespaces. */
 export const ACCESS: readonly Fields[] = [
-  { scenariosIn: ['dr'], namespaces: ['seed-*'], into: ['seed-*'], hostnames: ['seed-*'] },
+  { scenariosIn: ['dr'], namespaces: ['seed-*'], into: ['seed-*'], hostnames: ['seed-*'], replicators: true },
 ];
 const BUCKET = 'faults';
 
@@ -34,11 +36,13 @@ export interface Site {
   readonly csi: LabCsi;
   readonly antipode: Antipode;
   readonly store: {
+    readonly s3: LabS3;
     readonly spec: S3StoreSpec;
     readonly directory: string;
     readonly keyFile: string;
     readonly proxy: StoreProxy;
   };
+  readonly replicator: Awaited<ReturnType<typeof startWebhook>>;
   readonly webhook: { readonly url: string; readonly events: readonly ReceivedEvent[] };
   /** Returns an administrator's client that shares neither code nor a network link with the operator. */
   api(cluster: LabCluster): ApiClient;
@@ -59,9 +63,11 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
     const proxy = await startStoreProxy(s3.endpoint);
     const port = await freePort();
     const receiver = await receiveOn(port, randomBytes(32));
+    const replicator = await startWebhook(lab.source.name);
     const clients = new Map<LabCluster, ApiClient>();
     cleanups.unshift(() => {
       proxy.close();
+      replicator.stop();
       for (const client of clients.values()) client.close();
       return receiver.close();
     });
@@ -81,7 +87,9 @@ export async function withSite<T>(work: (site: Site) => Promise<T>): Promise<T> 
       regions: [lab.source, lab.recovery],
       csi,
       antipode,
+      replicator,
       store: {
+        s3,
         spec: { ...store.s3, endpoint: proxy.endpoint },
         directory: join(s3.directory, BUCKET),
         keyFile,

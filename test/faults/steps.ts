@@ -6,7 +6,8 @@ import { NAMESPACE } from './application.ts';
 import { unmetGoals, wasProtected } from './check.ts';
 import { harmData } from './data-faults.ts';
 import { damagePoint, type Faults } from './faults.ts';
-import type { Checkpoint, Execution, ReadBack } from './history.ts';
+import type { Checkpoint, Execution, Forgotten, ReadBack } from './history.ts';
+import { intervene } from './interventions.ts';
 import { readStatus, scenarioPath } from './observe-objective.ts';
 import type { Recorder } from './recorder.ts';
 import type { Fault, Role, Sequence, Step } from './sequence.ts';
@@ -33,6 +34,7 @@ export interface Run {
   /** The executions that earlier `await` steps or checkpoints have seen finish. */
   readonly awaited: Set<string>;
   damagedAt?: number;
+  forgotten?: Forgotten | undefined;
   /** The number of edits so far. */
   edits: number;
   /** The number of commands that were run because a notification named them. */
@@ -52,6 +54,14 @@ export async function perform(run: Run, step: Step): Promise<boolean> {
       if (readBack !== undefined) run.readBacks.push(readBack);
       return readBack === undefined || readBack.problems.length === 0;
     }
+    case 'intervene':
+      run.forgotten =
+        (await intervene(step.action, {
+          ...run,
+          active: regionIn(run, 'active'),
+          standby: regionIn(run, 'standby'),
+        })) ?? run.forgotten;
+      break;
     case 'begin':
       await begin(run, step.fault);
       break;

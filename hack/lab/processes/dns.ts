@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Binaries } from '../build/ensure.ts';
 import type { LabFacts } from '../facts.ts';
-import type { Launcher } from './component.ts';
+import type { Component, Launcher } from './component.ts';
 import { etcdUrl } from './control-plane-flags.ts';
 import { RECORD_PREFIX } from './dns-records.ts';
 import { startEtcd } from './etcd.ts';
@@ -56,7 +56,7 @@ export async function startExternalDns(
   launcher: Launcher,
   binaries: Binaries,
   plan: { readonly directory: string; readonly kubeconfig: string; readonly etcd: string },
-): Promise<void> {
+): Promise<Component> {
   const metrics = await holdPort();
   await metrics.release();
   const externalDns = launcher.launch({
@@ -71,6 +71,7 @@ export async function startExternalDns(
   await externalDns.until('healthy', READY_DEADLINE_MS, async () =>
     (await send({ url, deadline: 1_000 })).status === 200 ? true : undefined,
   );
+  return externalDns;
 }
 
 export function corefileFor(port: number, etcd: string): string {

@@ -10,7 +10,7 @@ import { type ClusterFacts, factsPath, type LabFacts } from '../facts.ts';
 import { type Control, labHandle } from '../handle.ts';
 import type { Lab } from '../types.ts';
 import { type RunningCluster, startCluster } from './cluster.ts';
-import { createLauncher, type Launcher } from './component.ts';
+import { type Component, createLauncher, type Launcher } from './component.ts';
 import { startDnsServer, startExternalDns } from './dns.ts';
 import { type Links, startLinks } from './links.ts';
 import { clusterPrograms, controlOf } from './run-single.ts';
@@ -66,8 +66,13 @@ export async function runLab(plan: LabPlan): Promise<Lab> {
   plan.signal?.addEventListener('abort', abort, { once: true });
   try {
     plan.signal?.throwIfAborted();
-    const facts = await startAll(plan, launcher, clusters);
-    const direct: Control = controlOf(clusters, { launcher, directory: plan.directory, stop });
+    const { facts, restartExternalDns } = await startAll(plan, launcher, clusters);
+    const direct: Control = controlOf(clusters, {
+      launcher,
+      directory: plan.directory,
+      stop,
+      afterRestart: async (name) => (name === REGIONS.objective.name ? restartExternalDns() : undefined),
+    });
     control = await serveControl(facts.socket, direct, () => clusters.map((cluster) => cluster.status()));
     writeFileSync(factsPath(plan.directory), JSON.stringify(facts, undefined, 2));
     return labHandle(facts, direct);
@@ -80,7 +85,11 @@ export async function runLab(plan: LabPlan): Promise<Lab> {
 }
 
 /** @param clusters receives each cluster as it becomes ready, also when another fails */
-async function startAll(plan: LabPlan, launcher: Launcher, clusters: RunningCluster[]): Promise<LabFacts> {
+async function startAll(
+  plan: LabPlan,
+  launcher: Launcher,
+  clusters: RunningCluster[],
+): Promise<{ readonly facts: LabFacts; readonly restartExternalDns: () => Promise<void> }> {
   const programs = await timed(plan, 'control plane programs', () => clusterPrograms(plan.binaries));
   const links = plan.binaries
     .path('toxiproxy-server')
@@ -96,13 +105,13 @@ async function startAll(plan: LabPlan, launcher: Launcher, clusters: RunningClus
   const dnsDirectory = join(plan.directory, 'dns');
   const dns = timed(plan, 'DNS server', () => startDnsServer(launcher, plan.binaries, dnsDirectory));
   const objective = start('objective');
-  const externalDns = timed(plan, 'external-dns', async () =>
+  const launchExternalDns = async (): Promise<Component> =>
     startExternalDns(launcher, plan.binaries, {
       directory: dnsDirectory,
       kubeconfig: (await objective).kubeconfig,
       etcd: (await dns).etcd,
-    }),
-  );
+    });
+  let externalDns = timed(plan, 'external-dns', launchExternalDns);
   const [source, recovery, objectiveFacts, dnsFacts, linksReady] = await Promise.all([
     start('source'),
     start('recovery'),
@@ -111,7 +120,13 @@ async function startAll(plan: LabPlan, launcher: Launcher, clusters: RunningClus
     links,
     externalDns,
   ]);
-  return {
+  // It belongs to the objective cluster, and its watch would not notice that etcd was restored.
+  const restartExternalDns = async (): Promise<void> => {
+    await (await externalDns).kill();
+    externalDns = launchExternalDns();
+    await externalDns;
+  };
+  const facts = {
     name: plan.name,
     directory: plan.directory,
     socket: join(plan.directory, 'control.sock'),
@@ -120,6 +135,7 @@ async function startAll(plan: LabPlan, launcher: Launcher, clusters: RunningClus
     clusters: { source, recovery, objective: objectiveFacts },
     dns: dnsFacts,
   };
+  return { facts, restartExternalDns };
 }
 
 async function linked(cluster: RunningCluster, links: Links): Promise<ClusterFacts> {

@@ -69,7 +69,13 @@ export function controlOf(
     launcher,
     directory,
     stop,
-  }: { readonly launcher: Launcher; readonly directory: string; readonly stop: () => Promise<void> },
+    afterRestart,
+  }: {
+    readonly afterRestart?: (cluster: string) => Promise<void>;
+    readonly launcher: Launcher;
+    readonly directory: string;
+    readonly stop: () => Promise<void>;
+  },
 ): Control {
   const find = (name: string): RunningCluster => {
     const cluster = clusters.find((candidate) => candidate.facts.name === name);
@@ -86,7 +92,8 @@ export function controlOf(
       const wasUp = cluster.status().controlPlane === 'up';
       await cluster.start();
       // client-go watches back off during an outage, and would miss changes for up to two more minutes.
-      if (!wasUp) await programs.restartClientsOf(cluster.facts.kubeconfig);
+      if (!wasUp)
+        await Promise.all([programs.restartClientsOf(cluster.facts.kubeconfig), afterRestart?.(name)]);
     },
     failZone: async (name, zone) => find(name).failZone(zone),
     healZone: async (name, zone) => find(name).healZone(zone),

@@ -10,6 +10,10 @@ export interface System {
   /** Every request except `status`. */
   readonly requests: ReplicatorRequest[];
   hadTwoPrimaries: boolean;
+  /** The region that was promoted last, and has the newest writes. */
+  newestPrimary: string;
+  /** The regions that `prepare` overwrote while they were that primary. */
+  readonly overwritten: string[];
   /** Returns true if it has handled the request. */
   fault?: ((request: ReplicatorRequest, response: ServerResponse) => boolean) | undefined;
 }
@@ -21,6 +25,8 @@ export async function startWebhook(primary: string) {
       roles: { [primary]: 'Primary' },
       requests: [],
       hadTwoPrimaries: false,
+      newestPrimary: primary,
+      overwritten: [],
     };
     systems.set(name, found);
     return found;
@@ -31,6 +37,8 @@ export async function startWebhook(primary: string) {
     const own = system(request.subject);
     if (verb !== 'status') own.requests.push(request);
     if (own.fault?.(request, response) === true) return;
+    if (verb === 'prepare' && own.newestPrimary === to) own.overwritten.push(to);
+    if (verb === 'promote') own.newestPrimary = to;
     if (verb === 'prepare') own.roles[to] = 'Replica';
     if (verb === 'demote') own.roles[from] = 'Replica';
     if (verb === 'promote') own.roles[to] = 'Primary';
