@@ -76,7 +76,7 @@ test('a failover that is running again in a restored status is not resumed, and 
   const report = await stored('reports');
 
   await antipode.operator().kill();
-  await setStatus('DRScenario', APP, before);
+  await setStatus('DRScenario', APP, { ...before, rto: undefined });
   await setStatus('DRExecution', 'fire', running);
   await antipode.killAndRestart();
 
