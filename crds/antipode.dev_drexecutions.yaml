@@ -142,7 +142,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 skipPreflight:
-                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point.'
+                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.'
                   type: boolean
                 approval:
                   description: 'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.'
@@ -295,6 +295,14 @@ spec:
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       maxItems: 100
+                      x-kubernetes-list-type: atomic
+                    storeWarnings:
+                      description: 'Warnings for the report: the regional copy was used, or the store may have newer data.'
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                      maxItems: 8
                       x-kubernetes-list-type: atomic
                     noWorkloads:
                       description: No restored workload has replicas, so readiness does not show that any Pod runs.

@@ -42,6 +42,7 @@ import { createMirrors } from './replication/source/mirrors.ts';
 import { createSlots } from './replication/volumes/mover/slots.ts';
 import { createTransfers } from './replication/volumes/transfers.ts';
 import { makeKeyPair } from './report/keys.ts';
+import { keyringReader } from './store/keyring.ts';
 import { createStores } from './store/stores.ts';
 import type { Queues } from './triggers.ts';
 import { ANTIPODE_VERSION } from './version.ts';
@@ -77,7 +78,15 @@ export function createReconcilers(
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
   const { clock, random, log, threads, metrics, objective, objectiveUid, leadership, watched } = deps;
   const secrets = secretReader(objective, options.namespace);
-  const stores = createStores(options.storeDir, { secrets, clock, random, threads, proxyFor: deps.proxyFor });
+  const keyring = keyringReader(secrets, clock);
+  const stores = createStores(options.storeDir, {
+    secrets,
+    keyring,
+    clock,
+    random,
+    threads,
+    proxyFor: deps.proxyFor,
+  });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
@@ -160,7 +169,7 @@ export function createReconcilers(
       observerLinks: deps.observerLinks,
       lifetime: leadership.signal,
     }),
-    scenarios: drScenarioReconciler({ ...common, metrics, jobs }),
+    scenarios: drScenarioReconciler({ ...common, metrics, jobs, keyring }),
     points: recoveryPointReconciler(common),
     drills: drTestCleanupReconciler({ clusters, objectiveUid, log }),
     executions: drExecutionReconciler({

@@ -51,6 +51,8 @@ export interface ReadRequest<T> {
   readonly read: (signal: AbortSignal) => Promise<T>;
   /** @default MAX_READ_DURATION */
   readonly limit?: Millis;
+  /** How long this call waits for the read. @default WAIT_PER_RECONCILE */
+  readonly wait?: Millis | undefined;
 }
 
 export interface ReadDeps {
@@ -97,7 +99,7 @@ export async function readInBackground<T>(
   if (isErrorReported(read.underWay, deps.clock.tick())) read.underWay = undefined;
   const underWay = (read.underWay ??= startRead(request, deps));
   if (underWay.outcome === undefined)
-    await waitAtMost(deps.clock, WAIT_PER_RECONCILE, underWay.ended, signal);
+    await waitAtMost(deps.clock, request.wait ?? WAIT_PER_RECONCILE, underWay.ended, signal);
   const { outcome, startedAt } = underWay;
   if (outcome?.kind === 'read') return outcome;
   if (outcome !== undefined) {

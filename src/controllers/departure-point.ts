@@ -20,12 +20,10 @@ export async function openDeparture(
   signal: AbortSignal,
 ): Promise<OpenPoint | undefined> {
   const engine = engineOf(inStoreOf(spec, store));
-  const point =
-    (await engine.manifest(recoveryPoint, signal)) &&
-    (await engine.open(recoveryPoint, signal).catch((error: unknown) => {
-      if (error instanceof PointDamagedError) return undefined;
-      throw error;
-    }));
+  const point = await engine.open(recoveryPoint, signal).catch((error: unknown) => {
+    if (error instanceof PointDamagedError) return undefined;
+    throw error;
+  });
   if (point?.access === undefined) return point;
   // It was restored in the region that it does not come from, whichever direction the spec has now.
   const { region: target } =

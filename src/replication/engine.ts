@@ -2,6 +2,7 @@
  * The replication engine interface: create, verify, list, prune and restore a scenario's recovery points. The native
  * and Velero engines both implement it, and controllers depend only on the interface.
  */
+
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Grant } from '../domain/access/grant.ts';
@@ -11,7 +12,15 @@ import type { Instant, Millis } from '../domain/time.ts';
 import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { ApplyOutcome, DryRunBudget, DryRunProgress, RestoreOptions } from './apply-outcome.ts';
-import type { KeptPoint, Pruned, PruneRequest } from './kept-points.ts';
+import {
+  type KeptPoint,
+  type NewerPoints,
+  type NewerPointsQuery,
+  type PointSummary,
+  type Pruned,
+  type PruneRequest,
+} from './kept-points.ts';
+import { type Verification } from './points/ownership-marker.ts';
 import type { TransformedPoint } from './points/transformed-point.ts';
 import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
@@ -88,6 +97,8 @@ export interface OpenPoint {
   object(key: string): KubeObject | undefined;
   /** Download statistics for the archive, if they were measured. */
   readonly read?: ArchiveRead | undefined;
+  /** Set if the point was read from its regional copy: why it was not read from the store. */
+  readonly storeProblem?: string;
   /** Absent if no region has access rules. A view that comes before the transforms must pass it on. */
   readonly access?: PointAccess | undefined;
 }
@@ -133,6 +144,33 @@ export interface MaintenanceRequest
   readonly asRestored?: (point: TransformedPoint, signal: AbortSignal) => Promise<OpenPoint>;
 }
 
+/** Every method throws KubeError, and StoreError if the recovery key cannot be read. */
+export interface RegionalCopies {
+  /**
+   * Copies the newest point and the departure point from the store, and replaces damaged copies. It keeps the copy of
+   * an earlier point until the pre-filled volumes have the newest data.
+   * @returns undefined if the mover is not enabled in the region
+   */
+  sync(wanted: WantedCopies, signal: AbortSignal): Promise<CopyState | undefined>;
+  /** Returns the points with an intact copy whose volume data is all pre-filled, newest first. */
+  complete(signal: AbortSignal): Promise<readonly PointSummary[]>;
+  /** @returns undefined if the region has no intact copy of the point */
+  open(name: string, signal: AbortSignal): Promise<OpenPoint | undefined>;
+  remove(signal: AbortSignal): Promise<void>;
+}
+
+export interface WantedCopies {
+  readonly newest: string;
+  readonly departure: string | undefined;
+  /** The copy of any other point is removed. */
+  readonly listed: ReadonlySet<string>;
+}
+
+export interface CopyState {
+  /** Why the newest point cannot be restored without the store. */
+  readonly problem: string | undefined;
+}
+
 export interface Engine {
   /** The access rules that it attaches to the points that it opens. */
   readonly access?: PointAccess;
@@ -170,6 +208,12 @@ export interface Engine {
    * @throws StoreError
    */
   points(scenario: ScenarioIdentity, signal: AbortSignal): Promise<readonly KeptPoint[]>;
+  /** Finds this operator's points that are newer than those that the scenario lists. @throws StoreError */
+  newerPoints(scenario: ScenarioIdentity, query: NewerPointsQuery, signal: AbortSignal): Promise<NewerPoints>;
+  /** Lets {@link newerPoints} report the point as verified. A failure is logged, because the point stays usable. */
+  recordVerification(name: string, verification: Verification, signal: AbortSignal): Promise<void>;
+  /** The copies of the scenario's points in a region. Absent if the engine cannot restore without the store. */
+  readonly regionalCopies?: (scenario: ScenarioIdentity, region: Cluster) => RegionalCopies;
   /**
    * Removes this operator's points that are neither retained by the policy nor in use, and the leftovers of
    * interrupted captures. A failure to remove one point does not block the others.

@@ -1,6 +1,8 @@
 /** Types for listing and pruning the recovery points in a store. */
+import { type PointStatus } from '../api/v1alpha1/dr-scenario-points.ts';
 import type { PointData } from '../domain/protection/point-data.ts';
 import type { RetentionPolicy } from '../domain/protection/retention.ts';
+import { type Millis } from '../domain/time.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 
 /** A published point without the list of its objects, of which there may be thousands. */
@@ -43,6 +45,7 @@ export interface PointUse {
 /** One of this operator's points that the scenario's status lists as available or missing, so it was not pruned. */
 export interface ListedPoint {
   readonly name: string;
+  readonly sequence?: number | undefined;
   /** Undefined if unknown. */
   readonly claimsWithData?: number | undefined;
 }
@@ -80,4 +83,25 @@ export interface MissingPoints {
   readonly points: readonly string[];
   /** A user-facing message that includes the remedy. */
   readonly message: string;
+}
+
+/** Selects a scenario's own points that are newer than all that it lists. */
+export interface NewerPointsQuery {
+  /** The names of the listed points. They are not read. */
+  readonly listed: readonly string[];
+  /** The highest sequence number among them. */
+  readonly after: number;
+  readonly sourceRegion: string;
+  /** The time limit for the store's first response. Default: one minute. */
+  readonly timeout?: Millis;
+}
+
+/** It has `verifiedAt` only if the store has a record of its verification. */
+export type NewerPoint = PointSummary & Pick<PointStatus, 'verifiedAt' | 'confirmedAt' | 'sourceCluster'>;
+
+export interface NewerPoints {
+  /** Newest first. */
+  readonly points: readonly NewerPoint[];
+  /** Describes a still newer point that needs a recovery key which is not installed. */
+  readonly locked?: string | undefined;
 }

@@ -16,18 +16,21 @@ import { verify } from './capture/verify.ts';
 import type { Engine } from './engine.ts';
 import { createManifestCache } from './points/list.ts';
 import { missingPoints } from './points/missing.ts';
-import { mayRemove } from './points/ownership-marker.ts';
+import { findNewerPoints } from './points/newer-points.ts';
+import { mayRemove, recordVerification } from './points/ownership-marker.ts';
 import { checkPoint, collectHalfWritten, publishedPoint, volumesBefore } from './points/points.ts';
 import { flagForeignPoints, pruneSurveyed } from './points/prune.ts';
 import { erasePoint } from './points/publish.ts';
 import { retainer } from './points/retain.ts';
 import { holdPoint, surveyWithHolds } from './points/retention-holds.ts';
+import { storeProblem } from './points/store-problem.ts';
 import { openTimed } from './points/timed-read.ts';
 import { wantedPoint } from './points/wanted-point.ts';
 import { type ClusterLimits, clusterLimits } from './restore/cluster-limits.ts';
 import { dryRunPoint } from './restore/dry-run/dry-run.ts';
 import { handOver } from './restore/hand-over.ts';
 import { preflight } from './restore/preflight.ts';
+import { regionalCopies } from './restore/regional-copy/copies.ts';
 import { restoreObjects } from './restore/restore.ts';
 import { sessions } from './restore/sessions.ts';
 import { endStandby } from './restore/standby/remove.ts';
@@ -120,6 +123,21 @@ export function nativeEngine({
       const { points } = await surveyWithHolds(store, scenario, manifests, log, signal);
       return flagForeignPoints(points, { ...scenario, objective });
     },
+    newerPoints: (scenario, query, signal) =>
+      findNewerPoints({ ...scenario, objective }, query, deps, signal),
+    recordVerification: async (name, verified, signal) => {
+      const problem = await storeProblem(
+        name,
+        () => recordVerification(store, name, verified, signal),
+        signal,
+      );
+      if (problem !== undefined)
+        log.warn({ problem }, 'cannot record the verification of a point in the store');
+    },
+    ...(mover?.bucket && {
+      regionalCopies: (scenario, region) =>
+        regionalCopies({ store, memory, log, region, maker: makerFor(scenario) }),
+    }),
     prune: async (scenario, request, signal) => {
       const owner = { ...scenario, objective };
       const listed = new Set(request.listed.map(({ name }) => name));

@@ -1,4 +1,4 @@
-/** A stub engine for tests. Any method that the test does not supply throws. */
+/** A stub engine for tests. Its store has no unlisted points, and other methods throw unless the test supplies them. */
 import type { Engine } from '../../src/replication/engine.ts';
 import { UnexpectedCallError } from './region.ts';
 
@@ -11,6 +11,8 @@ export function partialEngine(calls: Partial<Engine>): Engine {
     preview: unexpected,
     verify: unexpected,
     points: unexpected,
+    newerPoints: async () => ({ points: [] }),
+    recordVerification: async () => undefined,
     prune: unexpected,
     collectGarbage: unexpected,
     hold: unexpected,

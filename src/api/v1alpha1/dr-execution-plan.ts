@@ -33,6 +33,12 @@ export const plan = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Newer recovery points that were skipped because they are damaged.'),
+  storeWarnings: z
+    .array(messageText)
+    .max(8)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('Warnings for the report: the regional copy was used, or the store may have newer data.'),
   noWorkloads: z
     .literal(true)
     .optional()

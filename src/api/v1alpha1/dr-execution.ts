@@ -54,7 +54,7 @@ export const drExecutionSpec = z
       .boolean()
       .optional()
       .describe(
-        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point.',
+        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.',
       ),
     approval: z
       .literal('Required')

@@ -98,6 +98,13 @@ export const drScenarioStatus = z.object({
       'The newest recovery point verified for the recovery region. The current RPO is measured from its confirmedAt.',
     ),
   recoveryPoints: pointsStatus.optional().describe('All retained recovery points.'),
+  recoveryKey: z
+    .object({
+      id: z.string().max(128).describe('The public ID of the key.'),
+      encrypts: z.boolean().describe('False if the point is only signed.'),
+    })
+    .optional()
+    .describe('The recovery key that the newest verified point needs.'),
   missingPoints: missingStatus
     .optional()
     .describe(

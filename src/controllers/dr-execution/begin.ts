@@ -8,6 +8,11 @@
  */
 
 import { isAutomatic, isTransientRefusal, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import {
+  availablePoints,
+  newerDataWarnings,
+  type StoreFacts,
+} from '../../domain/execution/available-points.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
 import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { reduce } from '../../domain/execution/reducer.ts';
@@ -17,10 +22,12 @@ import type { Millis } from '../../domain/time.ts';
 import { elapsed, fromRfc3339, millis, parseDuration, seconds } from '../../domain/time.ts';
 import { after, done, type Next } from '../../kube/reconciler.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
+import { StoreError } from '../../store/store.ts';
 import { storeSpecKey } from '../../store/stores.ts';
 import { readInBackground } from '../background-read.ts';
 import { hasFinalizer } from '../fencing-finalizer.ts';
 import { decideAdmission } from './admission.ts';
+import { checkStore } from './check-store.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
@@ -33,6 +40,7 @@ import type { Admitted } from './plan-execution.ts';
 import { type Planned, planExecution } from './plan-execution.ts';
 import { requestOf } from './running-status.ts';
 import { publish } from './status.ts';
+import { regionalCopyWarnings, withRegionalCopy } from './store-or-region.ts';
 
 const REQUEUE_NOW = after(millis(0));
 const RETRY_INTERVAL = seconds(5);
@@ -132,13 +140,21 @@ async function admitAndPlan(
   if (execution.spec.control?.cancelled === true)
     return refuse('Cancelled', 'the execution was cancelled before it started; nothing was changed');
 
+  const store = await checkStore(world, scenarioIdentity(execution, world), cache, deps, signal);
+  if (store === undefined) return waitingFor(undefined, 'checking the store for newer recovery points');
   for (;;) {
-    const known = withDamaged(world, [...cache.damaged.keys()]);
+    const known = { ...withPoints(world, store, [...cache.damaged.keys()]), store };
     const admitted = await decideAdmission(known, execution, cache, deps, signal);
     if (admitted.kind === 'refused' && cache.damaged.size > 0) return afterDamage(admitted, cache);
     if (admitted.kind !== 'admitted') return admitted;
+    if (store.locked !== undefined && mayFallBack(execution))
+      throw new StoreError(
+        'StoreMisconfigured',
+        `${store.locked}. To restore older data instead, fail over with --point ${admitted.point.name}`,
+      );
     try {
-      return await readAndPlan(known, admitted, execution, cache, deps, signal);
+      const decision = await readAndPlan(known, admitted, execution, cache, deps, signal);
+      return withWarnings(decision, newerDataWarnings(world.facts, store, admitted.point.name));
     } catch (error) {
       if (!(error instanceof PointDamagedError) || !mayFallBack(execution)) throw error;
       deps.log.warn({ execution: execution.name, point: admitted.point.name }, error.message);
@@ -150,9 +166,32 @@ async function admitAndPlan(
 /** A DR test exists to find damage, and a user who names a point wants that one. */
 const mayFallBack = ({ spec }: Execution): boolean => moves(spec.kind) && spec.recoveryPoint === 'latest';
 
-const withDamaged = (world: AdmissionWorld, damaged: readonly string[]): AdmissionWorld => ({
+const scenarioIdentity = ({ namespace, spec }: Execution, { scenarioUid: uid }: AdmissionWorld) => ({
+  namespace,
+  name: spec.scenario,
+  uid,
+});
+
+function withWarnings(decision: Decision, warnings: readonly string[]): Decision {
+  if (decision.kind !== 'planned' || warnings.length === 0) return decision;
+  const { plan } = decision;
+  return { ...decision, plan: { ...plan, storeWarnings: [...(plan.storeWarnings ?? []), ...warnings] } };
+}
+
+const withPoints = (
+  world: AdmissionWorld,
+  store: StoreFacts,
+  damaged: readonly string[],
+): AdmissionWorld => ({
   ...world,
-  facts: { ...world.facts, scenario: world.facts.scenario && { ...world.facts.scenario, damaged } },
+  facts: {
+    ...world.facts,
+    scenario: world.facts.scenario && {
+      ...world.facts.scenario,
+      points: availablePoints(world.facts, store),
+      damaged,
+    },
+  },
 });
 
 /** Names the damage as the cause. The next attempt reads those points again, because they may have been repaired. */
@@ -168,7 +207,7 @@ function afterDamage(refusal: Refusal, cache: Cache): Refusal {
 
 /** @throws the errors that `classifyError` handles */
 async function readAndPlan(
-  world: AdmissionWorld,
+  world: AdmissionWorld & { readonly store: StoreFacts },
   admitted: Admitted,
   execution: Execution,
   cache: Cache,
@@ -179,7 +218,18 @@ async function readAndPlan(
   if (queued !== undefined) return queued;
   const { spec, point } = admitted;
   const store = deps.storePlace(inStoreOf(spec, point.store));
-  const source = { engine: deps.engine(inStoreOf(spec, store)), store };
+  const engine = deps.engine(inStoreOf(spec, store));
+  const isFailover = execution.spec.kind === 'Failover';
+  const use = {
+    scenario: scenarioIdentity(execution, world),
+    region: spec.recovery.region,
+    digest: point.digest,
+    // An unfinished failover has already taken some of the volumes.
+    mustBeComplete:
+      mayFallBack(execution) && world.facts.scenario?.unfinished?.plan.pointDigest !== point.digest,
+    storeProblem: world.store.problem,
+  };
+  const source = { engine: isFailover ? withRegionalCopy(engine, use, deps) : engine, store };
   const reading = await readPoint(point, source, cache, deps, signal);
   if (reading.kind === 'reading') {
     const waiting = waitingToRead(reading.problem, point.name);
@@ -189,7 +239,12 @@ async function readAndPlan(
       : { ...waiting, reason: 'RecoveryPointDamaged', message };
   }
   cache.blockingDamage = undefined;
-  if (runsOnlyOnce(world.facts)) {
+  // With a healthy source, a Failover that was left in Git does more harm than waiting for the store.
+  const isUrgent =
+    isFailover && (world.facts.source.verdict !== 'Healthy' || execution.spec.skipPreflight === true);
+  const isStoreDown =
+    world.store.problem !== undefined && (reading.value.storeProblem ?? world.store.inRegion) !== undefined;
+  if (runsOnlyOnce(world.facts) && !(isUrgent && isStoreDown)) {
     const what = `the earlier reports of ${execution.spec.scenario}`;
     const read = (readSignal: AbortSignal) =>
       checkNotRunBefore(execution, deps.store(inStoreOf(spec, store)), readSignal);
@@ -206,7 +261,10 @@ async function readAndPlan(
   const guard = { image: deps.probeImage, ...(pullSecret !== undefined && { pullSecret }) };
   // The point may have been read long before the execution was approved, under other rules.
   const opened = { ...reading.value, access: source.engine.access };
-  return planExecution(world, admitted, opened, store, guard);
+  return withWarnings(
+    planExecution(world, admitted, opened, store, guard),
+    regionalCopyWarnings(opened, use.region),
+  );
 }
 
 const waitForApproval = (

@@ -138,8 +138,8 @@ const principalOf = ({ namespace, spec, object }: Execution): Principal => ({
 
 async function stopBackgroundWork(cache: Cache): Promise<void> {
   await cache.runs.abort();
-  const { read, storedPoints, earlierRun, backup, finalCapture, departure } = cache;
-  for (const reading of [read, storedPoints, earlierRun, backup, finalCapture, departure])
+  const { read, storeCheck, storedPoints, earlierRun, backup, finalCapture, departure } = cache;
+  for (const reading of [read, storeCheck, storedPoints, earlierRun, backup, finalCapture, departure])
     cancelRead(reading);
   for (const id of cache.watches.keys()) endWatches(cache, id);
 }

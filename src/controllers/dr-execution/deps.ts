@@ -9,6 +9,7 @@ import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { HostResolver } from '../../dns/resolve-host.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
+import { type StoreFacts } from '../../domain/execution/available-points.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
@@ -124,6 +125,9 @@ export interface Cache {
   readonly read: BackgroundRead<OpenPoint>;
   /** The listing of the scenario's points in the store. */
   readonly storedPoints: BackgroundRead<readonly KeptPoint[]>;
+  /** The check of the store before admission, and its last result. */
+  readonly storeCheck: BackgroundRead<StoreFacts>;
+  storeFacts: (StoreFacts & { readonly id: string; readonly at: Tick }) | undefined;
   /** The search for an earlier execution with the same name. */
   readonly earlierRun: BackgroundRead<Refusal | undefined>;
   /** The import of the Velero backup named in `spec.recoveryPoint`. */
@@ -168,6 +172,8 @@ export const emptyCache = (): Cache => ({
   dryRun: undefined,
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),
+  storeCheck: createBackgroundRead(),
+  storeFacts: undefined,
   earlierRun: createBackgroundRead(),
   backup: createBackgroundRead(),
   finalCapture: createBackgroundRead(),

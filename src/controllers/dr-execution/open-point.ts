@@ -8,7 +8,7 @@ import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { enforce } from '../../kube/confined-cluster.ts';
-import { withinDeadline } from '../../kube/deadline.ts';
+import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { describeError } from '../../kube/log.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import { failbackPoint } from '../../replication/points/failback-point.ts';
@@ -22,6 +22,7 @@ import { openDeparted } from '../departure-point.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';
+import { type CopyUse, withRegionalCopy } from './store-or-region.ts';
 
 /** Returns the engine for the store recorded in the plan, even if the scenario has since changed its store. */
 export const engineFor = (
@@ -94,14 +95,14 @@ export async function openPoint(
   if (cache.point !== undefined) return { kind: 'open', point: cache.point };
   const { plan, execution } = world;
   const { recoveryPoint: name, pointDigest: digest, store = {} } = plan;
-  const source = { engine: engineFor(world, deps), store };
+  const source = { engine: readerFor(engineFor(world, deps), world, { digest }, deps), store };
   const reading = await readPoint({ name, digest }, source, cache, deps, signal);
   if (reading.kind === 'reading') {
     if (stepId !== undefined && reading.problem === undefined)
       cache.triedSince.set(stepId, deps.clock.tick());
     return { kind: 'reading', message: waitingToRead(reading.problem, name).message };
   }
-  const departed = await readDeparture(world, cache, deps, signal);
+  const departed = await readDeparture(world, reading.value, cache, deps, signal);
   if (departed.kind === 'reading')
     return { kind: 'reading', message: waitingFor(departed.problem, `reading ${DEPARTURE}`).message };
   // Another step that waited for the same read may have finished first.
@@ -123,6 +124,18 @@ export async function openPoint(
   cache.point = point;
   cache.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
   return { kind: 'open', point };
+}
+
+function readerFor(
+  engine: Engine,
+  { execution: { namespace, spec }, plan }: ActWorld,
+  use: Pick<CopyUse, 'digest' | 'storeProblem'>,
+  deps: ExecutionDeps,
+): Engine {
+  const scenario = { namespace, name: spec.scenario, uid: plan.scenarioUid };
+  return spec.kind === 'Failover'
+    ? withRegionalCopy(engine, { ...use, scenario, region: plan.recoveryRegion }, deps)
+    : engine;
 }
 
 const PROMPT_READ = seconds(10);
@@ -167,6 +180,7 @@ function assertStillPermitted({ manifest }: OpenPoint, { steps, plan }: ActWorld
   );
 }
 
+const DEPARTURE_WITHOUT_STORE = seconds(30);
 const DEPARTURE = 'the recovery point with which the application left this region';
 
 /**
@@ -174,14 +188,25 @@ const DEPARTURE = 'the recovery point with which the application left this regio
  * @throws the same errors as openPoint
  */
 async function readDeparture(
-  { plan, acceptedSpec }: ActWorld,
+  world: ActWorld,
+  { storeProblem }: OpenPoint,
   cache: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<ReadProgress<OpenPoint | undefined>> {
-  const departure = plan.move?.departure;
+  const departure = world.plan.move?.departure;
   if (departure === undefined) return { kind: 'read', value: undefined };
-  const read = (readSignal: AbortSignal) => openDeparted(departure, acceptedSpec, deps.engine, readSignal);
+  const engineOf: ExecutionDeps['engine'] = (spec) =>
+    readerFor(deps.engine(spec), world, { storeProblem }, deps);
+  const open = (bounded: AbortSignal) => openDeparted(departure, world.acceptedSpec, engineOf, bounded);
+  // A failover that does without the store treats the point as missing, which the clear step reports.
+  const read = (readSignal: AbortSignal) =>
+    storeProblem === undefined
+      ? open(readSignal)
+      : withinDeadline(deps.clock, DEPARTURE_WITHOUT_STORE, readSignal, open).catch((error: unknown) => {
+          if (error instanceof StoreError || error instanceof DeadlineExceededError) return undefined;
+          throw error;
+        });
   return readInBackground(
     cache.departure,
     { id: departure.recoveryPoint, what: DEPARTURE, read },

@@ -72,6 +72,7 @@ export function protectedCondition(
   age: Millis | undefined,
   whyNone: string | undefined,
   lagging?: string,
+  keyProblem?: string,
 ): ConditionUpdate {
   if (isFailedOver(decision, spec)) {
     const message = `the workload runs in ${decision.activeRegion} and is not protected there`;
@@ -87,6 +88,7 @@ export function protectedCondition(
       whyNone ?? 'no recovery point has been captured and verified yet',
     );
   }
+  if (keyProblem !== undefined) return condition('Protected', 'False', 'RecoveryKeyMissing', keyProblem);
   if (state === 'ahead') {
     const message = `the timestamp of the newest verified recovery point, ${point.name}, is ahead of the operator's clock, so its age is unknown until the next capture. Synchronise the clocks of the operator's nodes`;
     return condition('Protected', 'Unknown', 'RecoveryPointAhead', message);
@@ -194,32 +196,6 @@ export function operatorCondition(
   );
 }
 
-/** Describes the newest recovery point. @returns undefined to keep the current condition */
-export function encryptedCondition(capture: CaptureOutcome | undefined): ConditionUpdate | undefined {
-  if (capture === undefined || capture.kind === 'failed') return undefined;
-  const { key, manifest } = capture.point;
-  if (key === undefined)
-    return condition(
-      'Encrypted',
-      'False',
-      'NoRecoveryKey',
-      'recovery points are neither encrypted nor signed, so anyone with access to the store can read their Secrets and modify them. Create a key: kubectl dr key create recovery.key',
-    );
-  return manifest.archive.encrypted === true
-    ? condition(
-        'Encrypted',
-        'True',
-        'PointsEncrypted',
-        `recovery points are encrypted and signed with the key ${key}`,
-      )
-    : condition(
-        'Encrypted',
-        'False',
-        'VeleroBackupsUnencrypted',
-        `recovery points are signed with the key ${key}, but Velero stores their objects, including Secrets, unencrypted. Restrict access to the bucket, or use spec.replication.engine: native`,
-      );
-}
-
 /** @param elsewhere set if the verified points have their volume data in another region than the recovery region */
 export function volumesCondition(
   capture: CaptureOutcome | undefined,
@@ -266,11 +242,12 @@ function copiedCondition({ copied, unprotected }: PvcDataSummary): ConditionUpda
   );
 }
 
-export function failoverCondition({ failover }: Decision): ConditionUpdate {
+export function failoverCondition({ failover }: Decision, keyProblem?: string): ConditionUpdate {
   switch (failover.kind) {
     case 'manual':
       return condition('AutomaticFailover', 'False', 'ManualMode', 'failover.mode is Manual');
     case 'armed':
+      if (keyProblem !== undefined) return condition('AutomaticFailover', 'False', 'Withheld', keyProblem);
       return condition(
         'AutomaticFailover',
         'True',

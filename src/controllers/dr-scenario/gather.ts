@@ -17,6 +17,7 @@ import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
+import { type KeyringReader, StoreError } from '../../store/store.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { isGone } from '../fencing-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
@@ -30,6 +31,8 @@ export interface GatherDeps {
   /** The region that the operator runs in, from its node labels. Undefined if the nodes have none. */
   readonly objectiveRegion: (signal: AbortSignal) => Promise<string | undefined>;
   readonly accessPolicy: AccessPolicy;
+  /** Default: no recovery key is installed. */
+  readonly keyring?: KeyringReader;
   /** Resolves a scenario's store, with defaults filled in. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
 }
@@ -46,12 +49,17 @@ export async function gather(
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
   const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
-  const [regions, executions, points, names, region] = await Promise.all([
+  const [regions, executions, points, names, region, keyring] = await Promise.all([
     objective.list(resourceOf(regionHealthKind), {}, signal),
     executionsOf(identity, objective, signal),
     readPointObjects(objective, identity, signal),
     hasDnsRecords(parsed) ? listPublishedRecords(objective, identity, signal) : [],
     objectiveRegion(signal),
+    parsed.status.recoveryKey &&
+      deps.keyring?.(signal).catch((error: unknown) => {
+        if (error instanceof StoreError) return error.message;
+        throw error;
+      }),
   ]);
   return {
     kind: 'present',
@@ -60,6 +68,7 @@ export async function gather(
     regions: new Map(regions.items.flatMap(regionView)),
     objectiveRegion: region,
     accessPolicy,
+    keyring,
     points: withDrTestResults(
       knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status), storePlace)),
       executions,

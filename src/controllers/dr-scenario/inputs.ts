@@ -11,6 +11,7 @@ import type { AccessFacts } from '../../domain/access/spec.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
+import { type Keyring } from '../../domain/recovery-key.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { ExecutionView } from '../executions.ts';
 import type { KnownPoints } from '../recovery-point/known-points.ts';
@@ -28,6 +29,8 @@ export interface ScenarioInputs {
   readonly objectiveRegion: string | undefined;
   readonly accessPolicy: AccessPolicy;
   readonly points: KnownPoints;
+  /** The installed recovery keys, or why their Secret is invalid. Read only if the status names a key. */
+  readonly keyring?: Keyring | string | undefined;
   /** The executions of this scenario. */
   /** Set by `fencingView`. */
   readonly doubt?: Doubt | undefined;

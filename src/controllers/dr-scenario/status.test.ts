@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
+import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
 import type { Announcement } from './dns/dns-condition.ts';
+import { type ScenarioInputs } from './inputs.ts';
 import type { StoreContents } from './points/store-contents.ts';
 import { statusFor } from './status.ts';
 
@@ -587,4 +589,21 @@ describe('PVC data', () => {
     expect(excluded.phase).toBe('Protected');
     expect(excluded.data).toBeUndefined();
   });
+});
+
+it('reports a missing recovery key, and its return, without a capture', async () => {
+  const [key, other] = [await aKey(), await aKey()];
+  const verified = { ...summary, verifiedAt: manifest.finishedAt };
+  const status = { recoveryPoints: [verified], recoveryKey: { id: key.id, encrypts: true } };
+  const reasonsWith = (keyring: ScenarioInputs['keyring']) => {
+    const inputs = { ...aScenarioInputs({ status, spec: { failover: { mode: 'Automatic' } } }), keyring };
+    const { conditions } = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
+    return ['Protected', 'Encrypted', 'AutomaticFailover'].map(
+      (type) => findCondition(conditions, type)?.reason,
+    );
+  };
+
+  for (const keyring of [undefined, keyringOf([other]), 'the Secret is invalid'])
+    expect(reasonsWith(keyring)).toEqual(['RecoveryKeyMissing', 'RecoveryKeyMissing', 'Withheld']);
+  expect(reasonsWith(keyringOf([other, key]))).toEqual(['RecoveryPointVerified', 'PointsEncrypted', 'Armed']);
 });

@@ -27,7 +27,6 @@ import type { CaptureOutcome } from './capture/outcome.ts';
 import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,
-  encryptedCondition,
   failoverCondition,
   isFailedOver,
   operatorCondition,
@@ -45,6 +44,8 @@ import type { Discovered } from './points/discovery.ts';
 import type { IntegrityResult } from './points/integrity.ts';
 import { unlessDamaged } from './points/object-lock.ts';
 import { pointsAfter } from './points/points-after.ts';
+import { keyStateOf } from './points/recovery-key.ts';
+import { regionalCopyCondition } from './points/regional-copy.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type Preview, type SourceView, sourceViewOf } from './preview/preview.ts';
 import { whyReplicatorsPause } from './replicators/request.ts';
@@ -61,7 +62,7 @@ export interface JobResults extends DnsOutcome {
   readonly feasibility?: FeasibilityView | undefined;
   /** Undefined to keep the current status. */
   readonly standby?: StandbyView;
-  /** The points found in the store while none are listed. Undefined until a search has finished. */
+  /** The points in the store that are not listed. Undefined until a search has finished. */
   readonly discovered?: Discovered | undefined;
   readonly integrity?: IntegrityResult | undefined;
   /** The result of the last Object Lock run. */
@@ -137,6 +138,7 @@ export function statusFor(
     phase: phaseOf(inputs, decision, updates, { claims, vanished, recoveryPoint }),
     recoveryPoint,
     recoveryPoints: points,
+    recoveryKey: keyStateOf(inputs, outcome.capture).key,
     vanished,
     failoverDeniedBy: decision.failover.kind === 'denied' ? decision.failover.rule : undefined,
     missingPoints: missing.length === 0 ? undefined : [...missing],
@@ -150,15 +152,20 @@ export function statusFor(
     ...standbyOf(outcome.standby),
     proven: drTest.proven,
     ...lastExecution(inputs, { ...before, rto }),
-    conditions: withConditions(applicableConditions(inputs, decision), updates, generation, now),
+    conditions: withConditions(applicableConditions(inputs, decision, updates), updates, generation, now),
   };
   const conditions = withSummary(status.conditions, scenarioSummary(status), generation, now);
   return truncateToSchema(drScenarioStatus, { ...status, conditions });
 }
 
 /** Drops the conditions of settings that are no longer used. */
-function applicableConditions(inputs: ScenarioInputs, decision: Decision): readonly Condition[] {
+function applicableConditions(
+  inputs: ScenarioInputs,
+  decision: Decision,
+  updates: readonly ConditionUpdate[],
+): readonly Condition[] {
   const unused = [
+    ...(updates.some(({ type }) => type === 'RegionalCopyReady') ? [] : ['RegionalCopyReady']),
     ...(decision.effectiveSpec?.replication.store.s3?.objectLock === undefined ? ['Immutable'] : []),
     ...((decision.effectiveSpec?.replication.replicators ?? []).length === 0 ? ['ReplicatorsReady'] : []),
     ...(operatorCondition(inputs, decision) === undefined ? ['OperatorIndependent'] : []),
@@ -213,6 +220,7 @@ function conditionUpdates(
   const { effectiveSpec } = decision;
   if (effectiveSpec === undefined) return accepted;
   const elsewhere = explainDataElsewhere(points, effectiveSpec.recovery.region);
+  const key = keyStateOf(inputs, outcome.capture);
   const optional = [
     replicatedCondition(decision, effectiveSpec, outcome.capture, outcome.preview),
     volumesCondition(
@@ -222,7 +230,10 @@ function conditionUpdates(
       inputs.parsed.status,
     ),
     replicatorsCondition(replicators),
-    encryptedCondition(outcome.capture),
+    key.condition,
+    key.problem === undefined && !isFailedOver(decision, effectiveSpec)
+      ? regionalCopyCondition(outcome.maintenance?.copy, now)
+      : undefined,
     outcome.immutable && unlessDamaged(outcome.immutable, point),
     operatorCondition(inputs, decision),
     dnsCondition(inputs, decision, effectiveSpec, outcome),
@@ -240,10 +251,11 @@ function conditionUpdates(
         ageOf(point, now),
         elsewhere ?? noPointReason(points, outcome, effectiveSpec),
         describeLagging(replicators, parseDuration(effectiveSpec.objectives.rpo) ?? millis(0), now),
+        key.problem,
       ),
       inputs.doubt,
     ),
-    failoverCondition(decision),
+    failoverCondition(decision, key.problem),
     ...optional.filter((condition) => condition !== undefined),
   ];
 }

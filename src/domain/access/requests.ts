@@ -15,7 +15,7 @@ import {
 import { DEPLOYER_GROUPS } from '../gitops/deployers.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
 import { kindName, kindOfRef } from '../graph/kinds.ts';
-import { MOVER_NAME, MOVER_NAMESPACE } from '../mover/settings.ts';
+import { MOVER_NAME, MOVER_NAMESPACE, regionalCopyPrefix } from '../mover/settings.ts';
 import { CHECK_NAMESPACE } from '../volumes/provisioning.ts';
 import {
   allows,
@@ -80,6 +80,7 @@ export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
   const isNeeded =
     (helpers !== undefined && kind !== 'Secret' && [...helpers, 'Event'].includes(kind)) ||
     refKey(ref) === `ConfigMap/${MOVER_NAMESPACE}/${MOVER_NAME}` ||
+    refKey(ref).startsWith(`Secret/${MOVER_NAMESPACE}/${regionalCopyPrefix(grant.namespace)}`) ||
     // A DR test admits the API servers, whose addresses are there.
     (namespace === 'default' && kind === 'EndpointSlice.discovery.k8s.io') ||
     group === 'velero.io' ||

@@ -253,6 +253,7 @@ const MAX_LISTED = 20;
 function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
   const { pointUnproven, damagedPoints, recoveryPoint } = plan;
   const unverified = [
+    ...(plan.storeWarnings ?? []),
     ...(pointUnproven === undefined ? [] : [pointUnproven]),
     ...(damagedPoints === undefined
       ? []

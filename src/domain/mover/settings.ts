@@ -41,3 +41,6 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
 
 export const notEnabledIn = (region: string): string =>
   `the mover is not enabled in ${region}: install the chart there with mover.enabled=true`;
+
+/** Starts the names of the Secrets that hold regional copies for the scenarios of a namespace. */
+export const regionalCopyPrefix = (namespace: string): string => `point.${namespace}.`;

@@ -112,6 +112,13 @@ const noPointYet: Rule = (facts) => {
 const rpoExceeded: Rule = (facts) => {
   const protection = conditionOf(facts, 'Protected');
   if (protection?.status !== 'False') return undefined;
+  if (protection.reason === 'RecoveryKeyMissing')
+    return {
+      urgency: 'Broken',
+      state: 'Recovery key missing',
+      why: protection.message,
+      next: 'install the key, or create a new one and give the scenario a new store prefix',
+    };
   const replicated = conditionOf(facts, 'Replicated');
   const why =
     replicated === undefined || replicated.status === 'True' ? protection.message : replicated.message;

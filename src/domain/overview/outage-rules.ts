@@ -44,7 +44,10 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
       state: 'Down, failover blocked',
       jsonState: 'Down, held by a rule',
       why: status.message ?? name,
-      next: 'fix the cause, or fail over manually to a recovery point of your choice',
+      next:
+        findCondition(status.conditions, 'Admitted')?.reason === 'StoreUnavailable'
+          ? 'restore access to the store, unless the message offers a recovery point that does not need it'
+          : 'fix the cause, or fail over manually to a recovery point of your choice',
       execution: name,
     };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);

@@ -21,7 +21,14 @@ const record = z.object({
 });
 type OwnedRecord = z.infer<typeof record>;
 
-const marker = record.extend({ startedAt: z.string() });
+const verification = z.object({
+  at: z.iso.datetime(),
+  digest: z.string(),
+  sourceCluster: z.string().optional(),
+});
+export type Verification = z.infer<typeof verification>;
+
+const marker = record.extend({ startedAt: z.string(), verified: verification.optional().catch(undefined) });
 
 /**
  * Whether a marker or manifest belongs to this owner: the same scenario, even if it was deleted and recreated, in the
@@ -76,6 +83,33 @@ export async function confirmOwnership(
 export function markerStartTime(body: Uint8Array, owner: Owner): Instant | undefined {
   const parsed = marker.safeParse(parseJson(body));
   return parsed.success && isOwn(parsed.data, owner) ? fromRfc3339(parsed.data.startedAt) : undefined;
+}
+
+/** Records in the store that a point was verified, for an objective cluster that loses its status. @throws StoreError */
+export async function recordVerification(
+  store: Store,
+  name: string,
+  verified: Verification,
+  signal: AbortSignal,
+): Promise<void> {
+  const body = await store.get(ownershipMarkerKey(name), signal);
+  const before = body && marker.loose().safeParse(parseJson(body)).data;
+  if (before !== undefined)
+    await store.put(
+      ownershipMarkerKey(name),
+      Buffer.from(`${JSON.stringify({ ...before, verified })}\n`),
+      signal,
+    );
+}
+
+/** @returns undefined if the marker is missing or damaged. @throws StoreError */
+export async function readMarker(
+  store: Store,
+  name: string,
+  signal: AbortSignal,
+): Promise<z.infer<typeof marker> | undefined> {
+  const body = await store.get(ownershipMarkerKey(name), signal);
+  return body && marker.safeParse(parseJson(body)).data;
 }
 
 /** Whether this owner may remove a point or the leftovers of an interrupted capture. @throws StoreError */

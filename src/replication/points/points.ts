@@ -167,7 +167,12 @@ async function eachArchived(
   }
 }
 
-async function checkArchive(store: Store, manifest: PointManifest, signal: AbortSignal): Promise<void> {
+/** @throws PointDamagedError, StoreError */
+export async function checkArchive(
+  store: Store,
+  manifest: PointManifest,
+  signal: AbortSignal,
+): Promise<void> {
   for await (const _ of archiveParts(store, manifest, signal)) signal.throwIfAborted();
 }
 

@@ -70,7 +70,12 @@ async function droppedOf(
   const use = await request.use(signal);
   if (use.undecided !== undefined) return new Map();
   const withHolds = own.map((point) => ({ ...point, held: holdOf(point, use) }));
-  const { kept, dropped } = retained(withHolds, request.policy, withJustVerified(use.inUse, request), now);
+  const { kept, dropped } = retained(
+    withHolds,
+    request.policy,
+    new Map([...unseen(own, request), ...withJustVerified(use.inUse, request)]),
+    now,
+  );
   log.debug(
     { kept: kept.map(({ name, because }) => [name, ...because.map(describeKept)]) },
     'points to keep',
@@ -103,6 +108,17 @@ async function removeUnused(
     log.info({ point: name, because }, 'removed a recovery point');
   }
   return { removed, problems };
+}
+
+/** After a restore of the objective cluster, the store has newer points. They are listed before retention applies. */
+function unseen(
+  own: readonly RetainedPoint[],
+  { listed }: PruneRequest,
+): readonly (readonly [string, string])[] {
+  const newest = Math.max(0, ...listed.map(({ sequence = 0 }) => sequence));
+  return own
+    .filter(({ sequence = 0 }) => newest > 0 && sequence > newest)
+    .map(({ name }) => [name, 'the scenario, which has not listed it yet']);
 }
 
 /** Protects the point that was just verified from retention. Otherwise its capture would have been wasted. */

@@ -35,7 +35,7 @@ export interface VeleroEngineDeps {
 
 export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSettings): Engine {
   const { native } = engineDeps;
-  const { reconcileStandby: _, ...shared } = native;
+  const { reconcileStandby: _standby, regionalCopies: _copies, ...shared } = native;
   const busy = new Set<string>();
   const waves = new Map<string, Waves<WaveContext, WaveResult>>();
   const deps = { ...engineDeps, settings, busy, waves, manifests: createManifestCache() };

@@ -60,6 +60,7 @@ export interface Making {
   readonly name?: string;
   /** An earlier point whose archive is copied if it is identical. */
   readonly like?: PublishedPoint;
+  readonly manifest?: Pick<PublishedPoint['manifest'], 'sequence' | 'volumes'>;
 }
 
 /** Publishes a point with one Secret, as a capture at time `at` would. */
@@ -68,7 +69,7 @@ export async function makePoint(
   at: number,
   value: string,
   signal: AbortSignal,
-  { scenario = shop, objective, name, like }: Making = {},
+  { scenario = shop, objective, name, like, manifest }: Making = {},
 ): Promise<PublishedPoint> {
   const capturedAt = toRfc3339(instant(at));
   const object = secretObject(value);
@@ -95,6 +96,7 @@ export async function makePoint(
     edges: [],
     longestPath: [],
     volumesWithoutData: [],
+    ...manifest,
   };
   const objects = [{ object, type: { resource: 'secrets', version: 'v1' } }];
   const key = (await store.keyring?.(signal))?.keys[0];

@@ -5701,6 +5701,20 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                recoveryKey:
+                  description: The recovery key that the newest verified point needs.
+                  type: object
+                  properties:
+                    id:
+                      description: The public ID of the key.
+                      type: string
+                      maxLength: 128
+                    encrypts:
+                      description: False if the point is only signed.
+                      type: boolean
+                  required:
+                    - id
+                    - encrypts
                 missingPoints:
                   description: Previously listed points that are incomplete or missing in the store although Antipode did not delete them. Their remaining data is kept.
                   type: array

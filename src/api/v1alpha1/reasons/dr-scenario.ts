@@ -139,7 +139,14 @@ export const drScenarioReasons = {
   FailoverStarted: 'The source region failed and a failover was started.',
   FailoverDenied:
     'The source region failed, but a safety rule blocks the automatic failover. The message names the rule.',
+  // RegionalCopyReady
+  RegionalCopyComplete:
+    'The recovery region has a copy of the recovery point and its pre-filled volumes, so a failover does not need the store.',
+  RegionalCopyIncomplete:
+    'A failover to the newest recovery point needs the store. The message gives the cause.',
   // Encrypted
+  RecoveryKeyMissing:
+    'The key of the newest recovery point is not installed, so the point cannot be restored. `Protected` has this reason too.',
   PointsEncrypted: 'The newest recovery point is encrypted and signed with the recovery key.',
   NoRecoveryKey: 'No recovery key is installed, so recovery points are neither encrypted nor signed.',
   VeleroBackupsUnencrypted:

@@ -2,7 +2,6 @@
 
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { counted } from '../../../domain/counted.ts';
-
 import type { Conflicts } from '../../../domain/execution/conflicts.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
@@ -10,6 +9,7 @@ import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/gitops/adop
 import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import { seconds } from '../../../domain/time.ts';
 import {
   type Change,
   changesSince,
@@ -17,11 +17,14 @@ import {
   divergenceFile,
 } from '../../../fencing/divergence/divergence.ts';
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
 import { surveyRegion } from '../../settle-left-region.ts';
 import type { RestoreContext } from './in-region.ts';
+
+const WRITE_DEADLINE = seconds(15);
 
 /**
  * The divergence that was recorded when the region was fenced does not cover them: deployers and users go on changing
@@ -53,13 +56,20 @@ export async function recordOverwritten(
       signal,
     );
     // A repeated step must not replace the record, because the objects may have been overwritten since.
-    await opened.create(file, body, signal);
+    await withinDeadline(deps.clock, WRITE_DEADLINE, signal, (bounded) => opened.create(file, body, bounded));
     return [
       `${counted(changes.length, 'object')} in ${target.name} differed from the recovery point and can be found in the store, in ${file}: ${firstFew(changes.map(describeChange), 5, '; ')}`,
     ];
   } catch (error) {
     signal.throwIfAborted();
-    if (!(error instanceof KubeError || error instanceof StoreError || error instanceof InvalidRulesError))
+    if (
+      !(
+        error instanceof KubeError ||
+        error instanceof StoreError ||
+        error instanceof InvalidRulesError ||
+        error instanceof DeadlineExceededError
+      )
+    )
       throw error;
     return [`the objects that are overwritten in ${target.name} were not saved first: ${error.message}`];
   }

@@ -7,7 +7,7 @@ import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts'
 import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { pointData } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
-import type { Instant } from '../../../domain/time.ts';
+import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { copyErrorsOf } from '../../../domain/volumes/carry-forward.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { readClusterUid } from '../../../kube/cluster-uid.ts';
@@ -117,6 +117,13 @@ async function captureAndVerify(
   const sourceCluster = await sourceClusterOf(access.cluster, signal);
   const comparison = { inputs, spec, engine, sourceCluster, outlines: deps.outlines, now: verifiedAt };
   const vanished = await holdOnMassDeletion(point.manifest, comparison, signal);
+  // An objective cluster that has lost its status would not know that this point lacks the deleted objects.
+  if (vanished === undefined && inputs.parsed.status.vanished?.point === undefined)
+    await engine.recordVerification(
+      point.manifest.name,
+      { at: toRfc3339(verifiedAt), digest: point.digest, sourceCluster },
+      signal,
+    );
   const stored = await prune(point, vanished);
   const copiedBefore = inputs.parsed.status.recoveryPoint?.claimsWithData ?? 0;
   const isInitialCopy = (summaryOf(point).claimsWithData ?? 0) > copiedBefore;

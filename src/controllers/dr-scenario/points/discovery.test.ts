@@ -42,6 +42,12 @@ beforeEach(() => {
     queue: { add: () => undefined },
     callers: { add: () => void (notifications += 1) },
     engine: () => ({
+      newerPoints: async () => ({
+        points: [
+          { ...point, name: 'p3' },
+          { ...point, name: 'p2', verifiedAt: point.capturedAt },
+        ],
+      }),
       points: async () => {
         searches += 1;
         if (stored instanceof StoreError) throw stored;
@@ -103,7 +109,7 @@ it('discards its result once points are listed, because it may be stale when the
   expect(await pass()).toMatchObject({ points: [] });
 });
 
-it('is requested only while the status lists no point', () => {
+it('searches for all points only while the status lists none', () => {
   const { name, capturedAt, objects, bytes, digest } = point;
   const listed = { name, capturedAt, objects, bytes, digest };
   const now = { tick: tick(0), instant: instant(0) };
@@ -114,5 +120,14 @@ it('is requested only while the status lists no point', () => {
 
   expect(requestIn({})).toMatchObject({ scenario: request.scenario });
   expect(requestIn({ recoveryPoints: [listed] })).toBeUndefined();
+  expect(requestIn({ recoveryPoints: [{ ...listed, sequence: 4 }] })?.newer).toMatchObject({ after: 4 });
   expect(requestIn({ missingPoints: [{ name: 'p0' }] })).toBeUndefined();
+});
+
+it('finds newer points, and unverified ones too once no capture can verify them', async () => {
+  const newer = { listed: ['p1'], after: 1, sourceRegion: 'eu-west' };
+
+  expect((await pass({ ...request, newer }))?.points).toMatchObject([{ name: 'p2' }]);
+  expect((await pass({ ...request, newer, isSourceFailed: true }))?.points).toHaveLength(2);
+  expect(discovery.start(key, { ...request, newer: { ...newer, after: 3 } })).toBeUndefined();
 });

@@ -1,14 +1,18 @@
 /**
- * Searches the store for recovery points when a scenario lists none. After the scenario or the objective cluster is
- * recreated, only the store knows the points, and no capture finds them while the source is down. Runs in the
- * background because the store may be slow or unreachable, and backs off while it finds nothing.
+ * Searches the store for recovery points that a scenario does not list. After the scenario or the objective cluster is
+ * recreated or restored from a backup, only the store knows them, and no capture finds them while the source is down.
+ * Runs in the background because the store may be slow or unreachable, and backs off while it finds nothing.
  */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { isVerified } from '../../../domain/protection/point-data.ts';
+import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { type Clock, type Millis, millis, minutes, seconds } from '../../../domain/time.ts';
 import type { Principal } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Engine } from '../../../replication/engine.ts';
-import type { KeptPoint } from '../../../replication/kept-points.ts';
+import { type KeptPoint, type NewerPoint, type NewerPointsQuery } from '../../../replication/kept-points.ts';
+import { newerThan } from '../../../replication/points/newer-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { StoreError } from '../../../store/store.ts';
 import { storeSpecKey } from '../../../store/stores.ts';
@@ -19,15 +23,19 @@ import { identityOf, type ScenarioInputs } from '../inputs.ts';
 export interface DiscoveryRequest {
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
+  /** Absent while the scenario lists no point. */
+  readonly newer?: NewerPointsQuery;
+  /** While captures run, an unverified point is probably being verified. */
+  readonly isSourceFailed?: boolean;
 }
 
 /** The result of the last search. */
 export interface Discovered {
   /** Newest first. */
-  readonly points: readonly KeptPoint[];
+  readonly points: readonly (KeptPoint & NewerPoint)[];
   /** Why the store could not be listed. */
   readonly problem: string | undefined;
-  /** Identifies the store that was searched. */
+  /** Identifies the store, and what it was searched for. */
   readonly place: string;
   /** The delay before the next search. */
   readonly delay: Millis;
@@ -36,7 +44,7 @@ export interface Discovered {
 export type Discovery = BackgroundJobs<DiscoveryRequest, Discovered>;
 
 export interface DiscoveryDeps extends JobQueues {
-  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'points'>;
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'points' | 'newerPoints'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -44,15 +52,23 @@ export interface DiscoveryDeps extends JobQueues {
 const INITIAL_DELAY = seconds(30);
 const MAX_DELAY = minutes(10);
 
-/** @returns undefined once points are known, because captures keep the list current from then on */
+/** @returns undefined if there is nothing to search for */
 export function discoveryRequestOf(
   inputs: ScenarioInputs,
   effectiveSpec: DRScenarioSpec | undefined,
 ): DiscoveryRequest | undefined {
   const { offered, missing } = inputs.points;
-  if (effectiveSpec === undefined || offered.length + missing.length > 0) return undefined;
-  return { scenario: identityOf(inputs), spec: effectiveSpec };
+  if (effectiveSpec === undefined) return undefined;
+  const request = { scenario: identityOf(inputs), spec: effectiveSpec };
+  if (offered.length + missing.length === 0) return request;
+  const { region } = effectiveSpec.source;
+  const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, effectiveSpec);
+  const newer = newerThan([...offered, ...missing].map(placed), region);
+  return newer && { ...request, newer, isSourceFailed: inputs.regions.get(region)?.verdict === 'Failed' };
 }
+
+const searchKey = ({ spec, newer, isSourceFailed }: DiscoveryRequest): string =>
+  JSON.stringify([storeSpecKey(spec.replication.store), newer?.after, newer?.sourceRegion, isSourceFailed]);
 
 export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const jobs = createBackgroundJobs<DiscoveryRequest, Discovered>({
@@ -60,34 +76,44 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     callers: deps.callers,
     cache: {
       clock: deps.clock,
-      inputKey: ({ spec }) => storeSpecKey(spec.replication.store),
+      inputKey: searchKey,
       refreshAfter: ({ delay }) => delay,
     },
+    isNews: (before, result) => result?.points.length !== 0 || result.problem !== before?.problem,
     work: (request, before, signal) => searchStore(request, before, deps, signal),
   });
   return {
     ...jobs,
     start: (key, request) => {
-      if (request !== undefined) return jobs.start(key, request);
-      // Discard the result: those points may be gone by the time the list is empty again.
-      jobs.cancel(key);
-      return undefined;
+      if (request === undefined) {
+        jobs.cancel(key);
+        return undefined;
+      }
+      // The points of an earlier search may have been deleted since.
+      const result = jobs.start(key, request);
+      return result?.place === searchKey(request) ? result : undefined;
     },
   };
 }
 
 async function searchStore(
-  { scenario, spec }: DiscoveryRequest,
+  request: DiscoveryRequest,
   before: Discovered | undefined,
   deps: DiscoveryDeps,
   signal: AbortSignal,
 ): Promise<Discovered> {
   const { clock } = deps;
-  const place = storeSpecKey(spec.replication.store);
+  const { scenario, spec, newer, isSourceFailed = false } = request;
+  const place = searchKey(request);
   const isSame = before?.place === place;
   const delay = isSame ? millis(Math.min(2 * before.delay, MAX_DELAY)) : INITIAL_DELAY;
   const name = `${scenario.namespace}/${scenario.name}`;
-  const read = (bounded: AbortSignal) => deps.engine(spec, scenario).points(scenario, bounded);
+  const read = async (bounded: AbortSignal): Promise<Discovered['points']> => {
+    const engine = deps.engine(spec, scenario);
+    if (newer === undefined) return engine.points(scenario, bounded);
+    const { points } = await engine.newerPoints(scenario, newer, bounded);
+    return isSourceFailed ? points : points.filter(isVerified);
+  };
   try {
     const points = await readWithDeadline(`the list of recovery points of ${name}`, read, clock, signal);
     if (points.length > 0)

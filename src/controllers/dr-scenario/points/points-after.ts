@@ -27,7 +27,7 @@ export type PointsAfter = Pick<KnownPoints, 'offered' | 'missing'>;
 
 interface StoreResults {
   readonly capture: CaptureOutcome | undefined;
-  /** The points found in the store while none were known. */
+  /** The points in the store that were not known. */
   readonly discovered?: Discovered | undefined;
   readonly integrity?: IntegrityResult | undefined;
   readonly inspection?: Inspection | undefined;
@@ -56,9 +56,16 @@ export function pointsAfter(
     const missing = missingAfter(before, capture.stored);
     return { offered: withoutDeleted(offered, known.objects), missing };
   }
-  if (before.offered.length > 0 || discovered === undefined) return before;
-  // This scenario has not verified any of them against its source.
-  const offered = discovered.points.map((point) => listedAs(point, []));
+  if (discovered === undefined || discovered.points.length === 0) return before;
+  const found = discovered.points.map(({ verifiedAt, confirmedAt, sourceCluster, ...point }) =>
+    listedAs(
+      point,
+      verifiedAt === undefined
+        ? []
+        : [{ name: point.name, digest: point.digest, verifiedAt, confirmedAt, sourceCluster }],
+    ),
+  );
+  const offered = [...without(found, before.offered), ...before.offered];
   return { ...before, offered: withoutDeleted(offered, known.objects) };
 }
 

@@ -7,7 +7,6 @@ import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import {
   between,
-  type Clock,
   type Millis,
   minutes,
   parseDuration,
@@ -15,11 +14,9 @@ import {
   type Tick,
   tick,
 } from '../../../domain/time.ts';
-import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import { type Engine, type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
+import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volumes/methods/method.ts';
 import { StoreError } from '../../../store/store.ts';
@@ -29,8 +26,16 @@ import type { Now } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';
 import { isAwaitingFence } from '../fencing/view.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import {
+  type CopyDeps,
+  type CopyRequest,
+  type CopyResult,
+  isCopyCheckDue,
+  removeUsedCopies,
+  syncRegionalCopy,
+} from '../points/regional-copy.ts';
 
-interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'> {
+interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'>, CopyRequest {
   /** Instant of the recovery point (RFC 3339). */
   readonly asOf: string;
   readonly departure: Departure | undefined;
@@ -50,18 +55,14 @@ export interface MaintenanceResult {
   readonly checkedAt: Tick | undefined;
   /** Why the last check of a repository failed. */
   readonly checkProblem?: string | undefined;
+  readonly copy?: CopyResult | undefined;
   /** The last task. */
   readonly task: MaintenanceRequest['task'];
 }
 
 export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
 
-export interface MaintenanceDeps extends JobQueues {
-  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Pick<Clock, 'tick' | 'now'>;
-  readonly log: Log;
-}
+export interface MaintenanceDeps extends JobQueues, CopyDeps {}
 
 const RETRY_DELAY = seconds(30);
 /** How often to look for slices that are due. It also limits the cost of catching up. */
@@ -89,6 +90,7 @@ export function maintenanceRequestOf(
     point: point.name,
     asOf: point.capturedAt,
     listed,
+    departurePoint: inputs.parsed.status.placement?.departure?.recoveryPoint,
     departure: departureToRevert(inputs.parsed.status),
   };
 }
@@ -111,11 +113,16 @@ async function work(
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<MaintenanceResult | undefined> {
-  if (last === undefined) return restore(request, last, deps, signal);
+  if (last === undefined) {
+    await removeUsedCopies(request, deps, signal);
+    return restore(request, last, deps, signal);
+  }
   const { clock } = deps;
   const task = nextTask(request, last, { tick: clock.tick(), instant: clock.now() });
-  if (task === undefined) return last;
   if (task === 'Restore') return restore(request, last, deps, signal);
+  if (isCopyCheckDue(last.copy, clock.tick()))
+    return { ...last, copy: await syncRegionalCopy(request, deps, signal) };
+  if (task === undefined) return last;
   const result = await attempt({ ...request, task, isCheckDue: false }, deps, signal);
   const problems = typeof result === 'string' ? [result] : result.warnings;
   for (const problem of problems)
@@ -166,7 +173,9 @@ async function restore(
     last?.restoredAt === undefined ||
     hasFailed(last) ||
     between(last.restoredAt, deps.clock.tick()) >= CHECK_INTERVAL;
+  const before = await syncRegionalCopy(request, deps, signal);
   const result = await attempt({ ...request, task: 'Restore', isCheckDue }, deps, signal);
+  const copy = before && (await syncRegionalCopy(request, deps, signal));
   const restores: RestoreResults = typeof result === 'string' ? new Map() : result.restores;
   const attemptedAt = deps.clock.tick();
   return {
@@ -174,6 +183,7 @@ async function restore(
     asOf,
     region: spec.recovery.region,
     restores,
+    copy,
     problem: typeof result === 'string' ? result : undefined,
     attemptedAt,
     restoredAt: restores.size > 0 && !hasProblem(restores) ? attemptedAt : last?.restoredAt,

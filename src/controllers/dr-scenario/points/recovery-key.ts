@@ -1,0 +1,55 @@
+/** Reports whether the newest recovery point is encrypted, and whether its key is still installed. Pure. */
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { ConditionUpdate } from '../../../domain/conditions.ts';
+import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
+import type { CaptureOutcome } from '../capture/outcome.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+
+export interface KeyState {
+  readonly key: DRScenarioStatus['recoveryKey'];
+  /** Set if the point cannot be restored for lack of its key. */
+  readonly problem?: string;
+  /** Undefined to keep the current condition. */
+  readonly condition: ConditionUpdate | undefined;
+}
+
+export function keyStateOf(
+  { parsed, keyring }: ScenarioInputs,
+  capture: CaptureOutcome | undefined,
+): KeyState {
+  if (capture !== undefined && capture.kind !== 'failed') {
+    const { key: id, manifest } = capture.point;
+    const key = id === undefined ? undefined : { id, encrypts: manifest.archive.encrypted === true };
+    return { key, condition: encryptedCondition(key) };
+  }
+  const { recoveryKey: key } = parsed.status;
+  if (key === undefined || (typeof keyring !== 'string' && findKey(keyring, key.id) !== undefined))
+    return { key, condition: key && encryptedCondition(key) };
+  const cause = typeof keyring === 'string' ? keyring : `it needs ${describeMissingKey(key.id, keyring)}`;
+  const problem = `the newest recovery point cannot be restored: ${cause}`;
+  return { key, problem, condition: encrypted('False', 'RecoveryKeyMissing', problem) };
+}
+
+const encrypted = (status: 'True' | 'False', reason: DRScenarioReason, message: string): ConditionUpdate => ({
+  type: 'Encrypted',
+  status,
+  reason,
+  message,
+});
+
+function encryptedCondition(key: KeyState['key']): ConditionUpdate {
+  if (key === undefined)
+    return encrypted(
+      'False',
+      'NoRecoveryKey',
+      'recovery points are neither encrypted nor signed, so anyone with access to the store can read their Secrets and modify them. Create a key: kubectl dr key create recovery.key',
+    );
+  return key.encrypts
+    ? encrypted('True', 'PointsEncrypted', `recovery points are encrypted and signed with the key ${key.id}`)
+    : encrypted(
+        'False',
+        'VeleroBackupsUnencrypted',
+        `recovery points are signed with the key ${key.id}, but Velero stores their objects, including Secrets, unencrypted. Restrict access to the bucket, or use spec.replication.engine: native`,
+      );
+}

@@ -1,0 +1,102 @@
+/**
+ * Maintains and reports the regional copy of a scenario's newest recovery point. The volume maintenance job calls it
+ * before and after each refresh, so that the pre-filled volumes never hold a point that was not copied first.
+ */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { ConditionUpdate } from '../../../domain/conditions.ts';
+import { between, type Clock, elapsed, type Instant, minutes, type Tick } from '../../../domain/time.ts';
+import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
+import type { CopyState, Engine, MaintenanceRequest } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
+
+export interface CopyRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'point' | 'listed'> {
+  /** Set once the application has moved. */
+  readonly departurePoint?: string | undefined;
+}
+
+export interface CopyResult extends CopyState {
+  readonly region: string;
+  readonly at: Instant;
+  readonly tick: Tick;
+}
+
+export interface CopyDeps {
+  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
+  readonly clock: Pick<Clock, 'tick' | 'now'>;
+  readonly log: Log;
+}
+
+const CHECK_INTERVAL = minutes(2);
+const RESULT_LIFETIME = minutes(15);
+
+export const isCopyCheckDue = (last: CopyResult | undefined, now: Tick): boolean =>
+  last !== undefined && between(last.tick, now) >= CHECK_INTERVAL;
+
+/** @returns undefined if the scenario's engine or recovery region has no regional copies */
+export async function syncRegionalCopy(
+  { scenario, spec, point: newest, listed, departurePoint: departure }: CopyRequest,
+  { engine, clusters, clock }: CopyDeps,
+  signal: AbortSignal,
+): Promise<CopyResult | undefined> {
+  const { region } = spec.recovery;
+  const { regionalCopies } = engine(spec, scenario);
+  if (regionalCopies === undefined) return undefined;
+  const access = clusters.region(region, scenario);
+  const state =
+    access.kind === 'unavailable'
+      ? { problem: access.message }
+      : await regionalCopies(scenario, access.cluster)
+          .sync({ newest, departure, listed }, signal)
+          .catch(asProblem);
+  signal.throwIfAborted();
+  return state && { ...state, region, at: clock.now(), tick: clock.tick() };
+}
+
+/** Removes the copies from the region that the application has moved to. */
+export async function removeUsedCopies(
+  { scenario, spec, departurePoint }: CopyRequest,
+  { engine, clusters, log }: CopyDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  if (departurePoint === undefined) return;
+  const access = clusters.region(spec.source.region, scenario);
+  if (access.kind === 'unavailable') return;
+  await engine(spec, scenario)
+    .regionalCopies?.(scenario, access.cluster)
+    .remove(signal)
+    .catch((error: unknown) =>
+      log.warn({ ...asProblem(error) }, 'cannot remove the regional copies from the active region'),
+    );
+}
+
+function asProblem(error: unknown): CopyState {
+  if (error instanceof KubeError || error instanceof StoreError) return { problem: error.message };
+  throw error;
+}
+
+/** @returns undefined without a recent result, which removes the condition */
+export function regionalCopyCondition(
+  result: CopyResult | undefined,
+  now: Instant,
+): ConditionUpdate | undefined {
+  if (result === undefined || elapsed(result.at, now) > RESULT_LIFETIME) return undefined;
+  const { problem, region } = result;
+  const type = 'RegionalCopyReady';
+  return problem === undefined
+    ? {
+        type,
+        status: 'True',
+        reason: 'RegionalCopyComplete' satisfies DRScenarioReason,
+        message: `${region} has a copy of the recovery point, so a failover does not need the store`,
+      }
+    : {
+        type,
+        status: 'False',
+        reason: 'RegionalCopyIncomplete' satisfies DRScenarioReason,
+        message: `a failover to the newest recovery point needs the store: ${problem}`,
+      };
+}

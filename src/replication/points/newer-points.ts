@@ -1,0 +1,95 @@
+/**
+ * Finds the points that a scenario has captured but does not list, as after its objective cluster was restored from an
+ * older backup. Normally there are none, and the search is a single request.
+ */
+import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { newestFirst } from '../../domain/protection/point-order.ts';
+import { type Clock, formatDuration, minutes } from '../../domain/time.ts';
+import { oldestDataOf } from '../../domain/volumes/carry-forward.ts';
+import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { type Store, StoreError } from '../../store/store.ts';
+import type { NewerPoints, NewerPointsQuery } from '../kept-points.ts';
+import { MANIFESTS, manifestKey, nameOfKey, nameStem, storedArchiveKey } from './layout.ts';
+import { type ManifestCache, summaryOf } from './list.ts';
+import { readManifest, wrongKeyError } from './manifest-file.ts';
+import { isOwn, type Owner, readMarker } from './ownership-marker.ts';
+
+const CONCURRENCY = 8;
+
+/** @returns undefined if the scenario lists no point of its own in its current store, so that none can be newer */
+export function newerThan(
+  listed: readonly Pick<PointStatus, 'name' | 'sequence' | 'foreign' | 'store'>[],
+  sourceRegion: string,
+): NewerPointsQuery | undefined {
+  const own = listed.filter(({ foreign, store }) => foreign !== true && store === undefined);
+  const after = Math.max(0, ...own.map(({ sequence = 0 }) => sequence));
+  return after === 0 ? undefined : { listed: listed.map(({ name }) => name), after, sourceRegion };
+}
+
+/** @throws StoreError */
+export async function findNewerPoints(
+  owner: Owner,
+  query: NewerPointsQuery,
+  {
+    store,
+    manifests,
+    clock,
+  }: { readonly store: Store; readonly manifests: ManifestCache; readonly clock: Clock },
+  signal: AbortSignal,
+): Promise<NewerPoints> {
+  const { timeout = minutes(1) } = query;
+  const list = (bounded: AbortSignal) => store.list(`${MANIFESTS}${nameStem(owner)}`, bounded);
+  const keys = await withinDeadline(clock, timeout, signal, list).catch((error: unknown) => {
+    if (!(error instanceof DeadlineExceededError) || signal.aborted) throw error;
+    throw new StoreError(
+      'StoreUnavailable',
+      `${store.location} could not be listed within ${formatDuration(timeout)}`,
+    );
+  });
+  const mayBeNewer = (name: string): boolean => {
+    const known = manifests.summaries.get(manifestKey(name));
+    return known === undefined || (isOwn(known, owner) && (known.sequence ?? 0) > query.after);
+  };
+  const names = keys.map(nameOfKey).filter((name) => !query.listed.includes(name) && mayBeNewer(name));
+  const found = await inParallel(names, CONCURRENCY, (name) => examine(name, owner, query, store, signal));
+  const points = newestFirst(found.flatMap((result) => result.points));
+  // Only the time in its name dates a point that cannot be decrypted. Older ones may belong to a retired key.
+  const readable = [...query.listed, ...points.map(({ name }) => name)];
+  const isNewest = (name = ''): boolean => readable.every((other) => other < name);
+  return {
+    points,
+    locked: found.findLast(({ locked }, index) => locked !== undefined && isNewest(names[index]))?.locked,
+  };
+}
+
+const NONE: NewerPoints = { points: [] };
+
+async function examine(
+  name: string,
+  owner: Owner,
+  { after, sourceRegion }: NewerPointsQuery,
+  store: Store,
+  signal: AbortSignal,
+): Promise<NewerPoints> {
+  const marker = await readMarker(store, name, signal);
+  if (marker !== undefined && !isOwn(marker, owner)) return NONE;
+  const file = await readManifest(store, name, signal);
+  if (file?.kind === 'other-key' && isOwn(file, owner))
+    return {
+      points: [],
+      locked: wrongKeyError(store, name, file.key, await store.keyring?.(signal)).message,
+    };
+  if (file?.kind !== 'valid') return NONE;
+  const { manifest, digest } = file.point;
+  if (!isOwn(manifest, owner) || (manifest.sequence ?? 0) <= after || manifest.sourceRegion !== sourceRegion)
+    return NONE;
+  if ((await store.getRange(storedArchiveKey(manifest), { offset: 0, length: 1 }, signal)) === undefined)
+    return NONE;
+  const summary = summaryOf(file.point);
+  if (marker?.verified?.digest !== digest) return { points: [summary] };
+  const { at: verifiedAt, sourceCluster } = marker.verified;
+  // The marker is not signed, so the age of the data comes from the manifest alone.
+  const confirmedAt = oldestDataOf(manifest) ?? manifest.capturedAt;
+  return { points: [{ ...summary, verifiedAt, confirmedAt, sourceCluster }] };
+}
