@@ -86,7 +86,10 @@ test('the copies follow reversed replication, and a manual failover returns with
   await world.s3.kill();
   await lab.recovery.kill();
 
-  const { phase, report, steps } = await world.execute('return', { kind: 'Failover' });
+  const { phase, report, steps } = await world.execute('return', {
+    kind: 'Failover',
+    from: lab.recovery.name,
+  });
 
   expect(phase).toBe('Succeeded');
   expect(report?.warnings).toContainEqual(FROM_COPY);
