@@ -7,6 +7,8 @@ import { hasEnded } from '../domain/execution/ended.ts';
 import { pendingStep } from '../domain/execution/step-kinds.ts';
 import { emergencyStatus } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
+import { firstFew } from '../domain/first-few.ts';
+import { missingObjects, RESTART_HINT } from '../emergency/continuation.ts';
 import type { JournalEntry } from '../emergency/journal.ts';
 import { localObjective } from '../emergency/local-objective.ts';
 import { moveRecorder, recordedEpoch } from '../emergency/record-move.ts';
@@ -94,7 +96,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
           scenario: scenario.name,
           kind: 'Failover',
           from: spec.source.region,
-          recoveryPoint: point.manifest.name,
+          recoveryPoint: recovery.isLatest ? 'latest' : point.manifest.name,
           reason: 'antipode recover',
           control: {
             skip: signedWebhooks(spec).map((name) => ({
@@ -150,6 +152,12 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   if (followed.kind !== 'ended') throw new Error(`the execution is ${followed.kind}`);
   const { phase, message } = followed.execution.status;
   if (phase === 'Refused') return problem(`nothing was changed: ${message}`);
+  // Steps that succeeded before an interruption are not repeated, although their objects may have been deleted since.
+  const missing = phase === 'Succeeded' ? await missingObjects(followed.execution, target, cli.signal) : [];
+  if (missing.length > 0)
+    return problem(
+      `the recovery has ended, but the cluster no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`,
+    );
   const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, target, phase === 'Succeeded', cli)}`;
   return phase === 'Succeeded'
     ? { kind: 'done', text, notes: [] }

@@ -13,7 +13,7 @@ import { bucketOf } from '../domain/store-url.ts';
 import type { Instant } from '../domain/time.ts';
 import { oldestDataOf } from '../domain/volumes/carry-forward.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
-import { continuationOf } from '../emergency/continuation.ts';
+import { continuationOf, RESTART_HINT } from '../emergency/continuation.ts';
 import { type Journal, type JournalEntry, openJournal } from '../emergency/journal.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
@@ -42,6 +42,8 @@ export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'stor
   /** The kubeconfig context of the target. */
   readonly context: string;
   readonly facts: EmergencyFacts;
+  /** Whether the user left the choice of the point to the command. A damaged volume may then use an earlier copy. */
+  readonly isLatest: boolean;
   readonly journal: Journal;
   /** The journal's execution, unless something has happened in the region since. */
   readonly last: JournalEntry | undefined;
@@ -70,9 +72,14 @@ export async function prepareRecovery(
   const { last, wanted, notes } = continuation;
   const points = await storedPoints(store, scenario, signal);
   const chosen = await openStoredPoint(store, points, wanted, signal);
-  if (typeof chosen === 'string') return chosen;
+  if (typeof chosen === 'string')
+    return wanted === options.point
+      ? chosen
+      : `the earlier recovery in this cluster cannot be continued: ${chosen}. ${RESTART_HINT}`;
   const { point } = chosen;
   const { name, scenarioRecord, sourceRegion } = point.manifest;
+  if (chosen.skipped.length > 0)
+    return `a newer recovery point cannot be used, so nothing was changed: ${firstFew(chosen.skipped, 3, '; ')}. To restore the newest usable one and lose every change since ${point.manifest.capturedAt}, pass --point ${name}`;
   const written = await specOf(point, options, cli);
   if (typeof written === 'string') return written;
   const recorded = placementSchema.safeParse(scenarioRecord?.placement).data;
@@ -81,6 +88,10 @@ export async function prepareRecovery(
     return `recovery point ${name} is from ${sourceRegion}, but the scenario replicates from ${source.region}: choose another point with --point, or swap the regions in the scenario`;
   if (await isSourceOf(point, cluster, signal))
     return `context ${cluster.name} is the cluster that recovery point ${name} was captured from. Choose the cluster of ${recovery.region} with --context`;
+  const isJournalLost =
+    last === undefined && fence?.emergency === true && fence.active.region === recovery.region;
+  if (isJournalLost && options.restart !== true)
+    return `this cluster has a recovery from ${fence.startedAt}, but namespace ${options.journalNamespace} has no readable journal of it: check --journal-namespace. ${RESTART_HINT}`;
   const held = points.flatMap((other) =>
     other.held === undefined || other.name === name
       ? []
@@ -94,11 +105,12 @@ export async function prepareRecovery(
     store,
     secrets,
     place: placeForPods(opened.spec, written),
-    facts: { spec: withoutMoverSecret(written), recorded, fence },
+    facts: { spec: withoutMoverSecret(written), recorded, fence, isJournalLost },
+    isLatest: options.point === undefined && (wanted === undefined || last?.spec.recoveryPoint === 'latest'),
     journal,
     last,
     warnings: [
-      ...chosen.skipped.map((why) => `skipped ${why}`),
+      ...(isJournalLost ? ['replaces an earlier recovery, and overwrites the changes made since'] : []),
       ...held,
       ...notes,
       ...signedWebhooks(written).map(

@@ -14,7 +14,7 @@ export interface Continuation {
   readonly notes: readonly string[];
 }
 
-const RESTART_HINT = 'To restore the application again, overwriting its objects there, pass --restart';
+export const RESTART_HINT = 'To restore the application again, overwriting its objects there, pass --restart';
 
 /** @returns why the command must stop, with the way out. @throws KubeError */
 export async function continuationOf(
@@ -49,7 +49,8 @@ export async function continuationOf(
 /** Other kinds, such as Jobs and Pods, come and go while the application runs. */
 const LASTING = /^(Namespace|PersistentVolumeClaim|(Deployment|StatefulSet|DaemonSet)\.apps)\//;
 
-async function missingObjects(
+/** Lists the objects that the execution restored and that the cluster no longer has. @throws KubeError */
+export async function missingObjects(
   { status: { steps = [] } }: JournalEntry,
   cluster: Cluster,
   signal: AbortSignal,

@@ -39,10 +39,7 @@ export async function openJournal(
   let stored = await cluster.get(CONFIG_MAPS, key, signal);
   const packed = textAt(stored, 'binaryData', FIELD);
   return {
-    last:
-      packed === undefined
-        ? undefined
-        : entry.safeParse(parseJson(gunzipSync(Buffer.from(packed, 'base64')).toString())).data,
+    last: packed === undefined ? undefined : unpack(packed),
     save: async (execution, saving) => {
       const configMap = {
         apiVersion: 'v1',
@@ -61,4 +58,14 @@ export async function openJournal(
         : cluster.replace(configMap, saving));
     },
   };
+}
+
+/** A damaged journal counts as missing. The region's fence still shows that a recovery has run. */
+function unpack(packed: string): JournalEntry | undefined {
+  try {
+    return entry.safeParse(parseJson(gunzipSync(Buffer.from(packed, 'base64')).toString())).data;
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')) return undefined;
+    throw error;
+  }
 }

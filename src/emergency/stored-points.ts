@@ -1,10 +1,11 @@
 /** Lists the recovery points in a store without an operator. */
+import { latestCandidates } from '../domain/execution/choose-point.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { newestFirst } from '../domain/protection/point-order.ts';
 import { inParallel } from '../kube/parallel.ts';
 import { type OpenPoint, PointDamagedError } from '../replication/engine.ts';
 import type { PointSummary } from '../replication/kept-points.ts';
-import { HOLDS, MANIFESTS, nameOfKey, nameStem } from '../replication/points/layout.ts';
+import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp } from '../replication/points/layout.ts';
 import { summaryOf } from '../replication/points/list.ts';
 import { readManifest } from '../replication/points/manifest-file.ts';
 import { openPoint } from '../replication/points/points.ts';
@@ -98,9 +99,9 @@ export async function openStoredPoint(
 ): Promise<ChosenPoint | string> {
   const candidates = points.filter((point) => name === undefined || point.name === name);
   const usable = candidates.filter(({ problem }) => problem === undefined);
-  const clusters = new Set(usable.flatMap(({ objective }) => objective ?? []));
-  const newestOfEach = [...clusters].flatMap(
-    (uid) => usable.find(({ objective }) => objective === uid) ?? [],
+  // Points of early releases name no objective cluster, and cannot show that there is a second one.
+  const newestOfEach = latestCandidates(
+    usable.flatMap((point) => (point.objective === undefined ? [] : [{ ...point, foreign: true as const }])),
   );
   if (newestOfEach.length > 1) {
     const choices = newestOfEach.map(
@@ -117,9 +118,7 @@ export async function openStoredPoint(
   for (const candidate of usable) {
     try {
       const point = await openPoint(store, candidate.name, signal, candidate.digest);
-      const newer = [...failed].filter(
-        ([{ capturedAt }]) => capturedAt === '' || capturedAt >= candidate.capturedAt,
-      );
+      const newer = [...failed].filter(([other]) => mayBeNewer(other, candidate));
       return { point, skipped: newer.map(([, why]) => why) };
     } catch (error) {
       if (!(error instanceof PointDamagedError)) throw error;
@@ -128,4 +127,11 @@ export async function openStoredPoint(
   }
   if (failed.size > 0) return firstFew([...failed.values()], 3, '; ');
   return `${store.location} has no ${name === undefined ? 'recovery point' : `recovery point ${name}`} of this scenario. List its points with: antipode points --store …`;
+}
+
+/** A manifest that cannot be read has no sequence number, but its name has the time of the capture. */
+function mayBeNewer(other: StoredPoint, chosen: StoredPoint): boolean {
+  if (other.digest !== undefined) return newestFirst([other, chosen])[0] === other;
+  const time = other.capturedAt === '' ? /.*-(\d{14})\b/.exec(other.name)?.[1] : stamp(other.capturedAt);
+  return time === undefined || time >= stamp(chosen.capturedAt);
 }

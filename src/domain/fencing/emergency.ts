@@ -13,12 +13,19 @@ export interface EmergencyFacts {
   readonly recorded: Placement | undefined;
   /** The fence in the target cluster. */
   readonly fence: Placement | undefined;
+  /** The fence records an emergency recovery that cannot be continued, so this one replaces it. */
+  readonly isJournalLost?: boolean;
 }
 
 /** Builds the status that the operator would have published. It has no DNS records, because those need the operator. */
-export function emergencyStatus({ spec, recorded, fence }: EmergencyFacts): DRScenarioStatus {
+export function emergencyStatus({
+  spec,
+  recorded,
+  fence,
+  isJournalLost = false,
+}: EmergencyFacts): DRScenarioStatus {
   const { source, recovery } = oriented(spec, recorded);
-  const placement = newestOf([recorded, fence?.state === 'Moving' ? undefined : fence]);
+  const placement = newestOf([recorded, isJournalLost || fence?.state === 'Moving' ? undefined : fence]);
   const state = fence && (isOpenIn(fence, recovery.region) ? 'Open' : 'Closed');
   return {
     acceptedSpec: { ...spec, dns: { ...spec.dns, records: [] } },

@@ -55,3 +55,28 @@ test('after a rehearsal that was removed it fails, and restores again with --res
   expect(await appsIn(lab.recovery, APP)).toEqual(['web']);
   expect(await recover()).toMatchObject({ code: 0 });
 });
+
+test('it stops at a newer point that it cannot use, but not at an older one', async () => {
+  const damagedIn = (year: number) =>
+    join(antipode.storeDir, `antipode/points/${KEY.namespace}-${APP}-${year}0101000000.json`);
+  writeFileSync(damagedIn(2001), '{');
+  expect(await recover('--restart')).toMatchObject({ code: 0 });
+  writeFileSync(damagedIn(2999), '{');
+  expect(await recover('--restart')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`--point ${point}`),
+  });
+  expect(await recover('--restart', '--point', point)).toMatchObject({ code: 0 });
+  for (const year of [2001, 2999]) rmSync(damagedIn(year));
+});
+
+test('it can be started again although its journal is damaged', async () => {
+  const damage = JSON.stringify({ binaryData: { 'execution.json.gz': btoa('damaged') } });
+  const journal = `configmap/antipode-recover.${KEY.namespace}.${APP}`;
+  await lab.recovery.kubectl(['-n', 'antipode-system', 'patch', journal, '-p', damage]);
+  await lab.recovery.kubectl(['-n', APP, 'delete', 'deployment/web']);
+  expect(await recover()).toMatchObject({ code: 1, stderr: expect.stringContaining('--restart') });
+  expect(await recover('--restart')).toMatchObject({ code: 0, stderr: '' });
+  expect(await appsIn(lab.recovery, APP)).toEqual(['web']);
+  expect(await recover()).toMatchObject({ code: 0 });
+});
