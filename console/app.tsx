@@ -1,7 +1,8 @@
 /** The frame of every page: navigation, connection status and the notice about failed regions. */
+
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { isLost } from '../src/domain/overview/facts.ts';
+import { isDown } from '../src/domain/overview/returned-region.ts';
 import { useWorld } from './live/use-live.ts';
 import type { World } from './live/world.ts';
 import { Execution } from './pages/execution/execution.tsx';
@@ -20,7 +21,7 @@ import { useHeading } from './use-heading.ts';
 export function App() {
   const world = useWorld();
   const route = useRoute();
-  const failedRegions = world.regions.filter(isLost).map(({ name }) => name);
+  const failedRegions = world.regions.filter((region) => isDown(region, world.now)).map(({ name }) => name);
   // A layout effect, because a background tab paints late and its title must show an outage at once.
   useLayoutEffect(() => {
     const subject =

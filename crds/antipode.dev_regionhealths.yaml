@@ -472,6 +472,11 @@ spec:
                   type: string
                   format: date-time
                   maxLength: 40
+                recoversAt:
+                  description: 'For a Failed region that is healthy again: when `failure.recoverAfter` will have passed.'
+                  type: string
+                  format: date-time
+                  maxLength: 40
                 lastServedAt:
                   description: When a probe last passed, by the observer's clock. Users were served until then.
                   type: string

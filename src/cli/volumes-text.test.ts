@@ -31,7 +31,7 @@ test('status shows each PVC with its consistency, why it is not protected, and i
     "PVC         METHOD  CONSISTENCY  SIZE     COPY AGE  PRE-FILL AGE  READ BACK  IN BUCKET
     shop/db     Mover   Crash        1.0 GiB  30s       1m            2h         512.0 MiB
     shop/files  Mover   Stopped      1.0 GiB  30s       -             -          -
-      not protected: eu-north has not yet restored data that was copied by Mover. The first restore is running; see status.transfers
+      not protected: eu-north has not yet restored data that was copied by Mover. The first restore runs automatically while that region is available; see status.transfers
       Prefill in eu-north: 256.0 MiB of 1.0 GiB, 8.0 MiB/s, 1m36s left
     shop/logs   -       -            -        -         -             -          -
       Snapshot in eu-west: waiting for the snapshot to become ready"

@@ -7,6 +7,7 @@ import { load } from 'js-yaml';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { at } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
+import { reversedStatus } from '../support/moves.ts';
 import { RELEASED, releasedObjects } from '../support/released.ts';
 import { expandSections, openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
@@ -225,5 +226,31 @@ describe('setting the active region', () => {
     await page.getByText('You do not have permission to patch DRScenarios in namespace dr.').waitFor();
 
     expect(await page.getByRole('button', { name: 'Set active region…' }).isDisabled()).toBe(true);
+  });
+});
+
+describe('a scenario whose replication is reversed while its old region is down', () => {
+  beforeEach(() => {
+    const placement = { ...reversedStatus().placement, departure: { recoveryPoint: 'p' } };
+    const volumes = [{ claim: 'PersistentVolumeClaim/shop/db', strategy: 'Mover', reason: 'requested' }];
+    updateStatus('drscenarios', 'shop', { placement, volumes, data: '0/1' });
+  });
+
+  it('counts as failed over', async () => {
+    expect(await (await open('')).locator('.tally').innerText()).toMatch(/1\s+failed over/);
+  });
+
+  it('has the data of a PVC that the old region has yet to restore', async () => {
+    const page = await open('#/scenario/dr/shop');
+
+    expect(await page.getByLabel('Key figures').innerText()).toMatch(/1 of 1.*1 not protected/s);
+  });
+
+  it('no longer calls that region down once it is back', async () => {
+    updateStatus('regionhealths', 'eu-west', { recoversAt: new Date(Date.now() + 90_000).toISOString() });
+    const page = await open('');
+
+    expect(await page.locator('h1').innerText()).toBe('eu-west is recovering');
+    expect(await page.title()).toBe('Antipode');
   });
 });

@@ -5,11 +5,11 @@ import { expectedRefusal } from '../../../src/domain/overview/admission-preview.
 import {
   directionOf,
   gatherScenarioFacts,
-  isLost,
   type ScenarioFacts,
   type ScenarioObject,
 } from '../../../src/domain/overview/facts.ts';
 import { lossEnds } from '../../../src/domain/overview/figures.ts';
+import { isDown } from '../../../src/domain/overview/returned-region.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import type { World } from '../../live/world.ts';
@@ -73,4 +73,6 @@ export function Failover({ scenario, world }: Props) {
 }
 
 const defaultReason = (facts: ScenarioFacts): string =>
-  isLost(facts.active) ? `${facts.active?.name} has been down since ${clock(lossEnds(facts))} UTC` : '';
+  isDown(facts.active, facts.now)
+    ? `${facts.active?.name} has been down since ${clock(lossEnds(facts))} UTC`
+    : '';

@@ -1,7 +1,8 @@
 /** The outage banner: the failed region, and how many scenarios need action, are recovering or have recovered. */
-import type { Urgency } from '../../../src/domain/overview/assessment.ts';
+
 import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
 import type { AssessedScenario } from '../../../src/domain/overview/overview.ts';
+import { describeReturn } from '../../../src/domain/overview/returned-region.ts';
 import { elapsed, fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
@@ -21,19 +22,24 @@ interface Props {
 
 export function LostRegion({ region: { name, status }, lines, now, isFirst, due }: Props) {
   const since = fromRfc3339(status.failingSince ?? status.verdictSince ?? '') ?? now;
+  const returned = describeReturn({ name, status }, now);
   const Heading = isFirst ? 'h1' : 'h2';
   return (
     <section class="alarm" aria-labelledby={`lost-${name}`}>
       <div class="alarm-head">
-        <Icon mark="fail" />
+        <Icon mark={returned === undefined ? 'fail' : 'warn'} />
         <div>
           <Heading id={`lost-${name}`} tabIndex={-1}>
-            {name} is down
+            {name} is {returned === undefined ? 'down' : 'recovering'}
           </Heading>
-          <p>
-            since {exact(since, now)} UTC, {span(elapsed(since, now))} ago.{' '}
-            <bdi>{formatMessage(status.message ?? '')}</bdi>
-          </p>
+          {returned === undefined ? (
+            <p>
+              since {exact(since, now)} UTC, {span(elapsed(since, now))} ago.{' '}
+              <bdi>{formatMessage(status.message ?? '')}</bdi>
+            </p>
+          ) : (
+            <p>{returned}.</p>
+          )}
         </div>
       </div>
       <Tally region={name} lines={lines} />
@@ -47,12 +53,23 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst, due 
   );
 }
 
+const hasFailedOverFrom = (
+  { status: { placement } }: AssessedScenario['scenario'],
+  region: string,
+): boolean =>
+  placement?.left?.region === region &&
+  placement.departure !== undefined &&
+  placement.departure.lossless !== true;
+
 function Tally({ region, lines }: { region: string; lines: readonly AssessedScenario[] }) {
   const affected = lines.filter(
-    ({ scenario, line }) => directionOf(scenario).from === region || line.region === region,
+    ({ scenario, line }) =>
+      directionOf(scenario).from === region || line.region === region || hasFailedOverFrom(scenario, region),
   );
-  const countOf = (urgency: Urgency) => affected.filter(({ line }) => line.urgency === urgency).length;
-  const [waiting, running, failedOver] = [countOf('Act'), countOf('Busy'), countOf('Moved')];
+  // Replication is reversed soon after a failover, and the scenario can then be in any state.
+  const away = affected.filter(({ line }) => line.region !== region && line.urgency !== 'Act');
+  const running = affected.filter((one) => one.line.urgency === 'Busy' && !away.includes(one)).length;
+  const waiting = affected.filter(({ line }) => line.urgency === 'Act').length;
   const withoutRecoveryRegion = lines.filter(
     (one) => !affected.includes(one) && one.line.recovery === region,
   ).length;
@@ -65,7 +82,7 @@ function Tally({ region, lines }: { region: string; lines: readonly AssessedScen
         <b>{running}</b> recovering
       </li>
       <li>
-        <b>{failedOver}</b> failed over
+        <b>{away.length}</b> failed over
       </li>
       <li>
         <b>{lines.length - affected.length}</b> running in other regions

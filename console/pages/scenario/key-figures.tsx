@@ -1,6 +1,10 @@
 /** The key figures of a scenario: the data loss and recovery time if its region failed now, against the objectives. */
-import { isLost, type ScenarioFacts, type ScenarioObject } from '../../../src/domain/overview/facts.ts';
+
+import { oriented } from '../../../src/domain/fencing/reverse-replication.ts';
+import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
+import { isDown } from '../../../src/domain/overview/returned-region.ts';
+import { summarizePvcData } from '../../../src/domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
@@ -12,14 +16,14 @@ import { executionHref } from '../../route.ts';
 export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: ScenarioLine }) {
   const { now, scenario } = facts;
   const { namespace, status } = scenario;
-  const { recoveryPoint, proven, data } = status;
+  const { recoveryPoint, proven } = status;
   const { region, unreplicated = false, lastFailover } = line;
   const asOf = recoveryPoint && currentAsOf(recoveryPoint);
   return (
     <section aria-label="Key figures">
       <Facts>
         <Fact
-          term={isLost(facts.active) ? `Data lost with ${region}` : `Data lost if ${region} failed now`}
+          term={isDown(facts.active, now) ? `Data lost with ${region}` : `Data lost if ${region} failed now`}
           note={
             unreplicated
               ? `nothing is replicated from ${region}`
@@ -28,7 +32,16 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
         >
           <DataAtRisk figures={line} />
         </Fact>
-        <Fact term="Expected recovery time" note={unreplicated ? undefined : basisOf(status.rto)}>
+        <Fact
+          term="Expected recovery time"
+          note={
+            unreplicated
+              ? undefined
+              : isDown(facts.recovery, now)
+                ? `${line.recovery} is down`
+                : basisOf(status.rto)
+          }
+        >
           <ExpectedRecoveryTime figures={line} />
         </Fact>
         {lastFailover !== undefined && (
@@ -42,17 +55,24 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
         >
           <Ago at={proven?.at} now={now} />
         </Fact>
-        {!unreplicated && (
-          <Fact
-            term="PVCs with data"
-            note={data === undefined ? undefined : 'in the latest verified recovery point'}
-          >
-            {data?.replace('/', ' of ') ?? <span class="quiet">none</span>}
-          </Fact>
-        )}
+        {!unreplicated && <PvcsWithData scenario={scenario} />}
         <NextCapture status={status} now={now} />
       </Facts>
     </section>
+  );
+}
+
+function PvcsWithData({ scenario: { spec, status } }: { scenario: ScenarioObject }) {
+  const { copied, atRisk, unprotected } = summarizePvcData(status, oriented(spec, status.placement));
+  const all = status.recoveryPoint === undefined ? 0 : copied + atRisk.length;
+  const caveat = unprotected.length === 0 ? '' : `; ${unprotected.length} not protected, see Volumes`;
+  return (
+    <Fact
+      term="PVCs with data"
+      note={all === 0 ? undefined : `in the latest verified recovery point${caveat}`}
+    >
+      {all === 0 ? <span class="quiet">none</span> : `${copied} of ${all}`}
+    </Fact>
   );
 }
 

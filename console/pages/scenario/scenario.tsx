@@ -1,5 +1,7 @@
 /** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
+
 import { oriented } from '../../../src/domain/fencing/reverse-replication.ts';
+import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
 import {
   gatherScenarioFacts,
   isMoved,
@@ -89,7 +91,7 @@ function Actions({ world, facts, line, executions }: ActionsProps) {
   const { scenario } = facts;
   return (
     <div class="buttons actions">
-      {!isMoved(scenario) && (
+      {(!isMoved(scenario) || expectedRefusal(facts, { kind: 'Failover' }) === undefined) && (
         <a
           class={`button ${line.remedy === 'Failover' ? 'danger' : 'careful'}`}
           href={failoverHref(scenario)}

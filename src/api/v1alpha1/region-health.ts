@@ -162,6 +162,9 @@ export const regionHealthStatus = z.object({
   failingSince: timestamp
     .optional()
     .describe('For a Failed region: when the failure was first observed. Data loss is measured up to here.'),
+  recoversAt: timestamp
+    .optional()
+    .describe('For a Failed region that is healthy again: when `failure.recoverAfter` will have passed.'),
   lastServedAt: timestamp
     .optional()
     .describe("When a probe last passed, by the observer's clock. Users were served until then."),

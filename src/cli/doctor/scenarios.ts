@@ -1,7 +1,9 @@
 /** Finds scenarios that would not meet their objectives, each with a fix. Pure. */
+
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
+import { fencingStateOf } from '../../domain/fencing/state.ts';
 import type { ScenarioObject } from '../../domain/overview/facts.ts';
 import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
 import { fencingAdvice, reprotectionAdvice } from '../../domain/overview/moves.ts';
@@ -43,11 +45,14 @@ export function checkScenarios(scenarios: readonly ScenarioObject[]): readonly F
 }
 
 const findingOf = (
-  { namespace, name }: ScenarioObject,
-  { type, status, reason, message }: Condition,
+  { namespace, name, status: published }: ScenarioObject,
+  { type, status, message }: Condition,
   remedy: string,
 ): Finding => ({
-  state: status === 'False' && reason !== 'RegionClosing' ? 'Wrong' : 'Look',
+  state:
+    status === 'False' && !(type === 'Fenced' && fencingStateOf(published)?.kind === 'InProgress')
+      ? 'Wrong'
+      : 'Look',
   about: `scenario ${namespace}/${name}`,
   message: `${type}: ${message}`,
   remedy,

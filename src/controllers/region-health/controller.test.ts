@@ -257,9 +257,14 @@ describe('a region', () => {
     lose(west, 'west-1');
     await timeTo('Failed');
     restore(west);
-    await run(seconds(100));
+    await run(seconds(50));
+    const { recoversAt } = objective.status('west');
+    await run(seconds(50));
+    expect(recoversAt).toBeDefined();
+    expect(objective.status('west')).toMatchObject({ verdict: 'Failed', recoversAt });
     lose(west, 'west-1');
     await run(seconds(10));
+    expect(objective.status('west').recoversAt).toBeUndefined();
     restore(west);
     const took = await timeTo('Healthy');
     expect(took).toBeGreaterThanOrEqual(115);

@@ -32,6 +32,8 @@ export interface Decision {
   readonly alone: boolean;
   /** This cluster's vote: how long the region has appeared failed. */
   readonly lostFor: Millis | undefined;
+  /** For a Failed region that is healthy again: how long it has to stay so. */
+  readonly recoversIn: Millis | undefined;
   /** Why an outage would not start an automatic failover. Undefined if it would. */
   readonly withheld: string | undefined;
   /** True if the kubeconfig points to a different cluster than the one where the region's nodes were seen. */
@@ -93,6 +95,7 @@ export function decide(
     isolated,
     alone,
     lostFor: vote.lostFor,
+    recoversIn: pending.kind === 'recovering' ? pending.remaining : undefined,
     withheld: own.verdict === 'Failed' ? undefined : whyOutageUndetectable(evidence, rules.region),
     anotherCluster: evidence.controlPlane.kind === 'answers' && evidence.controlPlane.another,
     observation: own,

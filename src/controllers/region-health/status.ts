@@ -12,7 +12,16 @@ import { withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { regionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
-import { between, type Instant, instant, type Tick, toRfc3339 } from '../../domain/time.ts';
+import {
+  between,
+  fromRfc3339,
+  type Instant,
+  instant,
+  laterBy,
+  seconds,
+  type Tick,
+  toRfc3339,
+} from '../../domain/time.ts';
 import { accessConditions, type Update } from './access-conditions.ts';
 import { MAX_ZONES, QUORATE, type QuorumDecision } from './collect-votes.ts';
 import type { Decision } from './decide.ts';
@@ -50,6 +59,7 @@ export function statusOf(
     verdict,
     verdictSince: sinceOf(before, verdict, now),
     ...failing(before, decision, results.at, now),
+    recoversAt: recoversAt(before, decision, now),
     lastServedAt: cache.lastServed === undefined ? undefined : toRfc3339(cache.lastServed),
     withheld: decision.withheld,
     message: decision.message,
@@ -114,6 +124,7 @@ export function invalidStatus(
   return truncateToSchema(regionHealthStatus, {
     ...before,
     failingSince: undefined,
+    recoversAt: undefined,
     withheld: message,
     observedGeneration: generation,
     verdict: 'Unknown',
@@ -158,6 +169,20 @@ function failing(
   const { suspectedSince } = cache.health;
   const age = quorum?.lostFor ?? between(suspectedSince ?? at, at);
   return { failingSince: toRfc3339(instant(now - age)) };
+}
+
+/** Each observation computes a slightly different time, which must not cause a write. */
+const RECOVERY_JITTER = seconds(5);
+
+function recoversAt(
+  before: RegionHealthStatus,
+  { verdict, recoversIn }: Decision,
+  now: Instant,
+): string | undefined {
+  if (verdict !== 'Failed' || recoversIn === undefined) return undefined;
+  const end = laterBy(now, recoversIn);
+  const published = fromRfc3339(before.recoversAt ?? '') ?? end;
+  return toRfc3339(Math.abs(end - published) < RECOVERY_JITTER ? published : end);
 }
 
 function zoneStatus(zone: ZoneVerdict, before: RegionHealthStatus, now: Instant): ZoneStatus {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { millis, seconds } from '../time.ts';
-import { MAX_DURATION_SAMPLES, measuredDurations } from './durations.ts';
+import { MAX_DURATION_SAMPLES, measuredDurations, withBorrowed } from './durations.ts';
 
 const at = (second: number): string => new Date(Date.UTC(2026, 0, 1) + second * 1000).toISOString();
 
@@ -104,4 +104,20 @@ describe('measured durations', () => {
     );
     expect(units.get(web)).toBeUndefined();
   });
+});
+
+it('a step without measurements borrows the newest one of the other region', () => {
+  const db = 'StatefulSet.apps/shop/db';
+  const journals = [
+    execution(at(0), [restore(web, [0, 1, 9]), restore(db, [0, 1, 9])]),
+    execution(at(10), [restore(db, [10, 11, 15])]),
+    execution(at(20), [restore(web, [20, 21, 23])], 'us-east'),
+  ];
+
+  const { units } = withBorrowed(
+    measuredDurations(journals, 'us-east'),
+    measuredDurations(journals, 'eu-north'),
+  );
+
+  expect([units.get(web)?.ready, units.get(db)?.ready]).toEqual([[seconds(2)], [seconds(4)]]);
 });

@@ -60,6 +60,24 @@ export function measuredDurations(
   return { prepare, units, dns };
 }
 
+/**
+ * Fills the gaps in `own` from another region, where the same application is a better guide than the built-in
+ * estimates. It takes only the newest sample, so the forecast keeps its full margin and never counts as measured.
+ */
+export function withBorrowed(own: Durations, other: Durations): Durations {
+  const units = [...other.units].map(
+    ([id, { apply, ready }]) => [id, { apply: newest(apply), ready: newest(ready) }] as const,
+  );
+  const dns = [...other.dns].map(([hostname, samples]) => [hostname, newest(samples)] as const);
+  return {
+    prepare: own.prepare.length > 0 ? own.prepare : newest(other.prepare),
+    units: new Map([...units, ...own.units]),
+    dns: new Map([...dns, ...own.dns]),
+  };
+}
+
+const newest = (samples: Samples): Samples => samples.slice(0, 1);
+
 interface Measured {
   readonly step: StepStatus;
   /** Set if the step belongs to a DR test. */

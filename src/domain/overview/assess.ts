@@ -3,6 +3,8 @@
  * matches wins, so `RULES` is ordered by what the user needs to know first. Pure.
  */
 
+import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
+import { fencingStateOf } from '../fencing/state.ts';
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { directionOf, isLost, isReversed, type ScenarioFacts } from './facts.ts';
@@ -15,6 +17,7 @@ import {
   plannedMoveFailed,
 } from './moves.ts';
 import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
+import { describeReturn } from './returned-region.ts';
 
 const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
 
@@ -60,31 +63,46 @@ const suspended: Rule = ({ active, scenario: { spec, status } }) =>
 const recoveryLost: Rule = (facts) => {
   const { recovery, scenario } = facts;
   if (!isLost(recovery)) return undefined;
+  const state = {
+    urgency: 'Look',
+    state: 'Running, not protected',
+    jsonState: 'Runs, not protected',
+  } as const;
+  const returned = describeReturn(recovery, facts.now);
+  if (returned !== undefined)
+    return {
+      ...state,
+      why: `recovery region ${returned}`,
+      next: 'wait; no automatic failover to it starts until then',
+    };
   const { from, to } = directionOf(scenario);
   const replication =
     conditionOf(facts, 'Protected')?.status === 'True'
       ? 'recovery points are still written to the store, but there is no region to fail over to'
       : 'replication resumes when it returns';
-  const fencing = hasReason(conditionOf(facts, 'Fenced'), 'RegionSilent')
-    ? `${fencingAdvice(scenario)}; `
-    : '';
+  const fencing =
+    fencingStateOf(scenario.status)?.kind === 'PreviousUnreachable' ? `${fencingAdvice(scenario)}; ` : '';
   const edit = isReversed(scenario)
     ? `: set source.region to ${from} and recovery.region to the new one`
     : '';
   return {
-    urgency: 'Look',
-    state: 'Running, not protected',
-    jsonState: 'Runs, not protected',
+    ...state,
     why: `recovery region ${to} is down; ${replication}`,
     next: `${fencing}if the outage lasts, choose another recovery region${edit}`,
   };
 };
 
+const UNFENCED: readonly FencingStateName[] = [
+  'PreviousUnreachable',
+  'FormerRegionUnfenced',
+  'NodesUnconfirmed',
+];
+
 /** The messages already end with the remedy, so `next` is not set. */
 const splitBrainRisk: Rule = (facts) => {
-  const fenced = conditionOf(facts, 'Fenced');
-  return hasReason(fenced, 'RegionSilent', 'EarlierRegionNotFenced', 'NodesUnconfirmed')
-    ? { urgency: 'Look', state: 'Split-brain risk', why: fenced?.message ?? '' }
+  const fenced = fencingStateOf(facts.scenario.status);
+  return fenced !== undefined && UNFENCED.includes(fenced.kind)
+    ? { urgency: 'Look', state: 'Split-brain risk', why: fenced.message }
     : undefined;
 };
 

@@ -8,6 +8,7 @@ import { expectedRefusal, visibleFacts } from './admission-preview.ts';
 import { conditionOf } from './assessment.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from './facts.ts';
 import { lossWith } from './figures.ts';
+import { isDown } from './returned-region.ts';
 
 export interface FailoverPreview {
   readonly from: string;
@@ -53,10 +54,10 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   };
 }
 
-function sourceOf({ active, scenario }: ScenarioFacts): FailoverPreview['source'] {
+function sourceOf({ active, scenario, now }: ScenarioFacts): FailoverPreview['source'] {
   if (activeRegionOf(scenario) === directionOf(scenario).to) return 'Left';
   const verdict = active?.status.verdict;
-  if (verdict === 'Failed') return 'Lost';
+  if (verdict === 'Failed') return isDown(active, now) ? 'Lost' : 'Serves';
   return verdict === 'Healthy' || verdict === 'Degraded' ? 'Serves' : 'Unknown';
 }
 

@@ -3,7 +3,8 @@
 import { currentAsOf, type DatedPoint, isAhead } from '../protection/point-age.ts';
 import { oldestSafeTime } from '../replicators/lag.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../time.ts';
-import { isLost, isMoved, type ScenarioFacts } from './facts.ts';
+import { isMoved, type ScenarioFacts } from './facts.ts';
+import { isDown } from './returned-region.ts';
 
 export interface Figures {
   /**
@@ -14,7 +15,7 @@ export interface Figures {
   readonly rpoMillis: Millis;
   /**
    * The predicted 95th percentile of the recovery time, or the elapsed time of a running failover if that is longer.
-   * Absent without a prediction, and with `unreplicated`, because no failover is possible then.
+   * Absent without a prediction, and if no failover is possible: with `unreplicated`, or while the recovery region is down.
    */
   readonly recoveryMillis?: Millis;
   readonly rtoMillis: Millis;
@@ -66,9 +67,9 @@ export function lastFailoverResult({ scenario: { status } }: ScenarioFacts): Fai
   return { lossMillis: millis(loss), recoveryMillis: millis(recovery) };
 }
 
-function recoveryOf({ now, scenario, running }: ScenarioFacts): number | undefined {
+function recoveryOf({ now, scenario, running, recovery }: ScenarioFacts): number | undefined {
   const predicted = scenario.status.rto?.predictedP95Millis;
-  if (running?.spec.kind !== 'Failover') return predicted;
+  if (running?.spec.kind !== 'Failover') return isDown(recovery, now) ? undefined : predicted;
   const { plan, startedAt = '' } = running.status;
   const began = fromRfc3339(plan?.verdictAt ?? startedAt) ?? now;
   return Math.max(predicted ?? 0, elapsed(began, now));
@@ -84,7 +85,7 @@ export function lossWith(point: DatedPoint, facts: ScenarioFacts): Millis | unde
 /** The end of the data loss window. A failed region accepts no more writes, so the window ends at the failure. */
 export function lossEnds({ now, active }: ScenarioFacts): Instant {
   const { failingSince, verdictSince = '' } = active?.status ?? {};
-  return (isLost(active) ? fromRfc3339(failingSince ?? verdictSince) : undefined) ?? now;
+  return (isDown(active, now) ? fromRfc3339(failingSince ?? verdictSince) : undefined) ?? now;
 }
 
 /** The time left to start a failover that still meets the RTO. Negative once it is too late. */

@@ -1,9 +1,11 @@
 /** Assessment rules for a planned move in progress, and for the state that any move leaves behind. Pure. */
+
 import { findCondition } from '../conditions.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { isRollingBack, wasAborted, wasRolledBack } from '../execution/rollback-status.ts';
+import { fencingStateOf } from '../fencing/state.ts';
 import { formatDuration } from '../time.ts';
-import { conditionOf, hasReason, type Rule } from './assessment.ts';
+import { type Rule } from './assessment.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject } from './facts.ts';
 import { lastFailoverResult } from './figures.ts';
 import { assessRunningExecution, assessRunningMove } from './outage-rules.ts';
@@ -19,14 +21,14 @@ export const moving: Rule = ({ running, active }) => {
 
 export const activeRegionUnclear: Rule = (facts) => {
   const { scenario, active } = facts;
-  const fenced = conditionOf(facts, 'Fenced');
-  if (fenced === undefined || !hasReason(fenced, 'PersonDecides', 'GateClosed')) return undefined;
+  const fenced = fencingStateOf(scenario.status);
+  if (fenced?.kind !== 'Undecided' && fenced?.kind !== 'ActiveFenced') return undefined;
   // Recommend a failover instead: it restores the data, and activating the other region does not.
   if (isLost(active) && !isMoved(scenario)) return undefined;
   return {
     urgency: 'Act',
-    state: hasReason(fenced, 'GateClosed') ? 'Down, active region fenced' : 'Active region unclear',
-    jsonState: hasReason(fenced, 'GateClosed') ? 'Down, its region is closed' : 'Waits for your decision',
+    state: fenced.kind === 'ActiveFenced' ? 'Down, active region fenced' : 'Active region unclear',
+    jsonState: fenced.kind === 'ActiveFenced' ? 'Down, its region is closed' : 'Waits for your decision',
     why: fenced.message,
     next: fencingAdvice(scenario),
   };
@@ -74,25 +76,25 @@ export const moveRolledBack: Rule = ({ failed }) =>
 
 /** The next action when the Fenced condition is False. */
 export function fencingAdvice({ namespace, name, status }: ScenarioObject): string {
-  const fenced = findCondition(status.conditions ?? [], 'Fenced');
+  const fenced = fencingStateOf(status);
   const open = `choose the active region: kubectl dr open ${name} REGION -n ${namespace}`;
-  if (hasReason(fenced, 'PersonDecides')) return open;
-  if (hasReason(fenced, 'GateClosed')) return `fix the problem that keeps the region fenced, or ${open}`;
+  if (fenced?.kind === 'Undecided') return open;
+  if (fenced?.kind === 'ActiveFenced') return `fix the problem that keeps the region fenced, or ${open}`;
   const left = status.placement?.left?.region ?? 'the previous region';
-  return hasReason(fenced, 'RegionSilent')
+  return fenced?.kind === 'PreviousUnreachable'
     ? `bring ${left} back, and block traffic to it until it is fenced`
     : `wait until ${left} is fenced`;
 }
 
 /** The next action for a scenario that is not protected in the region it moved to. */
 export function reprotectionAdvice(scenario: ScenarioObject): string {
-  const { conditions = [] } = scenario.status;
-  const [closable, fenced] = ['Closable', 'Fenced'].map((type) => findCondition(conditions, type));
-  if (fenced === undefined || closable?.status === 'False' || hasReason(fenced, 'NotFenced'))
+  const closable = findCondition(scenario.status.conditions, 'Closable');
+  const fenced = fencingStateOf(scenario.status);
+  if (fenced === undefined || closable?.status === 'False' || fenced.kind === 'Unfenceable')
     return 'swap source and recovery in the spec to protect the application again';
   if (scenario.spec.failover.reprotect === 'Manual')
     return 'set failover.reprotect to Automatic to protect the application again';
-  return fenced.status === 'True'
+  return fenced.kind === 'Fenced' || fenced.kind === 'ChangesUnlisted'
     ? 'complete the failover if any workload did not start; replication is then reversed automatically'
     : `${fencingAdvice(scenario)}; replication is then reversed automatically`;
 }

@@ -7,6 +7,7 @@ import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
 import { timeToDecide } from './figures.ts';
+import { describeReturn } from './returned-region.ts';
 
 export const failingOver: Rule = ({ running }) =>
   running?.spec.kind === 'Failover' ? assessRunningMove(running, 'Failing over') : undefined;
@@ -80,6 +81,16 @@ export function assessRunningExecution(
 export const regionDown: Rule = (facts) => {
   const { active, scenario } = facts;
   if (!isLost(active)) return undefined;
+  const returned = describeReturn(active, facts.now);
+  if (returned !== undefined)
+    return (
+      failoverFailed(facts) ?? {
+        urgency: 'Look',
+        state: 'Region recovering',
+        why: returned,
+        next: 'check the application there; a failover would lose its new writes',
+      }
+    );
   const region = activeRegionOf(scenario);
   if (isMoved(scenario))
     return {

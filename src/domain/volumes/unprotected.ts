@@ -53,7 +53,7 @@ export function whyUnprotected(
     };
   if (restored?.region === recovery.region) return undefined;
   const next = traits.isMaintained
-    ? 'The first restore is running; see status.transfers'
+    ? 'The first restore runs automatically while that region is available; see status.transfers'
     : traits.restoredBy === 'velero'
       ? 'Run kubectl dr test'
       : 'See status.graph.warnings for why the sample restore could not run';

@@ -159,6 +159,7 @@ export const regionStatus: Whole<RegionHealthStatus> = {
   verdict: 'Degraded',
   verdictSince: time,
   failingSince: time,
+  recoversAt: time,
   lastServedAt: time,
   withheld: 'its probe shop-a has never passed',
   provenProbes: [{ name: 'shop-b', asked: '0123456789abcdef' }],

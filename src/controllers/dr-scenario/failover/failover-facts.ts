@@ -2,8 +2,8 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../../domain/access/spec.ts';
-import { findCondition } from '../../../domain/conditions.ts';
 import { protectionFactsOf } from '../../../domain/execution/admission-facts.ts';
+import { fencingStateOf } from '../../../domain/fencing/state.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { isFailingOver } from '../../executions.ts';
@@ -15,10 +15,9 @@ export function failoverFacts(
   activeRegion: string | undefined,
   now: Instant,
 ): FailoverFacts {
-  const { placement, attemptedPlacement, conditions = [] } = inputs.parsed.status;
-  const fenced = findCondition(conditions, 'Fenced');
-  const mayRunInRecovery =
-    placement?.left?.region === spec.recovery.region && fenced?.reason === 'PersonDecides';
+  const { placement, attemptedPlacement } = inputs.parsed.status;
+  const fenced = fencingStateOf(inputs.parsed.status);
+  const mayRunInRecovery = placement?.left?.region === spec.recovery.region && fenced?.kind === 'Undecided';
   return {
     ...protectionFactsOf(
       { uid: inputs.object.metadata.uid, status: inputs.parsed.status },

@@ -4,7 +4,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
 import { withNodeStart } from '../../../domain/feasibility/capacity-autoscaling.ts';
-import { measuredDurations } from '../../../domain/feasibility/durations.ts';
+import { measuredDurations, withBorrowed } from '../../../domain/feasibility/durations.ts';
 import {
   decideFeasibility,
   type Feasibility,
@@ -93,13 +93,15 @@ function predict(
   dryRun: RecoveryDryRun | undefined,
 ): Forecast {
   const journals = executions.map(({ status }) => status);
+  const needsNewNodes = dryRun?.kind === 'rehearsed' && dryRun.needsNewNodes === true;
+  const own = measuredDurations(journals, spec.recovery.region);
   const predicted = forecast({
     ...graph,
     hostnames: hostnamesOf(spec),
-    durations: measuredDurations(journals, spec.recovery.region),
+    // The other region's durations do not include the start of this one's nodes.
+    durations: needsNewNodes ? own : withBorrowed(own, measuredDurations(journals, spec.source.region)),
   });
   const autoscaling = regions.get(spec.recovery.region)?.autoscaling;
-  const needsNewNodes = dryRun?.kind === 'rehearsed' && dryRun.needsNewNodes === true;
   return needsNewNodes && autoscaling !== undefined
     ? withNodeStart(predicted, parseDuration(autoscaling.nodeStartTime) ?? millis(0))
     : predicted;
