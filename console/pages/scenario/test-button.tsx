@@ -1,5 +1,5 @@
 /** Starts a DR test of the latest recovery point, or explains why that is not possible. */
-import { hasEnded } from '../../../src/domain/execution/ended.ts';
+import { blocks } from '../../../src/domain/execution/move-kinds.ts';
 import { type ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useLive } from '../../live/use-live.ts';
@@ -18,7 +18,7 @@ interface Props {
 export function TestButton({ scenario, executions, isRecommended }: Props) {
   const { whyDisabled } = useLive();
   const { start, isStarting, refusal } = useStart(scenario.namespace);
-  const running = executions.find((execution) => !hasEnded(execution));
+  const running = executions.find(blocks('Test'));
   const disabledReason =
     whyDisabled(scenario.namespace) ??
     (scenario.status.recoveryPoint === undefined
