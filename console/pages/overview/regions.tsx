@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
 import { VOTER_STATE_PHRASES } from '../../../src/domain/health/explain-quorum.ts';
-import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
+import { directionOf, isMoved, type RegionObject } from '../../../src/domain/overview/facts.ts';
 import {
   type RegionFailureImpact,
   regionFailureImpact,
@@ -40,7 +40,9 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
   const { verdict = 'Unknown', zones = [], zonesHealthy, message } = status;
   // This assesses every scenario, so it is recomputed only once a second.
   const loss = useMemo(() => describeImpact(regionFailureImpact(name, world)), [name, world.now]);
-  const recoveredHere = world.scenarios.filter((scenario) => directionOf(scenario).to === name).length;
+  const recoveredHere = world.scenarios.filter(
+    (scenario) => !isMoved(scenario) && directionOf(scenario).to === name,
+  ).length;
   return (
     <article class={`place is-${verdict.toLowerCase()}`} aria-label={`Region ${name}`}>
       <header>

@@ -79,7 +79,7 @@ const recoveryLost: Rule = (facts) => {
   const replication =
     conditionOf(facts, 'Protected')?.status === 'True'
       ? 'recovery points are still written to the store, but there is no region to fail over to'
-      : 'replication resumes when it returns';
+      : 'there is no current recovery point, and no region to fail over to';
   const fencing =
     fencingStateOf(scenario.status)?.kind === 'PreviousUnreachable' ? `${fencingAdvice(scenario)}; ` : '';
   const edit = isReversed(scenario)

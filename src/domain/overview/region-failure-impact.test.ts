@@ -20,6 +20,7 @@ it('counts the scenarios that would need action or be unrecoverable, and names t
     unrecoverable: 1,
     worst: { name: 'billing', lossMillis: 90_000 },
   });
+  expect(regionFailureImpact('west', { ...facts, regions: regions('north') }).unrecoverable).toBe(3);
   expect(regionFailureImpact('north', facts)).toEqual({ scenarios: 0, needingAction: 0, unrecoverable: 0 });
 });
 

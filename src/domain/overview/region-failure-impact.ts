@@ -1,4 +1,5 @@
 /** Predicts the impact of a region failure on the scenarios that run in that region. Pure. */
+
 import { findCondition } from '../conditions.ts';
 import { type Millis, toRfc3339 } from '../time.ts';
 import {
@@ -9,12 +10,13 @@ import {
   type ScenarioObject,
 } from './facts.ts';
 import { lineOf } from './overview.ts';
+import { isDown } from './returned-region.ts';
 
 export interface RegionFailureImpact {
   readonly scenarios: number;
   /** The number of scenarios that would need user action. */
   readonly needingAction: number;
-  /** The number of scenarios that could not be recovered: they have no recovery point, or have already moved. */
+  /** The number of scenarios that could not be recovered: they lack a recovery point or region, or have already moved. */
   readonly unrecoverable: number;
   /** The recoverable scenario with the largest data loss. */
   readonly worst?: { readonly name: string; readonly lossMillis: Millis };
@@ -33,7 +35,12 @@ export function regionFailureImpact(region: string, facts: OverviewFacts): Regio
   const affected = facts.scenarios
     .filter((item) => activeRegionOf(item) === region)
     .map((scenario) => ({ scenario, line: lineOf(gatherScenarioFacts(scenario, afterFailure)) }));
-  const recoverable = affected.filter(({ scenario }) => scenario.status.recoveryPoint && !isMoved(scenario));
+  const recoverable = affected.filter(
+    ({ scenario }) =>
+      scenario.status.recoveryPoint &&
+      !isMoved(scenario) &&
+      !isDown(gatherScenarioFacts(scenario, facts).recovery, facts.now),
+  );
   const [worst] = recoverable
     .flatMap(({ line: { name, lossMillis } }) => (lossMillis === undefined ? [] : [{ name, lossMillis }]))
     .toSorted((a, b) => b.lossMillis - a.lossMillis);

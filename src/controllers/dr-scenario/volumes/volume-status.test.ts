@@ -83,3 +83,7 @@ test.each([
     expect(unprotectedOf(statuses, specTo('north')).map(({ reason }) => reason)).toEqual(reasons);
   },
 );
+
+test('a volume that was pre-filled in one region is not shown for another', () => {
+  expect(after(after(copied, undefined).volumes, null, 'south').volumes[0]).not.toHaveProperty('prefill');
+});

@@ -42,7 +42,14 @@ export function volumeStatuses(
     const { restored: _, prefill: __, ...volume } = listed;
     const known = earlier.get(volume.claim);
     const isSame = known?.strategy === volume.strategy && isCopied(volume);
-    const prefill = prefillOf(volume, isSame ? known.prefill : undefined, observations.maintenance, spec);
+    // After a move, the volume that was pre-filled is the one in use.
+    const isSameTarget = isSame && (known.restored?.region ?? region) === region;
+    const prefill = prefillOf(
+      volume,
+      isSameTarget ? known.prefill : undefined,
+      observations.maintenance,
+      spec,
+    );
     const result =
       observations.maintenance?.region === region
         ? observations.maintenance.restores.get(volume.claim)
