@@ -47,7 +47,7 @@ function Summary({ lines }: { lines: readonly AssessedScenario[] }) {
   );
   return (
     <header class="page-head">
-      <Title>{titleOf(lines.length, act ?? 0, broken ?? 0, moved ?? 0)}</Title>
+      <Title>{titleOf(lines.length, recoverable, act ?? 0, broken ?? 0, moved ?? 0)}</Title>
       {lines.length > 0 && (
         <p>
           {recoverable} of {lines.length} could be recovered now with all data, within the RPO and RTO.
@@ -57,11 +57,13 @@ function Summary({ lines }: { lines: readonly AssessedScenario[] }) {
   );
 }
 
-function titleOf(all: number, act: number, broken: number, moved: number): string {
+function titleOf(all: number, recoverable: number, act: number, broken: number, moved: number): string {
   if (all === 0) return 'Nothing is protected yet';
   if (act > 0) return `${count(act, 'scenario needs', 'scenarios need')} action`;
   if (broken > 0)
     return `${count(broken, 'scenario would miss its', 'scenarios would miss their')} objectives`;
   if (moved > 0) return `${count(moved, 'scenario is', 'scenarios are')} not protected`;
+  if (recoverable < all)
+    return `${count(all - recoverable, 'scenario is', 'scenarios are')} not known to be recoverable`;
   return 'All scenarios meet their objectives';
 }
