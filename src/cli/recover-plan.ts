@@ -56,6 +56,9 @@ interface Request {
   readonly cluster: Cluster;
 }
 
+const REPLACEMENT =
+  'replaces an earlier recovery: stops it, overwrites its objects and replaces its PVCs. A PVC that was restored from this same point keeps its current content';
+
 /** @returns the recovery, or why it cannot start. @throws KubeError, StoreError */
 export async function prepareRecovery(
   { scenario, opened, cluster }: Request,
@@ -69,7 +72,7 @@ export async function prepareRecovery(
   const earlier = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
   const continuation = await continuationOf(earlier, options, cluster, signal);
   if (typeof continuation === 'string') return continuation;
-  const { last, wanted, notes } = continuation;
+  const { last, wanted, notes, replaces = false } = continuation;
   const points = await storedPoints(store, scenario, signal);
   const chosen = await openStoredPoint(store, points, wanted, signal);
   if (typeof chosen === 'string')
@@ -89,9 +92,10 @@ export async function prepareRecovery(
   if (await isSourceOf(point, cluster, signal))
     return `context ${cluster.name} is the cluster that recovery point ${name} was captured from. Choose the cluster of ${recovery.region} with --context`;
   const isJournalLost =
-    last === undefined && fence?.emergency === true && fence.active.region === recovery.region;
+    !replaces && last === undefined && fence?.emergency === true && fence.active.region === recovery.region;
   if (isJournalLost && options.restart !== true)
     return `this cluster has a recovery from ${fence.startedAt}, but namespace ${options.journalNamespace} has no readable journal of it: check --journal-namespace. ${RESTART_HINT}`;
+  const isReplacing = replaces || isJournalLost;
   const held = points.flatMap((other) =>
     other.held === undefined || other.name === name
       ? []
@@ -105,12 +109,12 @@ export async function prepareRecovery(
     store,
     secrets,
     place: placeForPods(opened.spec, written),
-    facts: { spec: withoutMoverSecret(written), recorded, fence, isJournalLost },
+    facts: { spec: withoutMoverSecret(written), recorded, fence, isReplacing },
     isLatest: options.point === undefined && (wanted === undefined || last?.spec.recoveryPoint === 'latest'),
     journal,
     last,
     warnings: [
-      ...(isJournalLost ? ['replaces an earlier recovery, and overwrites the changes made since'] : []),
+      ...(isReplacing ? [REPLACEMENT] : []),
       ...held,
       ...notes,
       ...signedWebhooks(written).map(

@@ -10,6 +10,8 @@ export interface Continuation {
   readonly last: JournalEntry | undefined;
   /** The name of the recovery point. Undefined for the newest. */
   readonly wanted: string | undefined;
+  /** Whether an earlier recovery is given up. */
+  readonly replaces?: true;
   /** For the confirmation. */
   readonly notes: readonly string[];
 }
@@ -38,12 +40,7 @@ export async function continuationOf(
       wanted: plan.recoveryPoint,
       notes: [`continues the recovery that started at ${startedAt}`],
     };
-  return {
-    // Without its digest, nothing that it restored counts as done.
-    last: { ...last, status: { ...last.status, phase: 'Failed', plan: { ...plan, pointDigest: '' } } },
-    wanted: point,
-    notes: [`replaces the recovery that started at ${startedAt}, and overwrites the changes made since`],
-  };
+  return { last: undefined, wanted: point, replaces: true, notes: [] };
 }
 
 /** Other kinds, such as Jobs and Pods, come and go while the application runs. */

@@ -13,8 +13,8 @@ export interface EmergencyFacts {
   readonly recorded: Placement | undefined;
   /** The fence in the target cluster. */
   readonly fence: Placement | undefined;
-  /** The fence records an emergency recovery that cannot be continued, so this one replaces it. */
-  readonly isJournalLost?: boolean;
+  /** The fence records an emergency recovery that this one replaces. */
+  readonly isReplacing?: boolean;
 }
 
 /** Builds the status that the operator would have published. It has no DNS records, because those need the operator. */
@@ -22,16 +22,18 @@ export function emergencyStatus({
   spec,
   recorded,
   fence,
-  isJournalLost = false,
+  isReplacing = false,
 }: EmergencyFacts): DRScenarioStatus {
   const { source, recovery } = oriented(spec, recorded);
-  const placement = newestOf([recorded, isJournalLost || fence?.state === 'Moving' ? undefined : fence]);
+  const placement = newestOf([recorded, isReplacing || fence?.state === 'Moving' ? undefined : fence]);
   const state = fence && (isOpenIn(fence, recovery.region) ? 'Open' : 'Closed');
   return {
     acceptedSpec: { ...spec, dns: { ...spec.dns, records: [] } },
     activeRegion: placement?.active.region ?? source.region,
     // The point decides the direction, even if the fence has since recorded another.
     placement: placement && { ...placement, reversed: recorded?.reversed },
+    // As an abandoned attempt, it is stopped and its PVCs are replaced.
+    attemptedPlacement: isReplacing ? fence : undefined,
     gates: [
       { region: source.region },
       { region: recovery.region, closable: true, epoch: fence?.epoch, state },

@@ -15,6 +15,19 @@ import { laptop } from './support.ts';
 const APP = 'older-copy';
 let lab: Lab;
 let world: MoverWorld;
+const points: string[] = [];
+
+const recover = (...flags: string[]) =>
+  laptop(lab, world.s3).succeed(
+    'recover',
+    `${APP}-dr/${APP}`,
+    '--store',
+    `s3://${APP}`,
+    '--key',
+    world.keyFile,
+    '--yes',
+    ...flags,
+  );
 
 beforeAll(async () => {
   lab = await getLab();
@@ -37,6 +50,7 @@ async function captureWith(file: string) {
     'a point',
     ({ phase, recoveryPoint }) => phase === 'Protected' && (recoveryPoint?.capturedAt ?? '') > since,
   );
+  points.push(status.recoveryPoint?.name ?? '');
   const { repository = '', instant = 'unknown' } = volumeIn(status, 'files') ?? {};
   return { instant, packs: dataPacks(join(world.s3.directory, APP, 'antipode/volumes', repository)) };
 }
@@ -47,9 +61,18 @@ test('it restores the newest intact copy, and reports its time', async () => {
   await world.antipode.operator().kill();
   for (const pack of newest.packs) if (!intact.packs.includes(pack)) rmSync(pack);
 
-  const store = ['--store', `s3://${APP}`, '--key', world.keyFile];
-  const output = await laptop(lab, world.s3).succeed('recover', `${APP}-dr/${APP}`, ...store, '--yes');
+  const output = await recover();
 
   expect(readdirSync(await pathOf(lab.recovery, APP, 'files'))).toEqual(['first']);
   expect(output).toContain(intact.instant);
+});
+
+test('--restart replaces a PVC that an earlier recovery restored from another point', async () => {
+  const rehearsed = await pathOf(lab.recovery, APP, 'files');
+  writeFileSync(join(rehearsed, 'rehearsal'), '');
+
+  await recover('--restart', '--point', points[0] ?? '');
+
+  expect(readdirSync(await pathOf(lab.recovery, APP, 'files'))).toEqual(['first']);
+  expect(readdirSync(rehearsed)).toContain('rehearsal');
 });
