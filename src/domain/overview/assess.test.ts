@@ -175,6 +175,11 @@ const rows: readonly Row[] = [
     is: 'Broken: RPO exceeded',
   },
   {
+    when: 'it may have moved without the operator',
+    conditions: [['Protected', 'ActiveRegionUnconfirmed', 'Unknown']],
+    is: 'Look: Protection unconfirmed',
+  },
+  {
     when: 'it is too slow',
     conditions: [['Feasible', 'RTOTooShort']],
     is: 'Broken: Preflight checks failed',

@@ -123,7 +123,10 @@ const noPointYet: Rule = (facts) => {
         urgency: 'Busy',
         state: 'Initializing',
         jsonState: 'Being set up',
-        why: 'the first recovery point is being created',
+        why:
+          replicated?.status === 'Unknown'
+            ? `the first recovery point is pending: ${replicated.message}`
+            : 'the first recovery point is being created',
       };
 };
 
@@ -147,6 +150,14 @@ const rpoExceeded: Rule = (facts) => {
     why,
     next: 'fix the problem that blocks replication',
   };
+};
+
+/** The messages already end with the remedy, so `next` is not set. */
+const protectionUnknown: Rule = (facts) => {
+  const protection = conditionOf(facts, 'Protected');
+  return protection?.status === 'Unknown'
+    ? { urgency: 'Look', state: 'Protection unconfirmed', why: protection.message }
+    : undefined;
 };
 
 const notFeasible: Rule = (facts) => {
@@ -249,6 +260,7 @@ const RULES: readonly Rule[] = [
   recoveryLost,
   noPointYet,
   rpoExceeded,
+  protectionUnknown,
   notFeasible,
   dnsNotReady,
   // A running DR test takes precedence over a failed one, whose remedy is to test again.
