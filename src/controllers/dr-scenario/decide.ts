@@ -137,7 +137,7 @@ function decideWithSpec(
   };
 }
 
-function checkAcceptance(inputs: ScenarioInputs): Acceptance {
+export function checkAcceptance(inputs: ScenarioInputs): Acceptance {
   const { parsed, regions, objectiveRegion } = inputs;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
   const { allowsRecoveryRegion } = inputs.accessPolicy;

@@ -20,6 +20,7 @@ import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Store } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { answerWithin } from '../../optional-read.ts';
+import { checkAcceptance } from '../decide.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { writtenSpecOf } from './request.ts';
@@ -55,6 +56,8 @@ export function moveRecordRequestOf(inputs: ScenarioInputs): MoveRecordRequest |
     executions,
     regions,
   } = inputs;
+  // The store of a rejected spec is never contacted.
+  if (status.acceptedSpec === undefined && checkAcceptance(inputs).kind !== 'accepted') return undefined;
   const spec = writtenSpecOf(inputs);
   const scenario = identityOf(inputs);
   return (
