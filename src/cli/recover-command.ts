@@ -11,7 +11,7 @@ import { firstFew } from '../domain/first-few.ts';
 import { missingObjects, RESTART_HINT } from '../emergency/continuation.ts';
 import type { JournalEntry } from '../emergency/journal.ts';
 import { localObjective } from '../emergency/local-objective.ts';
-import { moveRecorder, recordedEpoch } from '../emergency/record-move.ts';
+import { earlierMoves, moveRecorder } from '../emergency/record-move.ts';
 import { runExecution } from '../emergency/run-execution.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -79,6 +79,11 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
 /** @throws KubeError, StoreError, or the signal's reason */
 async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {
   const { scenario, target, point, journal, last, facts } = recovery;
+  const { epoch: inheritedEpoch, live } = await earlierMoves(recovery, cli.clock, cli.signal);
+  if (live !== undefined && facts.fence === undefined && last === undefined && options.restart !== true)
+    return problem(
+      `nothing was changed: ${scenario.name} has run in this cluster since the failover of ${live.startedAt}. ${RESTART_HINT}`,
+    );
   const isDone = last?.status.phase === 'Succeeded';
   if (isDone) cli.stdout(`${scenario.name} was already recovered in this cluster.\n`);
   else {
@@ -127,7 +132,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     scenario,
     status: {
       ...emergencyStatus(facts),
-      inheritedEpoch: await recordedEpoch(recovery.store, scenario, cli.clock, cli.signal),
+      inheritedEpoch,
     },
     lostRegion: spec.source.region,
     execution,

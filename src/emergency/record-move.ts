@@ -1,15 +1,16 @@
 /** Records an emergency recovery where an operator will find it: in the target's fence, and in the store. */
+import type { RecordedMove } from '../api/move-record.ts';
 import type { Placement } from '../api/v1alpha1/placement.ts';
 import { answerWithin } from '../controllers/optional-read.ts';
 import { emergencyPlacement } from '../domain/fencing/emergency.ts';
 import { recordedMoveOf } from '../domain/fencing/recorded-moves.ts';
 import { type Clock, seconds } from '../domain/time.ts';
-import { namespaceUidOf, unfenceRegion } from '../fencing/fence.ts';
+import { namespaceUidOf, runsAfter, unfenceRegion } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
 import { listMoveRecords, writeMoveRecord } from '../replication/points/move-records.ts';
-import type { ScenarioIdentity, ScenarioName } from '../replication/scenario.ts';
+import type { ScenarioIdentity } from '../replication/scenario.ts';
 import type { Store } from '../store/store.ts';
 import type { JournalEntry } from './journal.ts';
 
@@ -70,16 +71,26 @@ async function recordInStore(
     );
 }
 
-/** The highest epoch that an operator or an earlier recovery has used. A replicator would refuse a lower one. */
-export async function recordedEpoch(
-  store: Store,
-  scenario: ScenarioName,
+export interface EarlierMoves {
+  /** The highest epoch that an operator or an earlier recovery has used. A replicator would refuse a lower one. */
+  readonly epoch: number;
+  /** A completed move whose application still runs in the target. Without fencing, only the store records it. */
+  readonly live: RecordedMove | undefined;
+}
+
+/** Records that cannot be read count as absent: the recovery point and the fence have epochs too. @throws KubeError */
+export async function earlierMoves(
+  { store, scenario, target }: Pick<Places, 'scenario' | 'target'> & { readonly store: Store },
   clock: Clock,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<EarlierMoves> {
   const answer = await answerWithin(clock, STORE_TIMEOUT, signal, (bounded) =>
     listMoveRecords(store, scenario, bounded),
   );
-  // The recovery point and the fence have epochs too.
-  return answer.kind === 'failed' ? 0 : Math.max(0, ...answer.value.records.map(({ epoch }) => epoch));
+  const records = answer.kind === 'failed' ? [] : answer.value.records;
+  const { epoch = 0, move } = records.toSorted((a, b) => b.epoch - a.epoch)[0] ?? {};
+  return {
+    epoch,
+    live: move?.outcome === 'Complete' && (await runsAfter(move, target, signal)) ? move : undefined,
+  };
 }

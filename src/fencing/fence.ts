@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at } from '../api/fields.ts';
+import type { RecordedMove } from '../api/move-record.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { mayReplace } from '../domain/fencing/epochs.ts';
@@ -163,3 +164,13 @@ export async function namespaceUidOf(
 ): Promise<string | undefined> {
   return name === undefined ? undefined : (await cluster.get(NAMESPACES, { name }, signal))?.metadata.uid;
 }
+
+/** Whether the cluster runs the very deployment that the move made. @throws KubeError */
+export const runsAfter = async (
+  { active, namespaceUid }: RecordedMove,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  namespaceUid !== undefined &&
+  (await namespaceUidOf(cluster, active, signal)) === namespaceUid &&
+  (await livePods(cluster, active, signal)).length > 0;

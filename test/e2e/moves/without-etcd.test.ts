@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { FIELD_MANAGER } from '../../../src/api/ownership.ts';
+import { laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,
@@ -86,6 +87,18 @@ test('a failover that is running again in a restored status is not resumed, and 
   expect((await scenario.until('failed over', ({ phase }) => phase === 'FailedOver')).activeRegion).toBe(
     lab.recovery.name,
   );
+});
+
+test('antipode recover does not restore over the application that the operator has recovered', async () => {
+  const result = await laptop(lab).run(
+    'recover',
+    `${KEY.namespace}/${APP}`,
+    '--store',
+    antipode.storeDir,
+    '--yes',
+  );
+
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('--restart') });
 });
 
 test('a new scenario is not protected until the recovery region has confirmed the recorded move', async () => {

@@ -4,8 +4,7 @@ import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { newestOf } from '../../../domain/fencing/placement.ts';
 import { judgeMove, type MoveEvidence } from '../../../domain/fencing/recorded-moves.ts';
 import { type Clock, fromRfc3339 } from '../../../domain/time.ts';
-import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../fencing/fence.ts';
-import { livePods } from '../../../fencing/stop-pods.ts';
+import { FENCE_READ_TIMEOUT, runsAfter } from '../../../fencing/fence.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { isOwnPlacement, newestPlacement, type ObservedFence } from './read-fences.ts';
 import type { FencingRequest, FencingResult, Whereabouts } from './request.ts';
@@ -103,22 +102,16 @@ async function learnFromStore(
 }
 
 async function observeTarget(
-  { active, namespaceUid }: RecordedMove,
+  move: RecordedMove,
   observations: Observations,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<MoveEvidence['target']> {
-  const observed = observations.get(active.region);
+  const observed = observations.get(move.active.region);
   if (observed === undefined) return undefined;
   const { cluster } = observed.place;
-  const answer = await answerWithin(
-    clock,
-    FENCE_READ_TIMEOUT,
-    signal,
-    async (bounded) =>
-      namespaceUid !== undefined &&
-      (await namespaceUidOf(cluster, active, bounded)) === namespaceUid &&
-      (await livePods(cluster, active, bounded)).length > 0,
+  const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
+    runsAfter(move, cluster, bounded),
   );
   return answer.kind === 'answered'
     ? { runsIt: answer.value, isFenceable: observed.denied === undefined }
