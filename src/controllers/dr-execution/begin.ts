@@ -31,7 +31,7 @@ import { checkStore } from './check-store.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
-import { type Execution, gather } from './gather.ts';
+import { type Execution, gather, scenarioIdentity } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
 import { waitForMissedMove } from './missed-moves.ts';
 import { addMoveFinalizers } from './move/finalizers.ts';
@@ -165,12 +165,6 @@ async function admitAndPlan(
 
 /** A DR test exists to find damage, and a user who names a point wants that one. */
 const mayFallBack = ({ spec }: Execution): boolean => moves(spec.kind) && spec.recoveryPoint === 'latest';
-
-const scenarioIdentity = ({ namespace, spec }: Execution, { scenarioUid: uid }: AdmissionWorld) => ({
-  namespace,
-  name: spec.scenario,
-  uid,
-});
 
 function withWarnings(decision: Decision, warnings: readonly string[]): Decision {
   if (decision.kind !== 'planned' || warnings.length === 0) return decision;

@@ -21,6 +21,7 @@ import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts'
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
+import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { hasFinalizer, isGone } from '../fencing-finalizer.ts';
 import { resourceOf } from '../resources.ts';
@@ -185,3 +186,8 @@ export async function regionFacts(
   if (parsed.kind === 'invalid') return NOT_OBSERVED;
   return regionFactsOf(parsed.status, parsed.spec);
 }
+
+export const scenarioIdentity = (
+  { namespace, spec }: Execution,
+  { scenarioUid }: Pick<ExecutionPlan, 'scenarioUid'>,
+): ScenarioIdentity => ({ namespace, name: spec.scenario, uid: scenarioUid });

@@ -17,7 +17,7 @@ import { type Answer, answerWithin } from '../optional-read.ts';
 import type { Waiting } from './decide.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { hasReportedRun } from './earlier-run.ts';
-import type { ActWorld, Execution } from './gather.ts';
+import { type ActWorld, type Execution, scenarioIdentity } from './gather.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
 
 const TIMEOUT = seconds(3);
@@ -34,7 +34,7 @@ export async function waitForMissedMove(
   const spec = facts.scenario?.acceptedSpec;
   // A DR test changes nothing in production.
   if (spec === undefined || facts.spec.kind === 'Test') return undefined;
-  const scenario = scenarioIn(execution, plan);
+  const scenario = scenarioIdentity(execution, plan);
   const [records, fence] = await Promise.all([
     answerWithin(deps.clock, TIMEOUT, signal, (bounded) =>
       Promise.all(
@@ -65,7 +65,7 @@ export async function checkJournal(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Refusal | 'current' | 'unknown'> {
-  const scenario = scenarioIn(execution, plan);
+  const scenario = scenarioIdentity(execution, plan);
   const { move } = plan;
   const hasEndedInStore = async (bounded: AbortSignal): Promise<boolean> => {
     if (move === undefined)
@@ -85,12 +85,6 @@ export async function checkJournal(
     `${isInFence ? `the fence in ${plan.recoveryRegion}` : 'the store'} shows that this execution has ended or was superseded, so it is not resumed. This happens after an etcd restore or antipode recover. See where the application runs: kubectl dr status ${scenario.name} -n ${scenario.namespace}`,
   );
 }
-
-const scenarioIn = ({ namespace, spec }: Execution, { scenarioUid }: ExecutionPlan): ScenarioIdentity => ({
-  namespace,
-  name: spec.scenario,
-  uid: scenarioUid,
-});
 
 async function fenceInTarget(
   scenario: ScenarioIdentity,

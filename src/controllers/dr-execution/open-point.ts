@@ -21,7 +21,7 @@ import { type ReadProgress, ReadTimeoutError, readInBackground } from '../backgr
 import { openDeparted } from '../departure-point.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
-import type { ActWorld } from './gather.ts';
+import { type ActWorld, scenarioIdentity } from './gather.ts';
 import { type CopyUse, withRegionalCopy } from './store-or-region.ts';
 
 /** Returns the engine for the store recorded in the plan, even if the scenario has since changed its store. */
@@ -128,12 +128,12 @@ export async function openPoint(
 
 function readerFor(
   engine: Engine,
-  { execution: { namespace, spec }, plan }: ActWorld,
+  { execution, plan }: ActWorld,
   use: Pick<CopyUse, 'digest' | 'storeProblem'>,
   deps: ExecutionDeps,
 ): Engine {
-  const scenario = { namespace, name: spec.scenario, uid: plan.scenarioUid };
-  return spec.kind === 'Failover'
+  const scenario = scenarioIdentity(execution, plan);
+  return execution.spec.kind === 'Failover'
     ? withRegionalCopy(engine, { ...use, scenario, region: plan.recoveryRegion }, deps)
     : engine;
 }

@@ -31,9 +31,9 @@ export interface ScenarioInputs {
   readonly points: KnownPoints;
   /** The installed recovery keys, or why their Secret is invalid. Read only if the status names a key. */
   readonly keyring?: Keyring | string | undefined;
-  /** The executions of this scenario. */
   /** Set by `fencingView`. */
   readonly doubt?: Doubt | undefined;
+  /** The executions of this scenario. */
   readonly executions: readonly ExecutionView[];
   /** The scenario's published DNS records, by hostname. */
   readonly names: ReadonlyMap<string, PublishedRecord>;
