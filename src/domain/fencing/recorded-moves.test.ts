@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import type { MoveRecord } from '../../api/move-record.ts';
 import { isFenceAfterMove } from './epochs.ts';
-import { mayReplaceRecord, recordOfScenario } from './recorded-moves.ts';
+import { isAfterMove, mayReplaceRecord, recordOfScenario } from './recorded-moves.ts';
 
 const scenario = { namespace: 'dr', name: 'shop', uid: 'one' };
 const move = { startedAt: '2026-01-01T00:00:00.000Z', active: { region: 'eu-north', namespaces: ['shop'] } };
@@ -41,3 +42,14 @@ test.for([
     expect(isFenceAfterMove({ ...move, state, epoch }, { epoch: 6 })).toBe(expected);
   },
 );
+
+test('a running move is not superseded by an epoch that its scenario inherited meanwhile', () => {
+  const record = {
+    version: 1,
+    scenario,
+    epoch: 9,
+    move: { ...move, epoch: 6, outcome: 'Running' },
+  } satisfies MoveRecord;
+
+  expect([isAfterMove(record, 6), isAfterMove(record, 3)]).toEqual([false, true]);
+});

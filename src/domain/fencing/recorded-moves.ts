@@ -52,12 +52,12 @@ export function recordOfScenario(
 
 /** Whether the record was written after the move with this epoch had ended. */
 export const isAfterMove = ({ epoch, move }: MoveRecord, moveEpoch: number): boolean =>
-  epoch > moveEpoch || (epoch === moveEpoch && move?.outcome !== 'Running');
+  move?.outcome === 'Running' ? move.epoch > moveEpoch : epoch >= moveEpoch;
 
 /** A record never returns to an earlier state, although the status does when etcd is restored. */
 export function mayReplaceRecord(stored: MoveRecord | undefined, { epoch, move }: MoveRecord): boolean {
   if (stored === undefined || epoch > stored.epoch) return true;
-  if (move?.outcome === 'Running') return !isAfterMove(stored, epoch);
+  if (move?.outcome === 'Running') return epoch === stored.epoch && !isAfterMove(stored, move.epoch);
   const isUndone = stored.move?.outcome === 'Complete' && move?.outcome === 'Incomplete';
   return epoch === stored.epoch && !isUndone;
 }
