@@ -10,6 +10,11 @@ import {
 
 const sequences = Array.from({ length: 500 }, (_, index) => generateSequence(index + 1));
 
+/** Special incidents have few variants, so the variety of the others is checked separately. */
+const ordinary = Array.from({ length: 125 }, (_, tens) =>
+  [2, 3, 8, 9].map((digit) => generateSequence(10 * tens + digit)),
+).flat();
+
 /** Pairs each step with the faults that are active before it. */
 function walk({ steps }: Sequence) {
   const active = new Set<string>();
@@ -24,6 +29,7 @@ function walk({ steps }: Sequence) {
 it('a seed always gives the same sequence, and other seeds give others', () => {
   expect(generateSequence(7)).toEqual(sequences[6]);
   expect(new Set(sequences.map(({ steps }) => JSON.stringify(steps))).size).toBeGreaterThan(300);
+  expect(new Set(ordinary.map(({ steps }) => JSON.stringify(steps))).size).toBeGreaterThan(490);
 });
 
 it('every sequence is short, and ends with a checkpoint', () => {
@@ -41,7 +47,7 @@ it('a checkpoint has no fault other than the lost region', () => {
 it('faults overlap in most of the first fifty sequences, which include every kind of fault', () => {
   const first = sequences.slice(0, 50);
   const overlapping = first.filter((sequence) => walk(sequence).some(({ faults }) => faults.length > 1));
-  expect(overlapping.length).toBeGreaterThan(30);
+  expect(overlapping.length).toBeGreaterThan(35);
   expect(new Set(first.flatMap(walk).flatMap(({ faults }) => faults)).size).toBe(13);
   expect(new Set(first.slice(0, 10).flatMap(interventionsOf)).size).toBe(5);
 });
