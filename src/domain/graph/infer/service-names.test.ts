@@ -202,7 +202,7 @@ describe('services called by name', () => {
       ],
     },
     {
-      what: 'a Secret',
+      what: 'a Secret whose host is not a known Service',
       objects: [
         web({ envFrom: [{ secretRef: { name: 's' } }] }),
         anObject('Secret', 'shop/s', { stringData: { DB_HOST: 'db' }, data: { DB_HOST: 'ZGI=' } }),
@@ -211,4 +211,17 @@ describe('services called by name', () => {
   ])('$what names none', ({ objects }) => {
     expect(named(objects)).toEqual([]);
   });
+});
+
+it.each([
+  ['DB_HOST', 'db:3306', web({ envFrom: [{ secretRef: { name: 's' } }] })],
+  ['a', 'db', web({ env: [{ name: 'DB_HOST', valueFrom: { secretKeyRef: { name: 's', key: 'a' } } }] })],
+  ['dsn', 'mysql://app:hunter2@db.shop.svc/blog', web({}, [{ name: 'v', secret: { secretName: 's' } }])],
+  ['app.yaml', 'host: db', web({}, [{ name: 'v', projected: { sources: [{ secret: { name: 's' } }] } }])],
+])('the key %s of a Secret names a Service, and no value is revealed', (key, value, workload) => {
+  const secret = anObject('Secret', 'shop/s', { data: { [key]: btoa(value), password: btoa('hunter:22') } });
+
+  expect(named([workload, secret, anObject('Service', 'shop/db')])).toEqual([
+    { to: 'Service/shop/db', rule: 'service-name-in-secret', field: `data["${key}"] of Secret/shop/s` },
+  ]);
 });

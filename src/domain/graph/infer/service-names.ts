@@ -1,7 +1,6 @@
 /**
- * Finds the Services that a workload calls by name in its environment, command lines and ConfigMaps. The edges are
- * only likely, because a text may name a Service that is never called. Secrets are never scanned, so that their
- * contents cannot leak into the evidence.
+ * Finds the Services that a workload calls by name in its environment, command lines, ConfigMaps and Secrets. The
+ * edges are only likely, because a text may name a Service that is never called.
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
@@ -47,7 +46,22 @@ export const serviceNameRules: readonly Rule[] = [
     description:
       'A ConfigMap that a workload reads names a Service, so the workload calls it and the workloads behind it.',
     inspects: 'others',
-    find: (object, inventory) => namesIn(object, inventory, configuration),
+    find: (object, inventory) => namesIn(object, inventory, configuration(CONFIG_MAP)),
+  },
+  {
+    name: 'service-name-in-secret',
+    kinds: POD_KINDS,
+    reads: 'data of the Secrets in its environment and volumes',
+    certainty: 'likely',
+    description:
+      'A Secret that a workload reads names a replicated Service, so the workload calls it and the workloads behind it.',
+    inspects: 'others',
+    // Part of a password can look like a host. The text is therefore never quoted, and a name that matches no known
+    // Service is dropped, because it would be looked up and reported.
+    find: (object, inventory) =>
+      namesIn(object, inventory, configuration(SECRET))
+        .filter(({ to }) => inventory.objects.has(refKey(to)))
+        .map(({ to, field }) => ({ to, field, optional: true })),
   },
 ];
 
@@ -108,16 +122,45 @@ const commands: Reader = (object, template) =>
     return hosts.map((host) => ({ host, field }));
   });
 
-/** Caches the hosts in each ConfigMap entry, so that it is scanned once however many workloads use it. */
-const configMapHosts = perInventory(() => new Map<string, ReadonlyMap<string, readonly Host[]>>());
+/** A kind that holds settings, and how a Pod refers to it. */
+interface SettingsKind {
+  readonly kind: string;
+  /** The volume type. With `Ref` and `KeyRef`, it is also the name of the environment sources. */
+  readonly source: string;
+  readonly nameInVolume: string;
+  readonly decode: (value: string) => string;
+}
 
-function hostsOfConfigMap(key: string, inventory: Inventory): ReadonlyMap<string, readonly Host[]> {
-  const read = configMapHosts(inventory);
+const CONFIG_MAP: SettingsKind = {
+  kind: 'ConfigMap',
+  source: 'configMap',
+  nameInVolume: 'name',
+  decode: (value) => value,
+};
+const SECRET: SettingsKind = {
+  kind: 'Secret',
+  source: 'secret',
+  nameInVolume: 'secretName',
+  decode: (value) => Buffer.from(value.slice(0, 2 * MAX_SCANNED_LENGTH), 'base64').toString(),
+};
+
+/** Caches the hosts in each entry, so that it is scanned once however many workloads use it. */
+const entryHosts = perInventory(() => new Map<string, ReadonlyMap<string, readonly Host[]>>());
+
+function hostsOfEntries(
+  key: string,
+  decode: SettingsKind['decode'],
+  inventory: Inventory,
+): ReadonlyMap<string, readonly Host[]> {
+  const read = entryHosts(inventory);
   const known = read.get(key);
   if (known !== undefined) return known;
   const entries = Object.entries(fieldsAt(inventory.objects.get(key), 'data') ?? {});
   const hosts = new Map(
-    entries.map(([name, value]) => [name, typeof value === 'string' ? hostsOfEntry(name, value) : []]),
+    entries.map(([name, value]) => [
+      name,
+      typeof value === 'string' ? hostsOfEntry(name, decode(value)) : [],
+    ]),
   );
   read.set(key, hosts);
   return hosts;
@@ -139,7 +182,13 @@ const hostsOfFile = (text: string): readonly Host[] =>
     isHostSetting(name) ? (hostOf(value) ?? []) : [],
   );
 
-function configuration(
+const configuration =
+  (kind: SettingsKind): Reader =>
+  (object, template, inventory) =>
+    hostsInSettings(kind, object, template, inventory);
+
+function hostsInSettings(
+  { kind, source, nameInVolume, decode }: SettingsKind,
   object: KubeObject,
   template: PodTemplate,
   inventory: Inventory,
@@ -147,33 +196,33 @@ function configuration(
   const { namespace } = object.metadata;
   const entry = (name: unknown, only?: string): readonly HostMention[] => {
     if (typeof name !== 'string') return [];
-    const key = `ConfigMap/${namespace}/${name}`;
-    const entries = [...hostsOfConfigMap(key, inventory)].filter(
+    const key = `${kind}/${namespace}/${name}`;
+    const entries = [...hostsOfEntries(key, decode, inventory)].filter(
       ([item]) => only === undefined || item === only,
     );
     return entries.flatMap(([item, hosts]) =>
       hosts.map((host) => ({ host, field: `data["${item}"] of ${key}` })),
     );
   };
-  // The variable name may indicate a host even if the ConfigMap key does not.
+  // The variable name may indicate a host even if the key does not.
   const renamed = (config: string, key: string, variable: unknown): readonly HostMention[] => {
     const value = textAt(inventory.objects.get(config), 'data', key) ?? '';
-    const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', value);
+    const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', decode(value));
     return hosts.map((host) => ({ host, field: `data["${key}"] of ${config}` }));
   };
   const inEnvironment = containersOf(template).flatMap(({ container }) => [
-    ...arrayAt(container, 'envFrom').flatMap((from) => entry(at(from, 'configMapRef', 'name'))),
+    ...arrayAt(container, 'envFrom').flatMap((from) => entry(at(from, `${source}Ref`, 'name'))),
     ...arrayAt(container, 'env').flatMap((variable) => {
-      const source = at(variable, 'valueFrom', 'configMapKeyRef');
-      const [name, key] = [textAt(source, 'name') ?? '', textAt(source, 'key') ?? ''];
-      return [...entry(name, key), ...renamed(`ConfigMap/${namespace}/${name}`, key, variable)];
+      const ref = at(variable, 'valueFrom', `${source}KeyRef`);
+      const [name, key] = [textAt(ref, 'name') ?? '', textAt(ref, 'key') ?? ''];
+      return [...entry(name, key), ...renamed(`${kind}/${namespace}/${name}`, key, variable)];
     }),
   ]);
   const mounted = arrayAt(template.spec, 'volumes').flatMap((volume) => [
-    ...entry(at(volume, 'configMap', 'name')),
-    ...arrayAt(volume, 'projected', 'sources').flatMap((source) => entry(at(source, 'configMap', 'name'))),
+    ...entry(at(volume, source, nameInVolume)),
+    ...arrayAt(volume, 'projected', 'sources').flatMap((part) => entry(at(part, source, 'name'))),
   ]);
   const found = [...inEnvironment, ...mounted];
-  // Several containers often read the same ConfigMap: that is one piece of evidence.
+  // Several containers often read the same entry: that is one piece of evidence.
   return [...new Map(found.map((named) => [`${named.field} ${named.host.matched}`, named])).values()];
 }
