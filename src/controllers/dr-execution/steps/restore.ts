@@ -23,6 +23,7 @@ import { verifyPvcs } from './restored-pvcs.ts';
 import type { StepActions } from './step.ts';
 import { applyInTurn } from './throttle-workloads.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
+import { attendToWorkload } from './unready-workload.ts';
 import { type Awaited, watchUnready } from './watch-unready.ts';
 
 export const restore: StepActions = {
@@ -254,8 +255,12 @@ async function conclude(
       context,
       signal,
     );
-  const shown = (permanent.length > 0 ? permanent : unready).map(
-    ({ key, state }) => `${key}: ${state.kind === 'ready' ? '' : state.message}`,
+  const shown = await Promise.all(
+    (permanent.length > 0 ? permanent : unready).map(async ({ key, state, awaited }) => {
+      const details =
+        awaited && state.kind === 'progressing' ? await attendToWorkload(awaited.seen, context, signal) : [];
+      return [`${key}: ${state.kind === 'ready' ? '' : state.message}`, ...details].join('; ');
+    }),
   );
   return { kind: permanent.length > 0 ? 'failed' : 'waiting', message: joinMessages(shown) };
 }

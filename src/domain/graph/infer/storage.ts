@@ -159,7 +159,7 @@ export function pvcPrefixes(set: KubeObject): readonly string[] {
 }
 
 /** Returns the range of a StatefulSet's pod ordinals, from `first` (inclusive) to `end` (exclusive). */
-function ordinalsOf(set: KubeObject) {
+export function ordinalsOf(set: KubeObject) {
   const first = numberAt(set, 'spec', 'ordinals', 'start') ?? 0;
   return { first, end: first + (numberAt(set, 'spec', 'replicas') ?? 1) };
 }

@@ -2,11 +2,12 @@
  * Builds the Pod that a workload's controller would create, for a dry run. Pod Security, LimitRanges, Pod quotas and
  * Pod webhooks check only Pods, so a dry run of the Deployment alone would miss them.
  */
-import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { isCustom } from '../../../domain/graph/kinds.ts';
 import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
+import { memberVolumes } from '../../../domain/workloads/joint-start.ts';
 import { omit } from '../../objects/editing.ts';
 
 /** The maximum length of an object name that is also used as a label. */
@@ -43,27 +44,10 @@ export async function podOf(
     // The workload's ServiceAccount may be part of the point, but every namespace has `default`.
     spec: {
       ...omit(template.spec, ['serviceAccount', ...absent]),
-      ...volumesOf(workload, template.spec),
+      ...memberVolumes(workload, template.spec, 0),
       serviceAccountName: 'default',
     },
   };
-}
-
-/** A StatefulSet adds a PVC volume for each volume claim template, replacing any volume of the same name. */
-function volumesOf(workload: KubeObject, template: unknown): { readonly volumes?: readonly unknown[] } {
-  const pvcNames = arrayAt(workload, 'spec', 'volumeClaimTemplates').flatMap((claim) => {
-    const name = textAt(claim, 'metadata', 'name');
-    return name === undefined ? [] : [name];
-  });
-  if (pvcNames.length === 0) return {};
-  const own = arrayAt(template, 'volumes').filter(
-    (volume) => !pvcNames.includes(textAt(volume, 'name') ?? ''),
-  );
-  const pvcVolumes = pvcNames.map((name) => ({
-    name,
-    persistentVolumeClaim: { claimName: `${name}-${workload.metadata.name}-0` },
-  }));
-  return { volumes: [...own, ...pvcVolumes] };
 }
 
 const PRIORITY = { group: 'scheduling.k8s.io', kind: 'PriorityClass' };

@@ -4,6 +4,7 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { eventsFor } from '../../../domain/events.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts';
 import type { ExpectedSnapshot, SnapshotChain } from '../../../domain/volumes/pvc-data-state.ts';
@@ -103,16 +104,3 @@ export async function warningsAbout(
   const fieldSelector = `${WARNINGS},involvedObject.name=${name}`;
   return eventsFor(pvc, await listOf(target, EVENT, { namespace, fieldSelector }, signal));
 }
-
-/** Filters by uid, because an earlier PVC may have had the same name. */
-function eventsFor(
-  { metadata: { uid } }: KubeObject,
-  warnings: readonly KubeObject[],
-): readonly KubeObject[] {
-  return warnings
-    .filter((event) => textAt(event, 'involvedObject', 'uid') === uid)
-    .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)));
-}
-
-const timeOf = (event: KubeObject): string =>
-  textAt(event, 'lastTimestamp') ?? textAt(event, 'eventTime') ?? event.metadata.creationTimestamp ?? '';

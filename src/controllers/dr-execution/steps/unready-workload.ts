@@ -1,0 +1,39 @@
+/** Attends to a workload that a restore step waits for: starts the Pods that it holds back, and explains the wait. */
+import type { KubeObject } from '../../../api/object.ts';
+import { kindOf } from '../../../domain/graph/kinds.ts';
+import { WORKLOAD_KINDS } from '../../../domain/graph/pod-template.ts';
+import { seconds } from '../../../domain/time.ts';
+import { whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
+import { EVENT, listOf, POD } from '../../../replication/volumes/kinds.ts';
+import type { RestoreContext } from './in-region.ts';
+
+/** A shorter wait is not worth listing Pods and Events for. */
+const EXPLAIN_AFTER = seconds(10);
+
+/** @returns details for the step's message. Errors are among them, because the workload may still become ready. */
+export async function attendToWorkload(
+  workload: KubeObject,
+  { reader: { cluster }, point, age }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (!WORKLOAD_KINDS.includes(kindOf(workload))) return [];
+  const { namespace = '' } = workload.metadata;
+  const failureTo = (action: string) => (error: unknown) => {
+    if (signal.aborted || !(error instanceof KubeError)) throw error;
+    return `cannot ${action}: ${error.message}`;
+  };
+  const explain = async () =>
+    whyPodsAreUnready(
+      workload,
+      await listOf(cluster, POD, { namespace }, signal),
+      await listOf(cluster, EVENT, { namespace, fieldSelector: 'type=Warning' }, signal),
+    );
+  return [
+    await startMembersTogether(workload, point.manifest, cluster, signal).catch(
+      failureTo('start its Pods together'),
+    ),
+    age < EXPLAIN_AFTER ? undefined : await explain().catch(failureTo('read its Pods and Events')),
+  ].filter((detail) => typeof detail === 'string');
+}
