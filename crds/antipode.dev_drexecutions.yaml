@@ -1816,6 +1816,40 @@ spec:
                             maxLength: 317
                           maxItems: 32
                           x-kubernetes-list-type: set
+                        allowEgress:
+                          description: 'Outside services that the test''s Pods may connect to, such as a secrets manager. Default: none.'
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              service:
+                                description: A Service in the recovery region, as `namespace/name`. `default/kubernetes` is the API server.
+                                type: string
+                                minLength: 1
+                                maxLength: 127
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              host:
+                                description: A host outside the cluster. It is resolved in the recovery region when the test starts.
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])+[a-z]([-a-z0-9]*[a-z0-9])?$
+                              cidr:
+                                description: An address range outside the cluster.
+                                type: string
+                                minLength: 1
+                                maxLength: 43
+                                pattern: ^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)\/[0-9]{1,3}$
+                              port:
+                                description: The TCP port.
+                                type: integer
+                                minimum: 1
+                                maximum: 65535
+                                format: int32
+                            required:
+                              - port
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
                         withoutIsolation:
                           description: Whether the test may run without network isolation.
                           type: boolean
@@ -1836,7 +1870,7 @@ spec:
                           maxItems: 1024
                           x-kubernetes-list-type: set
                         guard:
-                          description: The init container that holds each Pod back until it is isolated.
+                          description: The init containers that hold each Pod back until it is isolated, and set its host names.
                           type: object
                           properties:
                             image:
@@ -1847,6 +1881,9 @@ spec:
                               description: Its pull Secret, in the operator's namespace.
                               type: string
                               maxLength: 253
+                            keepsNames:
+                              description: Whether Pods run under their original host names.
+                              type: boolean
                           required:
                             - image
                         lastProven:

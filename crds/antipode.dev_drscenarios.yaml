@@ -2306,6 +2306,49 @@ spec:
                         maxLength: 317
                       maxItems: 32
                       x-kubernetes-list-type: set
+                    allowEgress:
+                      description: 'Outside services that the test''s Pods may connect to, such as a secrets manager. Default: none.'
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: '[has(self.service), has(self.host), has(self.cidr)].filter(one, one).size() == 1'
+                            message: set exactly one of service, host and cidr
+                        type: object
+                        properties:
+                          service:
+                            description: A Service in the recovery region, as `namespace/name`. `default/kubernetes` is the API server.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                message: must be namespace/name, e.g. vault/vault
+                            type: string
+                            minLength: 1
+                            maxLength: 127
+                          host:
+                            description: A host outside the cluster. It is resolved in the recovery region when the test starts.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])+[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                message: must be a lower-case host name without wildcards, e.g. vault.example.com
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          cidr:
+                            description: An address range outside the cluster.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$')
+                                message: must be an address range, e.g. 10.8.0.0/24
+                            type: string
+                            minLength: 1
+                            maxLength: 43
+                          port:
+                            description: The TCP port.
+                            type: integer
+                            minimum: 1
+                            maximum: 65535
+                            format: int32
+                        required:
+                          - port
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
                     withoutIsolation:
                       description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                       default: false
@@ -5099,6 +5142,40 @@ spec:
                             maxLength: 317
                           maxItems: 32
                           x-kubernetes-list-type: set
+                        allowEgress:
+                          description: 'Outside services that the test''s Pods may connect to, such as a secrets manager. Default: none.'
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              service:
+                                description: A Service in the recovery region, as `namespace/name`. `default/kubernetes` is the API server.
+                                type: string
+                                minLength: 1
+                                maxLength: 127
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              host:
+                                description: A host outside the cluster. It is resolved in the recovery region when the test starts.
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])+[a-z]([-a-z0-9]*[a-z0-9])?$
+                              cidr:
+                                description: An address range outside the cluster.
+                                type: string
+                                minLength: 1
+                                maxLength: 43
+                                pattern: ^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)\/[0-9]{1,3}$
+                              port:
+                                description: The TCP port.
+                                type: integer
+                                minimum: 1
+                                maximum: 65535
+                                format: int32
+                            required:
+                              - port
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
                         withoutIsolation:
                           description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                           type: boolean

@@ -2,8 +2,10 @@ import { expect, it } from 'vitest';
 import { partialCluster } from '../../test/support/region.ts';
 import { arrayAt, fieldsAt } from '../api/fields.ts';
 import { type KubeObject, objectKey, refKey } from '../api/object.ts';
+import { access } from '../api/v1alpha1/access.ts';
 import { EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
+import { confinedCluster } from '../kube/confined-cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { type DrTestSandbox, isolate } from './isolate.ts';
 
@@ -69,6 +71,8 @@ const sandbox: DrTestSandbox = {
     ['drill-x1-data', { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } }],
   ]),
   owner: { namespace: 'dr', name: 'audit', uid: 'uid-1', objective: 'o' },
+  aliases: new Map([['shop', 'drill-x1-shop']]),
+  egress: [],
   probe: PROBE,
 };
 
@@ -135,4 +139,42 @@ it('nothing is created without the permission to delete it', async () => {
   const closed = { ...cluster, remove: () => Promise.reject(forbidden) };
   await expect(isolate(sandbox, closed, never)).rejects.toThrow(forbidden);
   expect(made).toEqual([]);
+});
+
+const EGRESS_POLICY = 'NetworkPolicy.networking.k8s.io/drill-x1-shop/antipode-drill-egress';
+
+it('an allowed host is resolved once, and Pods are pinned to the addresses that the policy allows', async () => {
+  const { afterProbe, objects } = region();
+  const settings = {
+    ...sandbox,
+    egress: [{ host: 'vault.test', port: 443 }],
+    probe: { ...PROBE, withoutIsolation: true },
+  };
+
+  expect(await afterProbe('hosts', 0, '[["192.0.2.7"]]', settings)).toEqual({ kind: 'closed' });
+  expect(arrayAt(objects.get(EGRESS_POLICY), 'spec', 'egress')).toMatchObject([
+    { to: [{ ipBlock: { cidr: '192.0.2.7/32' } }] },
+  ]);
+  expect(objects.get('ConfigMap/drill-x1-shop/antipode-isolation')).toMatchObject({
+    data: { ANTIPODE_PINNED_HOSTS: '192.0.2.7\tvault.test\n' },
+  });
+});
+
+it.each([
+  [['vault/*'], 'closed'],
+  [[], 'open'],
+])("a team's test opens a Service only under the current rules: %j", async (testEgress, kind) => {
+  const { cluster, objects } = region();
+  const spec = { selector: { app: 'vault' }, ports: [{ port: 443 }] };
+  await cluster.create(
+    { apiVersion: 'v1', kind: 'Service', metadata: { namespace: 'vault', name: 'api' }, spec },
+    never,
+  );
+  const rules = access.parse([{ scenariosIn: ['dr'], into: ['shop'], testEgress }]);
+  const grant = { region: 'eu-north', namespace: 'dr', rules, drTestId: 'x1' };
+  const confined = confinedCluster({ ...cluster, typeFor: async () => undefined }, grant, []);
+  const settings = { ...sandbox, probe: undefined, egress: [{ service: 'vault/api', port: 443 }] };
+
+  expect(await isolate(settings, confined, never)).toMatchObject({ kind });
+  expect(objects.has(EGRESS_POLICY)).toBe(kind === 'closed');
 });

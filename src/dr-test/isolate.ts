@@ -4,13 +4,16 @@
  */
 
 import { arrayAt } from '../api/fields.ts';
-import { helperNamespace } from '../domain/dr-test/isolation-helper.ts';
+import type { EgressEntry } from '../api/v1alpha1/dr-scenario-egress.ts';
+import { hostsOf } from '../domain/dr-test/allowed-egress.ts';
+import { dnsAliases, helperNamespace } from '../domain/dr-test/isolation-helper.ts';
 import { isolationPolicy } from '../domain/dr-test/network-policies.ts';
 import type { NamespaceMetadata } from '../domain/dr-test/test-metadata.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { KubeError } from '../kube/errors.ts';
 import { NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';
+import { allowEgress } from './allow-egress.ts';
 import { listEndpointSlices } from './endpoint-slices.ts';
 import { type DrTestOwner, drTestMetadata } from './ownership.ts';
 import { type Isolation, type ProbeSettings, verifyIsolation } from './verify-isolation.ts';
@@ -20,7 +23,10 @@ export interface DrTestSandbox {
   /** By namespace name. */
   readonly namespaces: ReadonlyMap<string, NamespaceMetadata>;
   readonly owner: DrTestOwner;
-  /** Undefined if the isolation is not verified. */
+  /** Maps the names that the application may use for its namespaces to those of the test. */
+  readonly aliases: ReadonlyMap<string, string>;
+  readonly egress: readonly EgressEntry[];
+  /** Undefined if the test has no helper. */
   readonly probe: ProbeSettings | undefined;
 }
 
@@ -30,7 +36,7 @@ export async function isolate(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Isolation> {
-  const { id, probe } = sandbox;
+  const { id, probe, egress } = sandbox;
   const [[first, metadata] = ['', {}]] = sandbox.namespaces;
   // Never create a namespace that could not be deleted. Deleting a nonexistent one only tests the permission.
   const type = await typeOf(target, NAMESPACE, signal);
@@ -44,9 +50,20 @@ export async function isolate(
   const callers = await apiServers(target, signal);
   for (const name of namespaces.keys())
     await createIfAbsent(isolationPolicy(name, id, callers), target, signal);
-  return probe === undefined
-    ? { kind: 'closed' }
-    : verifyIsolation({ id, namespaces: [...namespaces.keys()], probe }, target, signal);
+  const aliases = dnsAliases(helperNamespace(id), sandbox.aliases);
+  const verification = { id, namespaces: [...namespaces.keys()], aliases, hosts: hostsOf(egress) };
+  const verified = probe && (await verifyIsolation({ ...verification, probe }, target, signal));
+  if (verified !== undefined && verified.kind !== 'closed') return verified;
+  const opening = {
+    id,
+    namespaces: [...sandbox.namespaces.keys()],
+    entries: egress,
+    hosts: verified?.hosts ?? new Map(),
+    apiServers: callers,
+    ownNamespaces: [...sandbox.aliases.keys()],
+  };
+  const problem = await allowEgress(opening, target, signal);
+  return problem === undefined ? { kind: 'closed' } : { kind: 'open', message: problem };
 }
 
 /** @returns why an admission policy rejected a namespace. @throws KubeError */

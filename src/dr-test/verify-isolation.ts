@@ -1,6 +1,8 @@
 /** Starts a DR test's helper and probes, and reads from them whether the test is isolated and can resolve names. */
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
+import { type HostAddresses, hostAddressesIn, pinnedHosts } from '../domain/dr-test/allowed-egress.ts';
+import type { DnsAliases } from '../domain/dr-test/dns-proxy-script.ts';
 import {
   HELPER_LABELS,
   HELPER_NAME,
@@ -10,7 +12,14 @@ import {
   helperService,
   type ToolSettings,
 } from '../domain/dr-test/isolation-helper.ts';
-import { PROBE_LABEL, type Probe, probeJob, probeName } from '../domain/dr-test/isolation-probe.ts';
+import {
+  hostsJob,
+  type IsolationProbe,
+  PROBE_LABEL,
+  type Probe,
+  probeJob,
+  probeName,
+} from '../domain/dr-test/isolation-probe.ts';
 import { dnsServersIn, EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
 import { dnsPolicy } from '../domain/dr-test/network-policies.ts';
 import { selectorText } from '../domain/graph/labels.ts';
@@ -22,6 +31,8 @@ import { getOne, listOf, POD, typeOf } from '../replication/volumes/kinds.ts';
 export interface ProbeSettings extends Pick<ToolSettings, 'image' | 'tolerations'> {
   /** The Secret with which the image is pulled. It is copied to each test namespace. */
   readonly pullSecret: KubeObject | undefined;
+  /** If true, the helper runs, but the isolation is not verified. */
+  readonly withoutIsolation?: boolean;
 }
 
 export type Isolation =
@@ -31,11 +42,16 @@ export type Isolation =
   /** The message explains why the DR test must not start. */
   | { readonly kind: 'open'; readonly message: string };
 
+type NotReady = Exclude<Isolation, { kind: 'closed' }>;
+
 interface Verification {
   readonly id: string;
   /** They exist, have their NetworkPolicy, and include the helper's. */
   readonly namespaces: readonly string[];
   readonly probe: ProbeSettings;
+  readonly aliases: DnsAliases;
+  /** The outside hosts to resolve. */
+  readonly hosts: readonly string[];
 }
 
 const OPENSHIFT_CONSTRAINTS = { group: 'security.openshift.io', kind: 'SecurityContextConstraints' };
@@ -43,10 +59,10 @@ const OVERRIDE_HINT = "set the DRScenario's spec.verification.withoutIsolation t
 
 /** @throws KubeError */
 export async function verifyIsolation(
-  { id, namespaces, probe: { pullSecret, ...probe } }: Verification,
+  { id, namespaces, aliases, hosts, probe: { pullSecret, withoutIsolation, ...probe } }: Verification,
   target: Cluster,
   signal: AbortSignal,
-): Promise<Isolation> {
+): Promise<NotReady | { readonly kind: 'closed'; readonly hosts: HostAddresses }> {
   const createInEach = async (build: (namespace: string) => KubeObject) => {
     for (const namespace of namespaces) await createIfAbsent(build(namespace), target, signal);
   };
@@ -55,24 +71,33 @@ export async function verifyIsolation(
   const namespace = helperNamespace(id);
   const assignsUsers = (await typeOf(target, OPENSHIFT_CONSTRAINTS, signal)) !== undefined;
   const settings = { ...probe, assignsUsers, hasPullSecret: pullSecret !== undefined };
-  const helper = await startHelper(namespace, settings, target, signal);
+  const helper = await startHelper(namespace, settings, aliases, target, signal);
   if (typeof helper !== 'string') return helper;
-  const run = (name: Probe) => runProbe(probeJob(namespace, name, helper, settings), name, target, signal);
-  let result = await run('isolation');
-  const servers = result.exitCode === EXIT_CODES.noDns ? dnsServersIn(result.output) : [];
-  if (servers.length > 0) {
-    await createInEach((name) => dnsPolicy(name, id, servers));
-    result = await run('dns');
+  const run = (name: IsolationProbe) =>
+    runProbe(probeJob(namespace, name, helper, settings), name, target, signal);
+  const obstacleIn = ({ probe: name, exitCode, output }: ProbeResult): NotReady | undefined => {
+    if (exitCode === undefined) return pending(`Job ${namespace}/${probeName(name)}`, output);
+    return exitCode === 0 ? undefined : { kind: 'open', message: describeFailure(exitCode, output, target) };
+  };
+  if (withoutIsolation !== true) {
+    const first = await run('isolation');
+    const servers = first.exitCode === EXIT_CODES.noDns ? dnsServersIn(first.output) : [];
+    if (servers.length > 0) await createInEach((name) => dnsPolicy(name, id, servers));
+    const obstacle = obstacleIn(servers.length > 0 ? await run('dns') : first);
+    if (obstacle !== undefined) return obstacle;
   }
-  if (result.exitCode === undefined)
-    return pending(`Job ${namespace}/${probeName(result.probe)}`, result.output);
-  if (result.exitCode !== 0)
-    return { kind: 'open', message: describeFailure(result.exitCode, result.output, target) };
-  await createInEach((name) => helperConfigMap(name, helper));
-  return { kind: 'closed' };
+  const lookup =
+    hosts.length === 0
+      ? undefined
+      : await runProbe(hostsJob(namespace, hosts, settings), 'hosts', target, signal);
+  const obstacle = lookup && obstacleIn(lookup);
+  if (obstacle !== undefined) return obstacle;
+  const addresses = hostAddressesIn(lookup?.output ?? '', hosts);
+  await createInEach((name) => helperConfigMap(name, helper, pinnedHosts(addresses)));
+  return { kind: 'closed', hosts: addresses };
 }
 
-const pending = (what: string, output: string): Isolation => ({
+const pending = (what: string, output: string): NotReady => ({
   kind: 'waiting',
   message: `verifying isolation with ${what}${output === '' ? '' : `: ${output}`}`,
 });
@@ -81,14 +106,16 @@ const pending = (what: string, output: string): Isolation => ({
 async function startHelper(
   namespace: string,
   settings: ToolSettings,
+  aliases: DnsAliases,
   target: Cluster,
   signal: AbortSignal,
-): Promise<string | Isolation> {
+): Promise<string | NotReady> {
   const key = { namespace, name: HELPER_NAME };
   const service = await getOne(target, { group: '', kind: 'Service' }, key, signal);
   const deployment = await getOne(target, { group: 'apps', kind: 'Deployment' }, key, signal);
   if (service === undefined) await createIfAbsent(helperService(namespace), target, signal);
-  if (deployment === undefined) await createIfAbsent(helperDeployment(namespace, settings), target, signal);
+  if (deployment === undefined)
+    await createIfAbsent(helperDeployment(namespace, settings, aliases), target, signal);
   const address = textAt(service, 'spec', 'clusterIP');
   if (address !== undefined && (numberAt(deployment, 'status', 'readyReplicas') ?? 0) > 0) return address;
   const [pod] = await listHelperPods(namespace, target, signal);

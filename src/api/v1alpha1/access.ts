@@ -20,6 +20,12 @@ const hostnamePattern = textMatching(
   { max: 253 },
 );
 
+const destinationPattern = textMatching(
+  /^[-a-z0-9.:*]+(\/[-a-z0-9*]+)?$/,
+  "must be a host name or namespace/name, with '*' for any characters, or an address range, e.g. vault/*",
+  { max: 253 },
+);
+
 export const patterns = (of = pattern) => z.array(of).max(64).meta({ 'x-kubernetes-list-type': 'atomic' });
 
 const rule = z.object({
@@ -58,6 +64,11 @@ const rule = z.object({
     .optional()
     .describe(
       'Flux and Argo CD objects outside `into` that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.',
+    ),
+  testEgress: patterns(destinationPattern)
+    .optional()
+    .describe(
+      'Hosts, Services (`namespace/name`) and exact address ranges that they may list in `verification.allowEgress`. Default: none, or any if `namespaces` or `into` contains `*`.',
     ),
 });
 export type AccessRule = z.infer<typeof rule>;

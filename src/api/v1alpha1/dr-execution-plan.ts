@@ -127,9 +127,12 @@ export const plan = z.object({
             .max(253)
             .optional()
             .describe("Its pull Secret, in the operator's namespace."),
+          keepsNames: z.boolean().optional().describe('Whether Pods run under their original host names.'),
         })
         .optional()
-        .describe('The init container that holds each Pod back until it is isolated.'),
+        .describe(
+          'The init containers that hold each Pod back until it is isolated, and set its host names.',
+        ),
       lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })
     .optional()

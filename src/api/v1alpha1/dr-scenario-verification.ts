@@ -1,6 +1,7 @@
 /** `spec.verification` of a DRScenario: the checks and schedule of DR tests. */
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
+import { allowEgress } from './dr-scenario-egress.ts';
 import { celText, durationText, textMatching } from './text.ts';
 
 /** A proxy may resolve `.` and `..` segments, so the request could reach another Service or the Kubernetes API. */
@@ -148,6 +149,7 @@ export const frozenVerification = z.object({
   copyFromNamespace: metadataKeys
     .optional()
     .describe('Labels and annotations that the test namespaces copy.'),
+  allowEgress,
   withoutIsolation: z.boolean().describe('Whether the test may run without network isolation.'),
 });
 
@@ -171,6 +173,7 @@ export const verification = z
       .describe(
         'Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.',
       ),
+    allowEgress,
     withoutIsolation: z
       .boolean()
       .default(false)

@@ -7,6 +7,7 @@ import { parseRefKey } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { hostnamesOf, unswitchableRecords } from '../../domain/dns/desired.ts';
+import { needsHelper } from '../../domain/dr-test/isolation-helper.ts';
 import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import { type Admission, type Refusal, refuse } from '../../domain/execution/admit.ts';
@@ -132,7 +133,7 @@ function planDrTest(
   manifest: PointManifest,
   guard: DrTest['guard'],
 ): DrTest {
-  const { checks, customResources, copyFromNamespace, withoutIsolation } = spec.verification;
+  const { checks, customResources, copyFromNamespace, allowEgress, withoutIsolation } = spec.verification;
   const ofClones = replicatorsOf(spec).flatMap(({ cloudNativePG }) =>
     cloudNativePG ? [namespacedName(cloudNativePG.cluster, spec).namespace] : [],
   );
@@ -145,7 +146,8 @@ function planDrTest(
     customResources,
     ...(copyFromNamespace && { copyFromNamespace }),
     withoutIsolation,
-    ...(guard && !withoutIsolation && { guard }),
+    ...(allowEgress && { allowEgress }),
+    ...(guard && needsHelper(spec.verification, manifest) && { guard: { ...guard, keepsNames: true } }),
   };
 }
 

@@ -59,6 +59,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
       below(`dns.records.${side}.${kind}`, 'namespace name'),
     ),
   ),
+  testEgress: below('verification.allowEgress', 'service host cidr port'),
   deployers: ['gitOps.suspend'],
   'access.stores': [
     // The storage location must be on the store's bucket.

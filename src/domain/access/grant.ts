@@ -149,6 +149,23 @@ export const toPublish = (hostname: string): Permission => ({
   missing: { hostnames: [hostname] },
 });
 
+/** @param destination a host name, a Service as `namespace/name`, or an address range */
+export const toReachFromTest = (destination: string): Permission => ({
+  what: `reach ${destination} from a DR test`,
+  isGranted: (rule) =>
+    rule.testEgress?.some((pattern) => coversDestination(pattern, destination)) ?? coversRegion(rule),
+  missing: { testEgress: [destination] },
+});
+
+function coversDestination(pattern: string, destination: string): boolean {
+  if (pattern === '*' || pattern === destination) return true;
+  // A wildcard cannot bound a range: `10.*` would match 10.0.0.0/1.
+  const isRange = /[.:].*\//.test(destination);
+  return (
+    !isRange && pattern.includes('/') === destination.includes('/') && matchesWildcard(pattern, destination)
+  );
+}
+
 interface Named {
   readonly namespace?: string | undefined;
   readonly name: string;

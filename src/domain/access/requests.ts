@@ -26,6 +26,7 @@ import {
   mayReadIn,
   mayWriteIn,
   toPointAt,
+  toReachFromTest,
   toReplicate,
   toRunHooks,
   toSuspend,
@@ -83,6 +84,9 @@ export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
     refKey(ref).startsWith(`Secret/${MOVER_NAMESPACE}/${regionalCopyPrefix(grant.namespace)}`) ||
     // A DR test admits the API servers, whose addresses are there.
     (namespace === 'default' && kind === 'EndpointSlice.discovery.k8s.io') ||
+    (kind === 'Service' &&
+      grant.drTestId !== undefined &&
+      allows(grant, toReachFromTest(`${namespace}/${ref.name}`))) ||
     group === 'velero.io' ||
     DEPLOYER_KINDS.includes(kind) ||
     (FRONTEND_KINDS.includes(kind) && allows(grant, toPointAt(ref)));

@@ -272,3 +272,24 @@ test.each(['source', 'recovery'])(
     expect(accessProblem(withDriver({ cloneStorageClass: 'gold' }), facts)).toBeUndefined();
   },
 );
+
+test.each([
+  [undefined, { host: 'vault.example.com' }, false],
+  [['*.example.com'], { host: 'vault.example.com' }, true],
+  [['vault/*'], { service: 'vault/active' }, true],
+  [['vault*'], { service: 'vault/active' }, false],
+  [['10.0.0.0/24'], { cidr: '10.0.0.0/24' }, true],
+  [['10.*', '*/*'], { cidr: '10.0.0.0/1' }, false],
+])('testEgress %j decides on %j: %s', (testEgress, entry, isAllowed) => {
+  const wanted = drScenarioSpec.parse({
+    ...spec(),
+    verification: { allowEgress: [{ ...entry, port: 443 }] },
+  });
+
+  const problem = accessProblem(wanted, {
+    ...facts,
+    recovery: rules({ ...team, into: ['shop'], testEgress }),
+  });
+
+  expect(problem?.includes('testEgress') !== true).toBe(isAllowed);
+});

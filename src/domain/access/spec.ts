@@ -5,6 +5,7 @@
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { frontendOf } from '../dns/frontend.ts';
+import { destinationOf } from '../dr-test/allowed-egress.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 import { replicatorNamespace, replicatorsOf } from '../replicators/subjects.ts';
 import {
@@ -20,6 +21,7 @@ import {
   TO_PATCH,
   toPointAt,
   toPublish,
+  toReachFromTest,
   toReplicate,
   toRunHooks,
   toUse,
@@ -54,6 +56,7 @@ export function accessProblem(spec: DRScenarioSpec, facts: AccessFacts): string 
       ...spec.verification.checks
         .filter(({ beforeDNS }) => beforeDNS === true)
         .map((check) => toRunCheck(renamed(namespaceOfCheck(check)))),
+      ...(spec.verification.allowEgress ?? []).map(destinationOf).map(toReachFromTest),
       ...(spec.replication.transforms.some(({ patch }) => patch !== undefined) ? [TO_PATCH] : []),
     ]),
     storeProblem(spec.replication.store, user, spec.replication.volumes.mover?.credentialsSecret),

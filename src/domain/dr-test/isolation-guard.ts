@@ -24,18 +24,22 @@ export const canGuard = (object: KubeObject): boolean =>
 const isWindows = ({ spec }: PodTemplate): boolean =>
   (textAt(spec, 'os', 'name') ?? textAt(spec, 'nodeSelector', 'kubernetes.io/os')) === 'windows';
 
-/** @param serviceAccount finds a ServiceAccount in the object's namespace */
+/**
+ * @param serviceAccount finds a ServiceAccount in the object's namespace
+ * @param withoutIsolation if true, the Pod only gets the pull Secret, which the init container for its names needs
+ */
 export function guarded(
   object: KubeObject,
   guard: Guard,
   serviceAccount: (name: string) => KubeObject | undefined,
+  withoutIsolation = false,
 ): KubeObject {
   const [template] = podTemplatesOf(object);
   if (template === undefined || !canGuard(object)) return object;
   const { spec } = template;
   const path = template.path.split('.');
   const initContainers = [guardContainer(guard, spec), ...arrayAt(spec, 'initContainers')];
-  const result = withField(object, [...path, 'initContainers'], initContainers);
+  const result = withoutIsolation ? object : withField(object, [...path, 'initContainers'], initContainers);
   if (guard.pullSecret === undefined) return result;
   // Kubernetes adds the ServiceAccount's pull Secrets only to a Pod that lists none.
   const own = arrayAt(spec, 'imagePullSecrets');
@@ -44,8 +48,20 @@ export function guarded(
   return withField(result, [...path, 'imagePullSecrets'], [...secrets, { name: HELPER_NAME }]);
 }
 
+export const fromHelperConfig = (key: string): Fields => ({
+  name: key,
+  valueFrom: { configMapKeyRef: { name: HELPER_NAME, key } },
+});
+
+const guardContainer = ({ image }: Guard, spec: Fields): Fields => ({
+  ...toolContainer(image, spec),
+  name: HELPER_NAME,
+  command: isolationCommand({ leakSeconds: 120, cutOffSeconds: 120 }),
+  env: [fromHelperConfig(HELPER_ADDRESS)],
+});
+
 /** It takes the user and resources of the first container, which the namespace's policies and quotas accept. */
-function guardContainer({ image }: Guard, spec: Fields): Fields {
+export function toolContainer(image: string, spec: Fields): Fields {
   const [first] = arrayAt(spec, 'containers');
   const identity = ['runAsUser', 'runAsGroup', 'runAsNonRoot', 'seccompProfile'];
   const [requests, limits] = ['requests', 'limits'].map((field) =>
@@ -53,12 +69,7 @@ function guardContainer({ image }: Guard, spec: Fields): Fields {
   );
   const isTooSmall = (parseQuantity(limits?.['memory']) ?? Infinity) < (parseQuantity(MIN_MEMORY_LIMIT) ?? 0);
   return {
-    name: HELPER_NAME,
     image,
-    command: isolationCommand({ leakSeconds: 120, cutOffSeconds: 120 }),
-    env: [
-      { name: HELPER_ADDRESS, valueFrom: { configMapKeyRef: { name: HELPER_NAME, key: HELPER_ADDRESS } } },
-    ],
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: { requests, limits: { ...limits, ...(isTooSmall && { memory: MIN_MEMORY_LIMIT }) } },
     securityContext: { ...pick(fieldsAt(first, 'securityContext'), identity), ...RESTRICTED_CONTAINER },

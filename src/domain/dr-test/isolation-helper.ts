@@ -1,10 +1,13 @@
 /**
  * Builds the helper of a DR test: a server in a namespace of its own, which listens on one port that the test's
  * NetworkPolicy allows and one that it forbids. A Pod that reaches only the first is isolated, and not merely cut
- * off or calling a server that is down. Pure.
+ * off or calling a server that is down. It also runs the test's DNS proxy. Pure.
  */
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import type { PointManifest } from '../protection/point.ts';
+import { CLUSTER_DOMAIN, DNS_PROXY, type DnsAliases } from './dns-proxy-script.ts';
+import type { DrTest } from './source-namespace.ts';
 
 /** The name of the helper's Deployment and Service, and of its ConfigMap and pull Secret in each test namespace. */
 export const HELPER_NAME = 'antipode-isolation';
@@ -13,6 +16,18 @@ export const ALLOWED_PORT = 8080;
 export const FORBIDDEN_PORT = 8081;
 /** The ConfigMap key and the environment variable that hold the helper's ClusterIP. */
 export const HELPER_ADDRESS = 'ANTIPODE_HELPER_ADDRESS';
+/** Likewise for the lines that Pods add to /etc/hosts. */
+export const PINNED_HOSTS = 'ANTIPODE_PINNED_HOSTS';
+export const DNS_PORT = 53;
+
+/** A test that verifies no isolation needs the operator's image only for the names in its data, or to resolve hosts. */
+export const needsHelper = (
+  { withoutIsolation, allowEgress = [] }: Pick<DrTest, 'withoutIsolation' | 'allowEgress'>,
+  { objects }: Pick<PointManifest, 'objects'>,
+): boolean =>
+  !withoutIsolation ||
+  allowEgress.some(({ host }) => host !== undefined) ||
+  objects.some(({ key }) => key.startsWith('PersistentVolumeClaim/'));
 
 /** It cannot collide with the application's test namespaces, whose names have a further suffix. */
 export const helperNamespace = (id: string): string => `drill-${id}`;
@@ -35,7 +50,7 @@ export const RESTRICTED_CONTAINER = {
 } as const;
 
 /** Returns the spec of a Pod that runs one container of the image. */
-export function toolPodSpec(settings: ToolSettings, container: Fields): Fields {
+export function toolPodSpec(settings: ToolSettings, container: Fields, security: Fields = {}): Fields {
   const { image, hasPullSecret, tolerations, assignsUsers } = settings;
   return {
     automountServiceAccountToken: false,
@@ -47,6 +62,7 @@ export function toolPodSpec(settings: ToolSettings, container: Fields): Fields {
       runAsNonRoot: true,
       ...(!assignsUsers && { runAsUser: 65_532 }),
       seccompProfile: { type: 'RuntimeDefault' },
+      ...security,
     },
     containers: [
       {
@@ -60,18 +76,43 @@ export function toolPodSpec(settings: ToolSettings, container: Fields): Fields {
   };
 }
 
-const SERVER = `
+/**
+ * @param namespace that of the helper
+ * @param namespaces maps the application's namespaces to those of the test
+ */
+export const dnsAliases = (namespace: string, namespaces: ReadonlyMap<string, string>): DnsAliases => [
+  // An application in `default` still finds the API server.
+  ['kubernetes.default.svc', 'kubernetes.default.svc'],
+  // Proxies such as nginx name their resolver instead of reading resolv.conf.
+  ...['kube-dns.kube-system', 'coredns.kube-system', 'dns-default.openshift-dns'].map(
+    (server) => [`${server}.svc`, `${HELPER_NAME}.${namespace}.svc`] as const,
+  ),
+  ...[...namespaces].map(([alias, actual]) => [`${alias}.svc`, `${actual}.svc`] as const),
+  ...[...namespaces].map(([alias, actual]) => [`${alias}.pod`, `${actual}.pod`] as const),
+];
+
+const SERVER = `${DNS_PROXY}
 const { createServer } = require('node:net');
 const listen = (port, then) => createServer((socket) => socket.destroy()).listen(port, then);
-listen(${FORBIDDEN_PORT}, () => listen(${ALLOWED_PORT}));
+const resolvConf = require('node:fs').readFileSync('/etc/resolv.conf', 'utf8');
+serveDns({
+  aliases: JSON.parse(process.argv[1]),
+  domain: ${CLUSTER_DOMAIN},
+  upstream: { host: require('node:dns').getServers()[0], port: ${DNS_PORT} },
+  listen: { port: ${DNS_PORT} },
+}).then(() => listen(${FORBIDDEN_PORT}, () => listen(${ALLOWED_PORT})));
 process.on('SIGTERM', () => process.exit(0));
 `;
 
-export function helperDeployment(namespace: string, settings: ToolSettings): KubeObject {
+/** The restricted Pod Security Standard allows this sysctl. */
+const LOW_PORTS = { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: String(DNS_PORT) }] };
+
+export function helperDeployment(namespace: string, settings: ToolSettings, aliases: DnsAliases): KubeObject {
   const container = {
     name: HELPER_NAME,
-    command: ['node', '-e', SERVER],
-    readinessProbe: { tcpSocket: { port: ALLOWED_PORT }, periodSeconds: 1 },
+    command: ['node', '-e', SERVER, JSON.stringify(aliases)],
+    // A slow moment must not take the test's only DNS server out of its Service.
+    readinessProbe: { tcpSocket: { port: ALLOWED_PORT }, periodSeconds: 1, failureThreshold: 30 },
   };
   return {
     apiVersion: 'apps/v1',
@@ -79,7 +120,7 @@ export function helperDeployment(namespace: string, settings: ToolSettings): Kub
     metadata: { namespace, name: HELPER_NAME },
     spec: {
       selector: { matchLabels: HELPER_LABELS },
-      template: { metadata: { labels: HELPER_LABELS }, spec: toolPodSpec(settings, container) },
+      template: { metadata: { labels: HELPER_LABELS }, spec: toolPodSpec(settings, container, LOW_PORTS) },
     },
   };
 }
@@ -94,14 +135,16 @@ export const helperService = (namespace: string): KubeObject => ({
     ports: [
       { name: 'allowed', port: ALLOWED_PORT },
       { name: 'forbidden', port: FORBIDDEN_PORT },
+      { name: 'dns', port: DNS_PORT, protocol: 'UDP' },
+      { name: 'dns-tcp', port: DNS_PORT },
     ],
   },
 });
 
 /** Publishes the address for Pods that cannot resolve cluster names. */
-export const helperConfigMap = (namespace: string, address: string): KubeObject => ({
+export const helperConfigMap = (namespace: string, address: string, pinnedHosts: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { namespace, name: HELPER_NAME },
-  data: { [HELPER_ADDRESS]: address },
+  data: { [HELPER_ADDRESS]: address, [PINNED_HOSTS]: pinnedHosts },
 });

@@ -2,13 +2,16 @@
  * Builds the Jobs that verify, before anything is restored, that the cluster enforces a DR test's NetworkPolicy and
  * that DNS still works. They are Jobs because the Amazon VPC CNI applies no policy to a Pod without an owner. Pure.
  */
+import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { resolveCommand } from './allowed-egress.ts';
 import { HELPER_ADDRESS, HELPER_NAME, type ToolSettings, toolPodSpec } from './isolation-helper.ts';
 import { isolationCommand } from './isolation-script.ts';
 
 /** How long each probe waits for DNS. The second runs only if the first reports DNS servers that the policy blocks. */
 const DNS_SECONDS = { isolation: 3, dns: 30 } as const;
-export type Probe = keyof typeof DNS_SECONDS;
+export type IsolationProbe = keyof typeof DNS_SECONDS;
+export type Probe = IsolationProbe | 'hosts';
 
 export const PROBE_LABEL = 'antipode.dev/drill-probe';
 
@@ -17,7 +20,7 @@ export const probeName = (probe: Probe): string => `antipode-probe-${probe}`;
 /** @param address the helper's ClusterIP */
 export function probeJob(
   namespace: string,
-  probe: Probe,
+  probe: IsolationProbe,
   address: string,
   settings: ToolSettings,
 ): KubeObject {
@@ -27,6 +30,21 @@ export function probeJob(
     command: isolationCommand({ leakSeconds: 20, cutOffSeconds: 60, dns }),
     env: [{ name: HELPER_ADDRESS, value: address }],
   };
+  return jobOf(namespace, probe, container, settings);
+}
+
+/** Resolves the hosts of `verification.allowEgress`, and reports their addresses in its termination message. */
+export function hostsJob(namespace: string, hosts: readonly string[], settings: ToolSettings): KubeObject {
+  const container = {
+    name: 'probe',
+    command: resolveCommand('termination-log', hosts),
+    workingDir: '/dev',
+    terminationMessagePath: '/dev/termination-log',
+  };
+  return jobOf(namespace, 'hosts', container, settings);
+}
+
+function jobOf(namespace: string, probe: Probe, container: Fields, settings: ToolSettings): KubeObject {
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',

@@ -4,7 +4,7 @@
  */
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { ALLOWED_PORT, helperNamespace } from './isolation-helper.ts';
+import { ALLOWED_PORT, DNS_PORT, helperNamespace } from './isolation-helper.ts';
 
 /** Labels the namespaces of a DR test with its ID. */
 export const DR_TEST_LABEL = 'antipode.dev/drill';
@@ -22,7 +22,7 @@ export const addressPeer = (address: string): Fields => ({
   ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` },
 });
 
-const byName = (operator: 'In' | 'NotIn', values: readonly string[]): Fields => ({
+export const byName = (operator: 'In' | 'NotIn', values: readonly string[]): Fields => ({
   matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator, values }],
 });
 
@@ -44,7 +44,10 @@ export function isolationPolicy(namespace: string, id: string, apiServers: reado
     ingress: [{ from: [{ namespaceSelector: sameTest }, agents, ...apiServers.map(addressPeer)] }],
     egress: [
       { to: [{ namespaceSelector: { ...sameTest, ...byName('NotIn', helper) } }] },
-      { to: [{ namespaceSelector: byName('In', helper) }], ports: [{ protocol: 'TCP', port: ALLOWED_PORT }] },
+      {
+        to: [{ namespaceSelector: byName('In', helper) }],
+        ports: [{ protocol: 'TCP', port: ALLOWED_PORT }, ...bothProtocols(DNS_PORT)],
+      },
       {
         to: [{ namespaceSelector: byName('In', DNS_NAMESPACES) }, addressPeer(NODE_LOCAL_DNS)],
         ports: [53, 5353].flatMap(bothProtocols),
@@ -62,3 +65,7 @@ export const dnsPolicy = (namespace: string, id: string, servers: readonly strin
     policyTypes: ['Egress'],
     egress: [{ to: servers.map(addressPeer), ports: bothProtocols(53) }],
   });
+
+/** Allows the destinations in `verification.allowEgress`. */
+export const egressPolicy = (namespace: string, id: string, egress: readonly Fields[]): KubeObject =>
+  policy(namespace, `${POLICY_NAME}-egress`, id, { policyTypes: ['Egress'], egress });

@@ -15,6 +15,7 @@ import {
   testNamespaceMetadata,
   untracked,
 } from '../../domain/dr-test/test-metadata.ts';
+import { testNames } from '../../domain/dr-test/test-names.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
@@ -25,6 +26,10 @@ import { compiledTransforms, type TransformedPoint, transformedPoint } from './t
 export interface DrTestPoint extends TransformedPoint {
   /** Why each omitted object is not part of the DR test, by its key in the source. */
   readonly omitted: ReadonlyMap<string, string>;
+  /** The workloads with PVCs that the test cannot prove, by source key, with the fields whose names have changed. */
+  readonly changedNames: ReadonlyMap<string, readonly string[]>;
+  /** Maps the application's namespaces, under their names in both regions, to those of the test. */
+  readonly aliases: ReadonlyMap<string, string>;
   /** By the name of each test namespace. */
   readonly testNamespaces: ReadonlyMap<string, NamespaceMetadata>;
 }
@@ -34,7 +39,8 @@ export const isDrTestPoint = (point: TransformedPoint): point is DrTestPoint => 
 export type DrTestPointOptions = Pick<
   DrTest,
   'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard'
->;
+> &
+  Partial<Pick<DrTest, 'withoutIsolation'>>;
 
 /** Returns the source names of the namespaces that have objects in a point. */
 export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): readonly string[] =>
@@ -59,17 +65,30 @@ export function drTestPoint(
   };
   const moved = transformedPoint(reduced, drTestTransforms(drTest, transforms));
   const namesOf = namesIn(transforms);
-  const readdress = serviceAddressRewriter(servicesIn(point, namesOf), addressesIn(drTest, namesOf));
+  const aliases = addressesIn(drTest, namesOf);
+  const names = testNames({
+    objects: moved.manifest.objects.flatMap(({ key }) => moved.object(key) ?? []),
+    namespaces: new Map(
+      [...namespacesOf(drTest)].map(([source, to]) => [
+        to,
+        { source, recovery: namesOf(source).at(-1) ?? source },
+      ]),
+    ),
+    rewrite: serviceAddressRewriter(servicesIn(point, namesOf), aliases),
+    image: drTest.guard?.keepsNames === true ? drTest.guard.image : undefined,
+  });
   const objects = new Map<string, KubeObject | undefined>();
   const object = (key: string): KubeObject | undefined => {
     if (objects.has(key)) return objects.get(key);
     const found = moved.object(key);
     const result = found && isolated(found, allowed);
-    const readdressed = result?.kind === 'isolated' ? readdress(result.object) : undefined;
+    const readdressed = result?.kind === 'isolated' ? names.apply(result.object) : undefined;
     const serviceAccount = (name: string) =>
       moved.object(`ServiceAccount/${found?.metadata.namespace}/${name}`);
     const final =
-      readdressed && drTest.guard ? guarded(readdressed, drTest.guard, serviceAccount) : readdressed;
+      readdressed && drTest.guard
+        ? guarded(readdressed, drTest.guard, serviceAccount, drTest.withoutIsolation)
+        : readdressed;
     objects.set(key, final);
     return final;
   };
@@ -91,6 +110,8 @@ export function drTestPoint(
     object,
     objectDigest: digestOf,
     omitted,
+    changedNames: names.changed,
+    aliases,
     testNamespaces,
   };
 }

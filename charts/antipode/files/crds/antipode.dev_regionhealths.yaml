@@ -440,6 +440,18 @@ spec:
                           maxLength: 317
                         maxItems: 64
                         x-kubernetes-list-type: atomic
+                      testEgress:
+                        description: 'Hosts, Services (`namespace/name`) and exact address ranges that they may list in `verification.allowEgress`. Default: none, or any if `namespaces` or `into` contains `*`.'
+                        type: array
+                        items:
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[-a-z0-9.:*]+(/[-a-z0-9*]+)?$')
+                              message: must be a host name or namespace/name, with '*' for any characters, or an address range, e.g. vault/*
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
                     required:
                       - scenariosIn
                   maxItems: 64

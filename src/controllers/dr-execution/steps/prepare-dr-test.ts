@@ -2,6 +2,8 @@
 
 import { arrayAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
+import { egressWarnings } from '../../../domain/dr-test/allowed-egress.ts';
+import { changedNameWarnings } from '../../../domain/dr-test/changed-names.ts';
 import { canGuard } from '../../../domain/dr-test/isolation-guard.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { firstFew } from '../../../domain/first-few.ts';
@@ -43,10 +45,12 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
       kind: 'blocked',
       message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
     };
-  const isolationNote =
-    sandbox.probe === undefined ? 'their isolation was not checked' : 'their isolation is verified';
+  const unproven = isDrTestPoint(point) ? changedNameWarnings(point.changedNames) : [];
+  context.record({ notes: [...egressWarnings(sandbox.egress), ...unproven] });
+  const isUnverified = world.plan.drill?.withoutIsolation === true;
+  const isolationNote = isUnverified ? 'their isolation was not checked' : 'their isolation is verified';
   const notes = [
-    ...(sandbox.probe === undefined ? [] : describeUnguarded(objects)),
+    ...(isUnverified ? [] : describeUnguarded(objects)),
     ...(isDrTestPoint(point) ? await describeMissingClasses([...point.omitted.keys()], target, signal) : []),
     ...(await restoreFinishedJobs(
       { cluster: target, point, scenario: identity },
@@ -116,14 +120,17 @@ function sandboxOf(
 ): DrTestSandbox | undefined {
   const { plan, execution } = world;
   if (plan.drill === undefined || !isDrTestPoint(point)) return undefined;
-  const { id, withoutIsolation } = plan.drill;
+  const { id, withoutIsolation, guard, allowEgress = [] } = plan.drill;
   const { namespace, name, object } = execution;
   return {
     id,
     namespaces: point.testNamespaces,
     owner: { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid },
-    probe: withoutIsolation
-      ? undefined
-      : { image: deps.probeImage, tolerations: tolerationsOf(objects), pullSecret },
+    aliases: point.aliases,
+    egress: allowEgress,
+    probe:
+      withoutIsolation && guard === undefined
+        ? undefined
+        : { image: deps.probeImage, tolerations: tolerationsOf(objects), pullSecret, withoutIsolation },
   };
 }

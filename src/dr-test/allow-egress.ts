@@ -1,0 +1,48 @@
+/** Opens a DR test's namespaces to the destinations in `verification.allowEgress`. */
+import type { Fields } from '../api/fields.ts';
+import type { EgressEntry } from '../api/v1alpha1/dr-scenario-egress.ts';
+import { denialOf, describeDenial, toReachFromTest } from '../domain/access/grant.ts';
+import { destinationOf, type EgressFacts, egressRule } from '../domain/dr-test/allowed-egress.ts';
+import { egressPolicy } from '../domain/dr-test/network-policies.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { grantOf } from '../kube/confined-cluster.ts';
+import { createIfAbsent } from '../kube/create-if-absent.ts';
+import { KubeError } from '../kube/errors.ts';
+import { SERVICES } from '../kube/resource-types.ts';
+
+interface Opening extends Omit<EgressFacts, 'service'> {
+  readonly id: string;
+  readonly namespaces: readonly string[];
+  readonly entries: readonly EgressEntry[];
+}
+
+const FIELD = 'spec.verification.allowEgress';
+
+/** Idempotent. @returns why the list cannot be applied. @throws KubeError */
+export async function allowEgress(
+  { id, namespaces, entries, ...facts }: Opening,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (entries.length === 0) return undefined;
+  // The rules may have changed since the spec was accepted.
+  const denial = denialOf(grantOf(target), ...entries.map(destinationOf).map(toReachFromTest));
+  if (denial !== undefined) return describeDenial(denial);
+  const rules: Fields[] = [];
+  for (const [index, entry] of entries.entries()) {
+    const [namespace = '', name] = entry.service?.split('/') ?? [];
+    const service = name === undefined ? undefined : await target.get(SERVICES, { namespace, name }, signal);
+    const result = egressRule(entry, { ...facts, service });
+    if (result.kind === 'invalid')
+      return `${FIELD}[${index}]: in ${target.name}, ${destinationOf(entry)} ${result.problem}`;
+    rules.push(result.rule);
+  }
+  try {
+    for (const namespace of namespaces)
+      await createIfAbsent(egressPolicy(namespace, id, rules), target, signal);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Invalid') throw error;
+    return `${error.message}: correct ${FIELD}`;
+  }
+}
