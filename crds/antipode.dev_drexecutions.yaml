@@ -1000,6 +1000,16 @@ spec:
                             minItems: 1
                             maxItems: 64
                             x-kubernetes-list-type: atomic
+                          hold:
+                            description: Keeps a BeforeCapture command running during the copy. It must print the line `antipode-held` once it has its lock, and release it when its standard input closes.
+                            type: object
+                            properties:
+                              maxDuration:
+                                description: The Pod closes the input after this time, even if Antipode does not. The hook fails if the copy takes longer.
+                                type: string
+                                minLength: 2
+                                maxLength: 16
+                                pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                           freezeGuest:
                             description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
                             type: object
@@ -1886,6 +1896,39 @@ spec:
                               type: boolean
                           required:
                             - image
+                        data:
+                          description: The data that the test covers.
+                          type: object
+                          properties:
+                            checks:
+                              description: Names of the checks that read a database.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 4096
+                              maxItems: 128
+                              x-kubernetes-list-type: atomic
+                            gaps:
+                              description: Data that the test cannot verify. With any, it does not count as passed.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 4096
+                              maxItems: 128
+                              x-kubernetes-list-type: atomic
+                            unreadPvcs:
+                              description: Number of replicated PVCs that no database profile reads.
+                              type: integer
+                              format: int64
+                            emptyPvcs:
+                              description: Number of PVCs that start empty.
+                              type: integer
+                              format: int64
+                          required:
+                            - checks
+                            - gaps
+                            - unreadPvcs
+                            - emptyPvcs
                         lastProven:
                           description: The recovery point of the last successful DR test.
                           type: string

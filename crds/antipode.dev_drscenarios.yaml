@@ -1084,6 +1084,190 @@ spec:
                                 type: string
                                 maxLength: 1024
                               maxProperties: 32
+                    databases:
+                      description: Prepares common databases for each copy, and reads their data in DR tests.
+                      type: object
+                      properties:
+                        enabled:
+                          description: Runs the commands of database profiles in containers that mount a replicated PVC. Requires the same permissions as hooks.
+                          type: boolean
+                        profiles:
+                          description: Additional profiles, and changes to the built-in ones.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the profile. With the name of a built-in profile, the fields that you set replace its fields.
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                    message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                              match:
+                                description: Recognises a container that mounts a PVC. Images and ports are used if processes cannot be listed or none is named. `{}` turns a profile off.
+                                type: object
+                                properties:
+                                  processes:
+                                    description: Names of the server's process.
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                  files:
+                                    description: 'For an embedded database: file names in the top three levels of a PVC, e.g. `*.db`.'
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                  images:
+                                    description: Image names without registry, path and tag; `*` matches any text.
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                  ports:
+                                    description: Container ports.
+                                    type: array
+                                    items:
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                              setup:
+                                description: Shell script that runs before each of the other scripts.
+                                type: string
+                                maxLength: 8192
+                              paths:
+                                description: 'Prints the paths of the data, one on each line, or nothing if the container has no such database. Default: all mounted PVCs.'
+                                type: string
+                                maxLength: 8192
+                              flush:
+                                description: Writes all acknowledged data to disk before a copy.
+                                type: string
+                                maxLength: 8192
+                              inMemory:
+                                description: Whether acknowledged writes may be missing from the volume unless `flush` succeeds.
+                                type: boolean
+                              hold:
+                                description: Takes a lock and calls `held`, which returns when the copy has ended. It runs unless one atomic snapshot has all the data.
+                                type: string
+                                maxLength: 8192
+                              holdForSnapshots:
+                                description: Whether `hold` also runs for an atomic snapshot.
+                                type: boolean
+                              holdPausesWrites:
+                                description: 'Whether `hold` is reported as a pause. Default: true.'
+                                type: boolean
+                              maxHold:
+                                description: 'The lock is released after this time. Default: 1m.'
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                    message: must be 1s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
+                              fingerprint:
+                                description: Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source.
+                                type: string
+                                maxLength: 8192
+                              ignore:
+                                description: Names of items that a DR test does not compare; `*` matches any text.
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 255
+                                minItems: 1
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                              check:
+                                description: Checks the integrity of the restored data. It runs only in DR tests.
+                                type: string
+                                maxLength: 8192
+                              timeout:
+                                description: 'Timeout of each script in the source. Default: 1m.'
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                    message: must be 1s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
+                              checkTimeout:
+                                description: 'Timeout of `check`. Default: 30m.'
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                    message: must be 1s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
+                              withoutShell:
+                                description: Replaces the scripts in a container that has no `sh`.
+                                type: object
+                                properties:
+                                  fingerprint:
+                                    description: 'Command that prints lines of the form `FIELD: NUMBER`.'
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                  fields:
+                                    description: The fields that make up the fingerprint.
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                  check:
+                                    description: Command that checks the integrity of the restored data.
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                  - fingerprint
+                                  - fields
+                            required:
+                              - name
+                          maxItems: 16
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                      required:
+                        - enabled
                     replicators:
                       description: Databases, buckets and other data that are replicated continuously instead of being captured.
                       type: array
@@ -1664,6 +1848,21 @@ spec:
                             minItems: 1
                             maxItems: 64
                             x-kubernetes-list-type: atomic
+                          hold:
+                            description: Keeps a BeforeCapture command running during the copy. It must print the line `antipode-held` once it has its lock, and release it when its standard input closes.
+                            type: object
+                            properties:
+                              maxDuration:
+                                description: The Pod closes the input after this time, even if Antipode does not. The hook fails if the copy takes longer.
+                                default: 1m
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                    message: must be 1s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
                           freezeGuest:
                             description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
                             type: object
@@ -4155,6 +4354,176 @@ spec:
                                     type: string
                                     maxLength: 1024
                                   maxProperties: 32
+                        databases:
+                          description: Prepares common databases for each copy, and reads their data in DR tests.
+                          type: object
+                          properties:
+                            enabled:
+                              description: Runs the commands of database profiles in containers that mount a replicated PVC. Requires the same permissions as hooks.
+                              type: boolean
+                            profiles:
+                              description: Additional profiles, and changes to the built-in ones.
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the profile. With the name of a built-in profile, the fields that you set replace its fields.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  match:
+                                    description: Recognises a container that mounts a PVC. Images and ports are used if processes cannot be listed or none is named. `{}` turns a profile off.
+                                    type: object
+                                    properties:
+                                      processes:
+                                        description: Names of the server's process.
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                      files:
+                                        description: 'For an embedded database: file names in the top three levels of a PVC, e.g. `*.db`.'
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                      images:
+                                        description: Image names without registry, path and tag; `*` matches any text.
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                      ports:
+                                        description: Container ports.
+                                        type: array
+                                        items:
+                                          type: integer
+                                          minimum: 1
+                                          maximum: 65535
+                                          format: int32
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                  setup:
+                                    description: Shell script that runs before each of the other scripts.
+                                    type: string
+                                    maxLength: 8192
+                                  paths:
+                                    description: 'Prints the paths of the data, one on each line, or nothing if the container has no such database. Default: all mounted PVCs.'
+                                    type: string
+                                    maxLength: 8192
+                                  flush:
+                                    description: Writes all acknowledged data to disk before a copy.
+                                    type: string
+                                    maxLength: 8192
+                                  inMemory:
+                                    description: Whether acknowledged writes may be missing from the volume unless `flush` succeeds.
+                                    type: boolean
+                                  hold:
+                                    description: Takes a lock and calls `held`, which returns when the copy has ended. It runs unless one atomic snapshot has all the data.
+                                    type: string
+                                    maxLength: 8192
+                                  holdForSnapshots:
+                                    description: Whether `hold` also runs for an atomic snapshot.
+                                    type: boolean
+                                  holdPausesWrites:
+                                    description: 'Whether `hold` is reported as a pause. Default: true.'
+                                    type: boolean
+                                  maxHold:
+                                    description: 'The lock is released after this time. Default: 1m.'
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  fingerprint:
+                                    description: Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source.
+                                    type: string
+                                    maxLength: 8192
+                                  ignore:
+                                    description: Names of items that a DR test does not compare; `*` matches any text.
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 255
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                  check:
+                                    description: Checks the integrity of the restored data. It runs only in DR tests.
+                                    type: string
+                                    maxLength: 8192
+                                  timeout:
+                                    description: 'Timeout of each script in the source. Default: 1m.'
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  checkTimeout:
+                                    description: 'Timeout of `check`. Default: 30m.'
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  withoutShell:
+                                    description: Replaces the scripts in a container that has no `sh`.
+                                    type: object
+                                    properties:
+                                      fingerprint:
+                                        description: 'Command that prints lines of the form `FIELD: NUMBER`.'
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                      fields:
+                                        description: The fields that make up the fingerprint.
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                      check:
+                                        description: Command that checks the integrity of the restored data.
+                                        type: array
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        minItems: 1
+                                        maxItems: 32
+                                        x-kubernetes-list-type: atomic
+                                    required:
+                                      - fingerprint
+                                      - fields
+                                required:
+                                  - name
+                              maxItems: 16
+                              x-kubernetes-list-type: map
+                              x-kubernetes-list-map-keys:
+                                - name
+                          required:
+                            - enabled
                         replicators:
                           description: Databases, buckets and other data that are replicated continuously instead of being captured.
                           type: array
@@ -4635,6 +5004,16 @@ spec:
                                 minItems: 1
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
+                              hold:
+                                description: Keeps a BeforeCapture command running during the copy. It must print the line `antipode-held` once it has its lock, and release it when its standard input closes.
+                                type: object
+                                properties:
+                                  maxDuration:
+                                    description: The Pod closes the input after this time, even if Antipode does not. The hook fails if the copy takes longer.
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                               freezeGuest:
                                 description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
                                 type: object
@@ -6398,13 +6777,41 @@ spec:
                         format: date-time
                         maxLength: 40
                       consistency:
-                        description: 'Stopped: no Pod used the PVC. Application: hooks ran around the copy. Crash: a snapshot, as after a power failure. None: files were read while they were in use.'
+                        description: 'Stopped: no Pod used the PVC. Application: a database profile or hooks kept the data consistent. Crash: a snapshot, as after a power failure. None: files were read while they were in use.'
                         type: string
                         enum:
                           - Stopped
                           - Application
                           - Crash
                           - None
+                      preparedBy:
+                        description: 'Profile: a database profile. HeldHook: your hook, whose command lasted for the whole copy. Hook: your hook, whose effect Antipode cannot observe.'
+                        type: string
+                        enum:
+                          - Profile
+                          - HeldHook
+                          - Hook
+                      pausedMillis:
+                        description: For how long, at most, a profile or hooks paused writes for this copy, in milliseconds.
+                        type: integer
+                        format: int64
+                      database:
+                        description: The database on this PVC, if one was recognised.
+                        type: object
+                        properties:
+                          profile:
+                            description: The profile that recognised it.
+                            type: string
+                            maxLength: 63
+                          warning:
+                            description: What the copy does not guarantee, and why.
+                            type: string
+                            maxLength: 4096
+                          unflushed:
+                            description: True if writes that were only in memory are missing from the copy.
+                            type: boolean
+                        required:
+                          - profile
                       snapshotDriver:
                         description: CSI driver that takes a snapshot for each copy.
                         type: string
@@ -6666,6 +7073,10 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    covers:
+                      description: What the test observed, and which data it did not read.
+                      type: string
+                      maxLength: 4096
                   required:
                     - at
                     - execution

@@ -1,6 +1,6 @@
 /**
  * Generates docs/reference: a page for each kind, the reasons page, the readiness page and the JSON schema
- * of reports. With --check, it writes nothing and exits with 1 if a committed page is stale.
+ * of reports. It also embeds the database profiles. With --check, it writes nothing and exits with 1 if a committed page is stale.
  */
 
 import path from 'node:path';
@@ -15,6 +15,7 @@ import {
 } from '../src/domain/graph/readiness/known-signals.ts';
 import { kindReadiness } from '../src/domain/graph/readiness.ts';
 import { executionReport, REPORT_FORMAT } from '../src/report/report.ts';
+import { builtInProfilesModule } from './generate/built-in-profiles.ts';
 import { catalogues } from './generate/catalogues.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 import { readinessPage } from './generate/readiness-page.ts';
@@ -38,6 +39,7 @@ process.exitCode = await writeOrCheck(
   ROOT,
   [
     ...kindPages(),
+    { path: 'src/domain/databases/built-in.ts', text: builtInProfilesModule(path.join(ROOT, 'profiles')) },
     { path: `${PAGES}/reasons.md`, text: reasonsPage(catalogues) },
     {
       path: `${PAGES}/readiness.md`,

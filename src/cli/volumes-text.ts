@@ -1,4 +1,6 @@
 /** The table of PVCs in `antipode status SCENARIO`. Pure. */
+
+import { preparationNotes } from '../domain/databases/guarantee.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import { describeProgress, formatBytes } from '../domain/mover/progress.ts';
 import type { VolumeLine } from '../domain/overview/volume-lines.ts';
@@ -34,7 +36,8 @@ export function volumesText(
   ];
 }
 
-const notesOf = ({ unprotected, transfers }: VolumeLine, style: Style): readonly string[] => [
+const notesOf = ({ unprotected, transfers, ...volume }: VolumeLine, style: Style): readonly string[] => [
+  ...preparationNotes(volume).map((note) => `  ${line(note)}`),
   ...(unprotected === undefined ? [] : [style.warning(`  not protected: ${line(unprotected.message)}`)]),
   ...transfers.map(
     (transfer) => `  ${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`,

@@ -106,6 +106,10 @@ export interface ExecRequest {
   readonly timeout: Millis;
   /** How much of the output is kept. Default: 1 KiB. */
   readonly maxOutputBytes?: number;
+  /** Receives each line of stdout as it arrives. Long lines are truncated. */
+  readonly onLine?: (line: string) => void;
+  /** Keeps stdin open, and is written to it when it resolves. It must not reject. */
+  readonly input?: Promise<string>;
 }
 
 /** `output` is the end of stderr, or of stdout if stderr is empty. */
@@ -187,7 +191,7 @@ export interface Cluster {
   /** Counts the 429 and 503 responses so far, including those to calls that succeeded on a retry. */
   throttledResponses(): number;
   /**
-   * Runs a command in a container, without stdin, and waits for it to exit.
+   * Runs a command in a container and waits for it to exit.
    * A command that times out keeps running, because the exec protocol cannot stop it.
    * @throws KubeError when the server refuses or cannot reach the Pod's node
    */

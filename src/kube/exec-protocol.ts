@@ -23,14 +23,20 @@ export type ExecEnd =
   /** The command could not be started, for example because it does not exist. `message` is the container runtime's. */
   | { readonly kind: 'not-started'; readonly message: string };
 
+export const stdinMessage = (text: string): Buffer => Buffer.concat([Buffer.of(STDIN), Buffer.from(text)]);
+
 /** Collects the output and exit status from exec messages. */
 export class ExecReader {
   #stdout: Buffer = Buffer.alloc(0);
   #stderr: Buffer = Buffer.alloc(0);
   #end: ExecEnd | undefined;
   readonly #limit: number;
+  readonly #onLine: ((line: string) => void) | undefined;
+  /** The unfinished line, with one character for each byte, because a message may end inside a character. */
+  #line = '';
 
-  constructor(limit: number = MAX_OUTPUT_BYTES) {
+  constructor(limit: number = MAX_OUTPUT_BYTES, onLine?: (line: string) => void) {
+    this.#onLine = onLine;
     this.#limit = limit;
   }
 
@@ -44,11 +50,19 @@ export class ExecReader {
     return toSingleLine(this.#stderr.length > 0 ? this.#stderr : this.#stdout);
   }
 
+  #emitLines(bytes: string): void {
+    if (this.#onLine === undefined) return;
+    const lines = (this.#line + bytes).split('\n').map((line) => line.slice(0, MAX_OUTPUT_BYTES));
+    this.#line = lines.pop() ?? '';
+    for (const line of lines) this.#onLine(Buffer.from(line, 'latin1').toString('utf8'));
+  }
+
   push(message: Buffer): void {
     const content = message.subarray(1);
     const channel = message.length === 0 ? STDIN : message.readUInt8(0);
     switch (channel) {
       case STDOUT:
+        this.#emitLines(content.toString('latin1'));
         this.#stdout = tail(this.#stdout, content, this.#limit);
         break;
       case STDERR:
@@ -57,6 +71,7 @@ export class ExecReader {
       case STATUS:
         // Servers open every channel with an empty message.
         if (content.length > 0) this.#end = endOf(content.toString('utf8'));
+        if (this.#end !== undefined && this.#line !== '') this.#emitLines('\n');
         break;
       default:
         break;

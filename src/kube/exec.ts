@@ -7,7 +7,7 @@ import type { Clock } from '../domain/time.ts';
 import type { ExecRequest, ExecResult } from './cluster.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from './deadline.ts';
 import { KubeError } from './errors.ts';
-import { EXEC_PROTOCOL, ExecReader } from './exec-protocol.ts';
+import { EXEC_PROTOCOL, ExecReader, stdinMessage } from './exec-protocol.ts';
 import { type CallContext, describeCall, errorFromFailure, malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
 
@@ -25,7 +25,7 @@ export async function exec(
   request: ExecRequest,
   signal: AbortSignal,
 ): Promise<ExecResult> {
-  const reader = new ExecReader(request.maxOutputBytes);
+  const reader = new ExecReader(request.maxOutputBytes, request.onLine);
   const { cluster } = deps.transport;
   const context = { cluster, verb: 'exec', kind: 'Pod', name: `${pod.namespace}/${pod.name}` };
   let isOpen = false;
@@ -36,6 +36,8 @@ export async function exec(
       const handshake = { ...context, method: 'GET', path, accept: '*/*', repeat: 'once' } as const;
       const socket = await deps.transport.webSocket(handshake, EXEC_PROTOCOL, bounded);
       isOpen = true;
+      // A socket that has closed by then discards the message.
+      void request.input?.then((text) => socket.send(stdinMessage(text)));
       await readUntilExit(socket, reader, context, bounded);
     });
   } catch (error) {
@@ -59,9 +61,10 @@ export async function exec(
 
 function pathOf(
   { namespace, name }: { readonly namespace: string; readonly name: string },
-  { container, command }: ExecRequest,
+  { container, command, input }: ExecRequest,
 ): string {
   const search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' });
+  if (input !== undefined) search.set('stdin', 'true');
   for (const part of command) search.append('command', part);
   const pod = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
   // URLSearchParams encodes a space as `+`, which Go servers accept in a query.

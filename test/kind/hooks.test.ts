@@ -25,7 +25,7 @@ beforeAll(async () => {
   for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
   await site.follow('configure/hooks', 'RBAC permissions');
   await site.follow('getting-started/quick-start', '3', (text) =>
-    text.startsWith('# shop.yaml') ? text + HOOKS : text,
+    text.startsWith('# shop.yaml') ? text.replace('enabled: true', 'enabled: false') + HOOKS : text,
   );
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);

@@ -1,7 +1,7 @@
 /** The outcome of an execution, and its measured results against the objectives recorded in its plan. */
 
-import type { DRExecutionReason } from '../../../src/api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
+import { inconclusiveReason } from '../../../src/domain/dr-test/inconclusive.ts';
 import { wasRolledBack } from '../../../src/domain/execution/rollback-status.ts';
 import { millis, parseDuration } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
@@ -18,13 +18,18 @@ const MARKS: Readonly<Record<Phase, Mark>> = {
   Refused: 'skip',
 };
 
-const NOTHING_RAN: DRExecutionReason = 'NothingRan';
+const INCONCLUSIVE = { NothingRan: 'ran no Pods', DataNotVerified: 'did not verify all data' };
 
 export const Outcome = ({ execution: { spec, status } }: { execution: ConsoleExecution }) => {
   const { phase = 'Pending' } = status;
   if (wasRolledBack(status)) return <State mark="warn">{spec.kind} rolled back</State>;
-  if (findCondition(status.conditions ?? [], 'Complete')?.reason === NOTHING_RAN)
-    return <State mark="warn">{spec.kind} ran no Pods</State>;
+  const reason = inconclusiveReason(findCondition(status.conditions ?? [], 'Complete')?.reason);
+  if (reason !== undefined)
+    return (
+      <State mark="warn">
+        {spec.kind} {INCONCLUSIVE[reason]}
+      </State>
+    );
   return (
     <State mark={MARKS[phase]}>
       {spec.kind} {phase.toLowerCase()}

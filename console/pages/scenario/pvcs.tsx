@@ -1,5 +1,6 @@
 /** The PVCs of a scenario and how each is replicated. The status lists those without data first. */
 import type { Consistency } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
+import { preparationNotes } from '../../../src/domain/databases/guarantee.ts';
 import { describeProgress } from '../../../src/domain/mover/progress.ts';
 import type { VolumeLine } from '../../../src/domain/overview/volume-lines.ts';
 import type { Instant } from '../../../src/domain/time.ts';
@@ -61,6 +62,11 @@ function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
       <Cell label="Replication">
         <Data volume={volume} />
         {consistency !== undefined && <div class="quiet">{CONSISTENCY[consistency]}</div>}
+        {preparationNotes(volume).map((note) => (
+          <div key={note} class="quiet">
+            {note}
+          </div>
+        ))}
       </Cell>
       <Cell label="Data as of">
         {instant === undefined ? <span class="quiet">–</span> : <Ago at={instant} now={now} />}

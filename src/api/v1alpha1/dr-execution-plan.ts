@@ -12,6 +12,15 @@ import { move } from './placement.ts';
 
 const { exclude, excludeKinds } = resources.shape;
 
+export const MAX_DATABASE_CHECKS = 128;
+const texts = z.array(messageText).max(MAX_DATABASE_CHECKS).meta({ 'x-kubernetes-list-type': 'atomic' });
+const testedData = z.object({
+  checks: texts.describe('Names of the checks that read a database.'),
+  gaps: texts.describe('Data that the test cannot verify. With any, it does not count as passed.'),
+  unreadPvcs: z.int().describe('Number of replicated PVCs that no database profile reads.'),
+  emptyPvcs: z.int().describe('Number of PVCs that start empty.'),
+});
+
 export const plan = z.object({
   scenarioUid: z.string().max(64).describe('UID of the DRScenario.'),
   sourceRegion: objectName.describe(
@@ -133,6 +142,7 @@ export const plan = z.object({
         .describe(
           'The init containers that hold each Pod back until it is isolated, and set its host names.',
         ),
+      data: testedData.optional().describe('The data that the test covers.'),
       lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })
     .optional()

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
+import { databases } from './dr-scenario-databases.ts';
 import { replicators } from './dr-scenario-replicators.ts';
 import { retention, store } from './dr-scenario-store.ts';
 import { transforms } from './dr-scenario-transforms.ts';
@@ -101,6 +102,9 @@ export const replication = z
         'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.',
       ),
     volumes: volumes.describe('How volume data is replicated.'),
+    databases: databases
+      .optional()
+      .describe('Prepares common databases for each copy, and reads their data in DR tests.'),
     replicators: replicators
       .optional()
       .describe(

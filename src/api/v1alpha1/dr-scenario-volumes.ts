@@ -1,6 +1,7 @@
 /** Volume replication and hooks in the spec and status of a DRScenario. */
 import { z } from 'zod';
 import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
+import { driver, FILE_NAME } from './dr-scenario-drivers.ts';
 import { durationText, textMatching } from './text.ts';
 
 /** The methods that copy volume data into a recovery point. */
@@ -22,65 +23,11 @@ const storageLocation = textMatching(
   { max: 253 },
 );
 
-/** Any file name except `.`, `..` and those with control characters. */
-const FILE_NAME = String.raw`(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*`;
-const folderName = textMatching(
-  new RegExp(`^${FILE_NAME}$`),
-  'must be the name of a folder, without slashes, e.g. .snapshots',
-  { max: 255 },
-);
 const pathInVolume = textMatching(
   new RegExp(`^${FILE_NAME}(/${FILE_NAME})*$`),
   'must be a path from the top of the volume, without . or .. and without a slash at either end, e.g. cache or logs/debug',
   { max: 255 },
 );
-
-const driver = z.object({
-  name: textMatching(
-    /^[-\w.*/]+$/,
-    'must be the name of a CSI driver or provisioner, e.g. driver.longhorn.io or *.cephfs.csi.ceph.com',
-    { max: 253 },
-  ).describe('CSI driver or provisioner; `*` matches any text.'),
-  atomicSnapshots: z
-    .boolean()
-    .optional()
-    .describe(
-      'Whether a snapshot has all files as of one instant. With false, no copy counts as crash-consistent, and the mover reads the volume itself.',
-    ),
-  minSnapshotInterval: durationText('0s')
-    .optional()
-    .describe('Shortest time between two snapshots of a volume.'),
-  keepSnapshot: z
-    .boolean()
-    .optional()
-    .describe(
-      'Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.',
-    ),
-  clone: z
-    .enum(['Instant', 'ReadOnly', 'BlockCopy', 'FileCopy', 'Never'])
-    .optional()
-    .describe(
-      'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.',
-    ),
-  cloneStorageClass: objectName
-    .optional()
-    .describe("StorageClass for those clones, in either region. Default: the PVC's class."),
-  setsOwners: z
-    .boolean()
-    .optional()
-    .describe(
-      'Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.',
-    ),
-  serverFolders: z
-    .array(folderName)
-    .max(8)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe(
-      'Folders that the storage adds at the top of every volume. The mover does not copy, restore or delete them.',
-    ),
-});
-export type DriverSpec = z.infer<typeof driver>;
 
 const mover = z.object({
   prefill: z
@@ -212,6 +159,8 @@ export type VolumesSpec = z.infer<typeof volumes>;
 export const consistency = z.enum(['Stopped', 'Application', 'Crash', 'None']);
 export type Consistency = z.infer<typeof consistency>;
 
+export const preparedBy = z.enum(['Profile', 'HeldHook', 'Hook']);
+
 const prefill = z.object({
   state: z.enum(['Ready', 'Failed']).describe('Result of the last refresh.'),
   asOf: timestamp.optional().describe('For Ready: the instant of the data in the volume.'),
@@ -244,8 +193,28 @@ const volumeStatus = z.object({
   consistency: consistency
     .optional()
     .describe(
-      'Stopped: no Pod used the PVC. Application: hooks ran around the copy. Crash: a snapshot, as after a power failure. None: files were read while they were in use.',
+      'Stopped: no Pod used the PVC. Application: a database profile or hooks kept the data consistent. Crash: a snapshot, as after a power failure. None: files were read while they were in use.',
     ),
+  preparedBy: preparedBy
+    .optional()
+    .describe(
+      'Profile: a database profile. HeldHook: your hook, whose command lasted for the whole copy. Hook: your hook, whose effect Antipode cannot observe.',
+    ),
+  pausedMillis: z
+    .int()
+    .optional()
+    .describe('For how long, at most, a profile or hooks paused writes for this copy, in milliseconds.'),
+  database: z
+    .object({
+      profile: z.string().max(63).describe('The profile that recognised it.'),
+      warning: messageText.optional().describe('What the copy does not guarantee, and why.'),
+      unflushed: z
+        .boolean()
+        .optional()
+        .describe('True if writes that were only in memory are missing from the copy.'),
+    })
+    .optional()
+    .describe('The database on this PVC, if one was recognised.'),
   snapshotDriver: z.string().max(253).optional().describe('CSI driver that takes a snapshot for each copy.'),
   snapshotLocation: z
     .string()
@@ -365,6 +334,18 @@ const hook = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Command and arguments, run without a shell.'),
+  hold: z
+    .object({
+      maxDuration: durationText('1s')
+        .default('1m')
+        .describe(
+          'The Pod closes the input after this time, even if Antipode does not. The hook fails if the copy takes longer.',
+        ),
+    })
+    .optional()
+    .describe(
+      'Keeps a BeforeCapture command running during the copy. It must print the line `antipode-held` once it has its lock, and release it when its standard input closes.',
+    ),
   freezeGuest: z
     .object({
       unfreezeTimeout: durationText('1s')

@@ -1,7 +1,7 @@
 /** DRScenario: what to protect, in which regions and with which objectives, and the current state of protection. */
 
 import { z } from 'zod';
-import { conditions, objectName, timestamp } from './common.ts';
+import { conditions, messageText, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
 import { failover, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
@@ -165,6 +165,7 @@ export const drScenarioStatus = z.object({
       execution: objectName.describe('Name of the DRExecution.'),
       recoveryPoint: objectName.describe('The recovery point that was tested.'),
       region: objectName.optional().describe('The region that it was restored in.'),
+      covers: messageText.optional().describe('What the test observed, and which data it did not read.'),
     })
     .optional()
     .describe('The last successful DR test.'),

@@ -8,7 +8,9 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
+import { coverageGaps, describeCoverage } from '../../domain/databases/test-coverage.ts';
 import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
+import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
 import { type ExecutionPlan, isMove, kindOf } from '../../domain/execution/plan-kind.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
@@ -191,25 +193,28 @@ function describeSuccess(
     case 'Test':
       break;
   }
-  return isKnownToRunPods(plan, steps)
-    ? ['Proven', describePassedTest(plan, plan.drill?.checks.length ?? 0, took)]
+  return plan.drill !== undefined && isKnownToRunPods(plan, steps)
+    ? describeTest(plan, plan.drill, steps, took)
     : ['NothingRan', `${recoveryPoint} was restored in ${region}, but ${NOTHING_RAN}`];
 }
 
 const NOTHING_RAN =
   'nothing shows that a Pod of the application ran, so this is not a passed DR test. If an operator creates the Pods, list its kinds in verification.customResources and add a check to verification.checks';
 
-/** Reports only what was observed: without user-defined checks, that is readiness alone. */
-function describePassedTest(
+function describeTest(
   { recoveryPoint, recoveryRegion }: ExecutionPlan,
-  checks: number,
+  drTest: DrTest,
+  steps: readonly StepStatus[],
   took: string,
-): string {
-  const result =
-    checks === 0
-      ? 'all objects became ready'
-      : `all objects became ready and ${counted(checks, 'check')} passed`;
-  return `${recoveryPoint} can be recovered in ${recoveryRegion}: ${result} (took ${took}). The DR test's resources were removed`;
+): [DRExecutionReason, string] {
+  const gaps = coverageGaps(drTest, steps);
+  if (gaps.length === 0)
+    return [
+      'Proven',
+      `${recoveryPoint} can be recovered in ${recoveryRegion}: ${describeCoverage(drTest)} (took ${took}). The DR test's resources were removed`,
+    ];
+  const message = `${recoveryPoint} was restored in ${recoveryRegion}, but this is not a passed DR test: ${firstFew(gaps, 3, '; ')}`;
+  return ['DataNotVerified', truncate(message, MAX_STATUS_MESSAGE)];
 }
 
 /** Returns undefined while the outcome is still open. */
@@ -262,11 +267,14 @@ const progressOf = (steps: readonly StepStatus[]): string =>
 const CHECK_GRACE_PERIOD = minutes(2);
 
 export function limitsOf(plan: ExecutionPlan): Limits {
+  const step = parseDuration(plan.stepTimeout) ?? minutes(5);
+  const forDatabases = plan.drill?.data?.checks.length ? step : 0;
   return {
-    step: parseDuration(plan.stepTimeout) ?? minutes(5),
+    step,
     dns: parseDuration(plan.dnsTimeout) ?? minutes(2),
     check: millis(
-      Math.max(0, ...(plan.drill?.checks ?? plan.checks ?? []).map(checkTimeout)) + CHECK_GRACE_PERIOD,
+      Math.max(forDatabases, ...(plan.drill?.checks ?? plan.checks ?? []).map(checkTimeout)) +
+        CHECK_GRACE_PERIOD,
     ),
   };
 }

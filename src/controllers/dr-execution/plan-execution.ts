@@ -34,6 +34,7 @@ import { recoveryNamespace } from '../../replication/points/transformed-point.ts
 import { chosenPoint, renamedBy } from '../../replication/points/wanted-point.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
 import { planMove } from './move/plan-move.ts';
+import { testedData } from './tested-data.ts';
 
 export interface Planned {
   readonly kind: 'planned';
@@ -75,7 +76,8 @@ export function planExecution(
     unfinished?.plan.pointDigest === point.digest
       ? ranBefore(unfinished, (key) => wanted.object(key))
       : undefined;
-  const checks = drTest?.checks.map(({ name }) => name);
+  const data = drTest && testedData(opened, wanted, drTest, spec);
+  const checks = drTest && [...drTest.checks.map(({ name }) => name), ...(data?.checks ?? [])];
   const input = {
     name: `recovery point ${point.name}`,
     units,
@@ -100,7 +102,7 @@ export function planExecution(
     ...freezePlan(world, admitted, store),
     ...(replicators.length > 0 && { replicators }),
     ...(moved.length === 0 ? {} : { moved }),
-    ...(drTest && { drill: drTest }),
+    ...(drTest && { drill: { ...drTest, ...(data && { data }) } }),
     ...(move && { move }),
     ...(damaged.length > 0 && { damagedPoints: [...damaged] }),
     ...(kind !== 'Restore' && !hasRunningWorkload(wanted) && { noWorkloads: true as const }),

@@ -34,6 +34,14 @@ const SCENARIO: Record<Governor, readonly string[]> = {
   ],
   hooks: [
     ...below('replication.hooks', 'when namespace podSelector container command freezeGuest.unfreezeTimeout'),
+    ...below('replication', 'hooks.hold.maxDuration databases.enabled'),
+    ...below('replication.databases.profiles', 'name setup paths flush inMemory fingerprint ignore check'),
+    ...below(
+      'replication.databases.profiles',
+      'hold holdForSnapshots holdPausesWrites maxHold timeout checkTimeout',
+    ),
+    ...below('replication.databases.profiles.match', 'processes files images ports'),
+    ...below('replication.databases.profiles.withoutShell', 'fingerprint fields check'),
     ...below('verification.checks', 'beforeDNS job.fromCronJob'),
     ...below('verification.checks.http', 'service scheme method path headers.name headers.value body'),
     ...below('verification.checks.exec', 'namespace podSelector container command'),

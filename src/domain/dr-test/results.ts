@@ -8,6 +8,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-sce
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../conditions.ts';
 import { findCondition } from '../conditions.ts';
+import { describeCoverage } from '../databases/test-coverage.ts';
 import { hasEnded } from '../execution/ended.ts';
 import {
   elapsed,
@@ -19,6 +20,7 @@ import {
   parseDuration,
   toRfc3339,
 } from '../time.ts';
+import { INCONCLUSIVE, inconclusiveReason } from './inconclusive.ts';
 
 export interface TestView {
   readonly name: string;
@@ -38,7 +40,7 @@ function testsOf(executions: readonly TestView[], scenarioUid: string | undefine
 }
 
 const hasPassed = ({ phase, conditions }: DRExecutionStatus): boolean =>
-  phase === 'Succeeded' && findCondition(conditions, 'Complete')?.reason !== 'NothingRan';
+  phase === 'Succeeded' && inconclusiveReason(findCondition(conditions, 'Complete')?.reason) === undefined;
 
 /** @param before the previously recorded result, which is kept because executions can be deleted */
 export function newestDrTestResult(
@@ -54,6 +56,7 @@ export function newestDrTestResult(
             execution: name,
             recoveryPoint: status.plan.recoveryPoint,
             region: status.plan.recoveryRegion,
+            ...(status.plan.drill && { covers: describeCoverage(status.plan.drill) }),
           },
         ]
       : [],
@@ -108,7 +111,7 @@ export function drTestCondition(
   if (last !== undefined && !hasPassed(last.status))
     return condition(
       'Unknown',
-      'NothingRan',
+      inconclusiveReason(findCondition(last.status.conditions, 'Complete')?.reason) ?? 'NothingRan',
       `DRExecution ${last.name}: ${last.status.message ?? 'no Pod ran'}`,
     );
   if (proven === undefined)
@@ -117,7 +120,7 @@ export function drTestCondition(
   const what = `${proven.recoveryPoint} passed a DR test in DRExecution ${proven.execution}`;
   return every !== undefined && age > 2 * every
     ? condition('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
-    : condition('True', 'ProofSucceeded', what);
+    : condition('True', 'ProofSucceeded', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
 }
 
 /**
@@ -132,7 +135,7 @@ export function unlessSuperseded(
   recoveryRegion: string | undefined,
 ): ConditionUpdate | undefined {
   if (condition?.status !== 'True' || proven === undefined) return condition;
-  const reason = (['ProofFailed', 'NothingRan'] as const).find((unproven) => unproven === before?.reason);
+  const reason = (['ProofFailed', ...INCONCLUSIVE] as const).find((unproven) => unproven === before?.reason);
   if (before !== undefined && reason !== undefined && before.lastTransitionTime > proven.at)
     return { type: 'Proven', status: before.status, reason, message: before.message };
   if (proven.region === undefined || recoveryRegion === undefined || proven.region === recoveryRegion)

@@ -8,6 +8,7 @@ import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition, withConditions } from '../conditions.ts';
+import { inconclusiveReason } from '../dr-test/inconclusive.ts';
 import type { Instant } from '../time.ts';
 
 export const isSummaryCondition = ({ type }: Pick<Condition, 'type'>): boolean =>
@@ -87,7 +88,7 @@ export function scenarioSummary({
   return [ready('False', failing(['Protected', 'VolumeDataProtected', 'SourceIntact']) ?? atRisk)];
 }
 
-/** A DR test in which nothing ran has not passed, although its phase is Succeeded. */
+/** A DR test that is inconclusive has not passed, although its phase is Succeeded. */
 export function executionSummary({
   phase,
   conditions,
@@ -97,7 +98,9 @@ export function executionSummary({
   if (last === undefined) return [];
   const cause = { reason: last.reason, message };
   if (phase === 'Pending' || phase === 'Running') return reconciling({ ...cause, message: last.message });
-  return phase === 'Succeeded' && last.reason !== 'NothingRan' ? [ready('True', cause)] : stalled(cause);
+  return phase === 'Succeeded' && inconclusiveReason(last.reason) === undefined
+    ? [ready('True', cause)]
+    : stalled(cause);
 }
 
 /** A failed region is not a failed RegionHealth, so it has no `Ready` condition and never blocks a deployment. */

@@ -210,7 +210,7 @@ const volumeDataUnprotected: Rule = (facts) => {
   if (hasReason(volumes, 'RestoreFailed')) return { urgency: 'Broken', state: 'Data restore failed', why };
   if (hasReason(volumes, 'VolumeDataDamaged')) return { urgency: 'Broken', state: 'Data damaged', why };
   if (hasReason(volumes, 'VolumeDataStale')) return { urgency: 'Broken', state: 'Data out of date', why };
-  if (hasReason(volumes, 'RestoreNotVerified', 'CheckOverdue', 'LiveCopyNotAllowed'))
+  if (hasReason(volumes, 'RestoreNotVerified', 'CheckOverdue', 'LiveCopyNotAllowed', 'DatabaseNotFlushed'))
     return { urgency: 'Look', state: 'Data not verified', why };
   return volumes?.status === 'False'
     ? {
@@ -227,6 +227,8 @@ const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
   const next = { next: 'run a DR test', remedy: 'Test' } as const;
   const condition = conditionOf(facts, 'Proven');
+  if (hasReason(condition, 'DataNotVerified'))
+    return { urgency: 'Look', state: 'Last test incomplete', why: condition?.message ?? '' };
   if (hasReason(condition, 'NothingRan'))
     return { urgency: 'Look', state: 'Last test ran no Pods', why: condition?.message ?? '' };
   if (proven !== undefined && hasReason(condition, 'NeverProven'))

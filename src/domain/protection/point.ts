@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { consistency, METHOD_NAMES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { consistency, METHOD_NAMES, preparedBy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { rootDirectory } from '../mover/task.ts';
 
 /**
@@ -103,6 +103,24 @@ export const resticCopy = z.object({
 });
 export type ResticCopy = z.infer<typeof resticCopy>;
 
+/** A database that a profile recognised on a PVC. */
+const pointDatabase = z.object({
+  profile: z.string(),
+  pod: z.string(),
+  container: z.string(),
+  /** Where the container mounts PVCs, and where the data is. */
+  mounts: z.array(z.string()).readonly(),
+  paths: z.array(z.string()).readonly(),
+  hasNoShell: z.literal(true).optional(),
+  /** The items that a restored copy must have. Absent if they could not be read. */
+  fingerprint: z.array(z.object({ name: z.string(), size: z.number() })).optional(),
+  /** Why the profile did not run in full. */
+  problem: z.string().optional(),
+  /** Writes that were only in memory are missing. */
+  isUnflushed: z.literal(true).optional(),
+});
+export type PointDatabase = z.infer<typeof pointDatabase>;
+
 /** How one PVC's data is stored in the point, or why it is not. */
 const pointVolume = z.object({
   /** The PVC's refKey. */
@@ -144,6 +162,9 @@ const pointVolume = z.object({
   failures: z.int().optional(),
   /** Defaults to Crash if the data is replicated. */
   consistency: consistency.optional(),
+  preparedBy: preparedBy.optional(),
+  pausedMillis: z.int().optional(),
+  databases: z.array(pointDatabase).optional(),
   /** Absent if the PVC was unbound, and in format 1. */
   volume: sourceVolume.optional(),
 });

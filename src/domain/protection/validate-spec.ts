@@ -6,6 +6,7 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { profileProblems } from '../databases/profiles.ts';
 import { firstLines } from '../first-few.ts';
 import { ruleProblems } from '../graph/user-rules/compiled.ts';
 import { describeProblem } from '../graph/user-rules/problems.ts';
@@ -65,6 +66,7 @@ export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
     checkRules(spec),
     checkTransforms(spec),
     rejectAll('InvalidSpec', hookProblems(spec)),
+    rejectAll('InvalidSpec', profileProblems(spec.replication)),
     rejectAll('InvalidSpec', veleroProblems(spec)),
     rejectAll('InvalidSpec', replicatorProblems(spec)),
   ].filter((rejection) => rejection !== undefined);
@@ -251,7 +253,7 @@ const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
 /** Each problem names the field and the remedy. */
 function hookProblems({ replication, resources }: DRScenarioSpec): readonly string[] {
   return replication.hooks.flatMap(
-    ({ name, when, namespace, podSelector, command, freezeGuest, timeout }) => {
+    ({ name, when, namespace, podSelector, command, freezeGuest, hold, timeout }) => {
       const problems: string[] = [];
       const addProblem = (field: string, message: string) =>
         problems.push(`spec.replication.hooks[${name}].${field} ${message}`);
@@ -269,6 +271,8 @@ function hookProblems({ replication, resources }: DRScenarioSpec): readonly stri
         addProblem('command', 'and freezeGuest are both set or both missing: set one of them');
       if (freezeGuest !== undefined && when !== 'BeforeCapture')
         addProblem('when', `is ${when}: freezeGuest needs BeforeCapture`);
+      if (hold !== undefined && (when !== 'BeforeCapture' || command === undefined))
+        addProblem('hold', 'needs a command and when: BeforeCapture: set them, or remove hold');
       const limit = parseDuration(timeout);
       if (limit === undefined || limit <= 0)
         addProblem('timeout', `is "${timeout}": use a positive duration such as 30s`);

@@ -1,7 +1,8 @@
 /** The properties of storage drivers that the Kubernetes API does not show. A scenario can override each. Pure. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { DriverSpec, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { type DriverSpec } from '../../api/v1alpha1/dr-scenario-drivers.ts';
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { provisionerOf } from '../mover/folders.ts';
 import type { PointVolume } from '../protection/point.ts';
 import { matchesWildcard } from '../wildcard.ts';

@@ -37,7 +37,7 @@ function stateOf(volume: PointVolume, dataState: PvcDataState | undefined): Omit
     case 'proven':
       return {
         state: 'HasData',
-        message: `restored with data as of ${dataState.asOf ?? volume.instant ?? 'the recovery point'}`,
+        message: `restored with data as of ${dataState.asOf ?? volume.instant ?? 'the recovery point'}${volume.consistency === 'None' ? ', from a live copy' : ''}`,
       };
     case 'kept':
       return { state: 'HasData', message: `${dataState.message}, with the data that was last written there` };

@@ -16,15 +16,35 @@ export const podsUsingPvc = (pvcName: string, pods: readonly KubeObject[]): read
       claimNamesOf(at(pod, 'spec')).includes(pvcName),
   );
 
-/** Whether a hook runs before the capture in every Pod that uses the PVC. A hook that may fail does not count. */
-export const areQuiesced = (users: readonly KubeObject[], hooks: readonly HookSpec[]): boolean =>
+/** Whether every Pod is selected by one of the hooks. */
+const cover = (hooks: readonly HookSpec[], users: readonly KubeObject[]): boolean =>
   users.length > 0 &&
   users.every(({ metadata }) =>
     hooks.some(
-      ({ when, onFailure, namespace, podSelector }) =>
-        when === 'BeforeCapture' &&
-        onFailure === 'Fail' &&
-        namespace === metadata.namespace &&
-        matches({ matchLabels: podSelector }, metadata.labels ?? {}),
+      ({ namespace, podSelector }) =>
+        namespace === metadata.namespace && matches({ matchLabels: podSelector }, metadata.labels ?? {}),
     ),
   );
+
+/** Returns the kind of hook that runs before the capture in every Pod that uses the PVC. One that may fail does not count. */
+export function preparingHook(
+  users: readonly KubeObject[],
+  hooks: readonly HookSpec[],
+): 'HeldHook' | 'Hook' | undefined {
+  const required = hooks.filter(({ when, onFailure }) => when === 'BeforeCapture' && onFailure === 'Fail');
+  const held = required.filter(({ hold, freezeGuest }) => (hold ?? freezeGuest) !== undefined);
+  if (cover(held, users)) return 'HeldHook';
+  return cover(required, users) ? 'Hook' : undefined;
+}
+
+/** Whether hooks keep all these Pods from writing. A command that has ended and that nothing undoes cannot do that. */
+export function areQuiesced(users: readonly KubeObject[], hooks: readonly HookSpec[]): boolean {
+  const undoing = hooks.filter(({ when }) => when === 'AfterCapture');
+  return (
+    users.length > 0 &&
+    users.every((pod) => {
+      const kind = preparingHook([pod], hooks);
+      return kind === 'HeldHook' || (kind === 'Hook' && cover(undoing, [pod]));
+    })
+  );
+}

@@ -1,8 +1,9 @@
 /** Builds the report's warnings about PVC data, which an administrator must read before relying on a recovery. Pure. */
 import type { PvcState } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
+import { databaseStatus } from '../databases/guarantee.ts';
 import { firstFew } from '../first-few.ts';
-import type { PointManifest } from '../protection/point.ts';
+import type { PointManifest, PointVolume } from '../protection/point.ts';
 import type { PvcDataState } from './pvc-data-state.ts';
 
 const MAX_LISTED_PVCS = 20;
@@ -14,6 +15,28 @@ export function emptyPvcs(
 ): readonly string[] {
   const notEmpty = new Set(states.flatMap(({ claim, state }) => (state === 'Empty' ? [] : [claim])));
   return volumesWithoutData.filter((claim) => !notEmpty.has(claim));
+}
+
+function consistencyWarnings(volumes: readonly PointVolume[]): readonly string[] {
+  const list = (has: (volume: PointVolume) => boolean) =>
+    firstFew(
+      volumes.filter(has).map(({ claim }) => claim),
+      MAX_LISTED_PVCS,
+    );
+  const live = list(({ consistency }) => consistency === 'None');
+  const unflushed = list((volume) => databaseStatus(volume)?.unflushed === true);
+  return [
+    ...(live === ''
+      ? []
+      : [
+          `Restored from a live copy, whose files may be from different moments: ${live}. Check any database on them.`,
+        ]),
+    ...(unflushed === ''
+      ? []
+      : [
+          `The data loss may be higher than reported, because an in-memory database was not flushed to ${unflushed}.`,
+        ]),
+  ];
 }
 
 export function pvcWarnings(
@@ -33,6 +56,7 @@ export function pvcWarnings(
     restic?.excludedPaths === undefined ? [] : [`${claim} (${firstFew(restic.excludedPaths, 3)})`],
   );
   return [
+    ...consistencyWarnings(manifest.volumes ?? []),
     ...(empty.length === 0
       ? []
       : [

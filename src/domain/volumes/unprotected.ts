@@ -17,6 +17,7 @@ const ORDER = [
   'VolumeDataStale',
   'RestoreFailed',
   'CheckOverdue',
+  'DatabaseNotFlushed',
   'LiveCopyNotAllowed',
   'RestoreNotVerified',
 ] as const;
@@ -25,6 +26,10 @@ type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>;
 
 /** `namespace/name`, from `PersistentVolumeClaim/namespace/name`. */
 export const pvcNameFromKey = (key: string): string => key.slice(key.indexOf('/') + 1);
+
+/** @param claim `namespace/name` */
+export const isLiveCopyAllowed = (claim: string, { volumes }: Spec['replication']): boolean =>
+  (volumes.mover?.allowLiveCopy ?? []).some((pattern) => matchesWildcard(pattern, claim));
 
 /** Most urgent first. */
 export const unprotectedOf = (volumes: readonly VolumeStatus[], spec: Spec): readonly Unprotected[] =>
@@ -43,13 +48,14 @@ export function whyUnprotected(
   if (traits === undefined || suspend) return undefined;
   const problem = observedProblem(volume);
   if (problem !== undefined) return { claim, ...problem };
-  const allowed = replication.volumes.mover?.allowLiveCopy ?? [];
-  if (consistency === 'None' && !allowed.some((pattern) => matchesWildcard(pattern, claim)))
+  if (volume.database?.unflushed === true && replication.databases?.enabled === true)
+    return { claim, reason: 'DatabaseNotFlushed', message: volume.database.warning ?? '' };
+  if (consistency === 'None' && !isLiveCopyAllowed(claim, replication))
     return {
       claim,
       reason: 'LiveCopyNotAllowed',
       message:
-        'it is copied while in use, so a database on it may not recover. Add hooks or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it in spec.replication.volumes.mover.allowLiveCopy',
+        'it is copied while in use, so a database on it may not recover. Use a database profile (spec.replication.databases), a held hook or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it in spec.replication.volumes.mover.allowLiveCopy',
     };
   if (restored?.region === recovery.region) return undefined;
   const next = traits.isMaintained

@@ -44,10 +44,10 @@ export const scenarioKey = ({ namespace, name }: { readonly namespace: string; r
  * @param view the fingerprint of the source view
  */
 export function captureInputsKey(
-  { source, resources, dependencies, replication: { volumes, hooks } }: DRScenarioSpec,
+  { source, resources, dependencies, replication: { volumes, hooks, databases } }: DRScenarioSpec,
   view: string,
 ): string {
-  return JSON.stringify([source, resources, dependencies, volumes, hooks, view]);
+  return JSON.stringify([source, resources, dependencies, volumes, hooks, databases, view]);
 }
 
 /** Volume data changes without any API change, so a point with copied data can never be reused. */

@@ -210,7 +210,10 @@ async function conclude(
     ...carriedWarnings(data),
     ...(data.warnings ?? []),
     ...snapshotSkewWarnings(
-      data.volumes.filter(({ carriedFrom }) => carriedFrom === undefined),
+      // Nothing writes between the copies of a fenced source.
+      current.regions.isSourceFenced === true
+        ? []
+        : data.volumes.filter(({ carriedFrom }) => carriedFrom === undefined),
       orderOf(order.graph),
     ),
     ...hookWarnings,

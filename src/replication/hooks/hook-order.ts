@@ -6,12 +6,22 @@
 
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { expiredFreezes, withUnfreezeHooks } from '../../domain/kubevirt/freeze.ts';
-import { between, type Clock, type Millis, millis, minutes, seconds } from '../../domain/time.ts';
+import {
+  between,
+  type Clock,
+  type Millis,
+  millis,
+  minutes,
+  parseDuration,
+  seconds,
+} from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
 import { describeError, type Log } from '../../kube/log.ts';
+import { startHold } from './hold.ts';
 import {
   failed,
+  type HookOptions,
   type HookOutcome,
   type HookProgress,
   isRetryableOutcome,
@@ -53,15 +63,20 @@ export async function withCaptureHooks<T>(
   let before: readonly HookOutcome[] = [];
   let workResult: WorkResult<T> | undefined;
   const since = deps.clock.tick();
+  const { hold, releaseAll } = heldHooks(source, deps.clock, signal);
   try {
-    before = await runHooks('BeforeCapture', hooks, source, signal);
+    before = await runHooks('BeforeCapture', hooks, source, signal, { hold });
     if (failuresIn(before).length === 0) workResult = { kind: 'value', value: await work() };
   } catch (error) {
     workResult = { kind: 'thrown', error };
   }
   const expired =
     workResult?.kind === 'value' ? expiredFreezes(hooks, between(since, deps.clock.tick())) : [];
-  before = [...before, ...expired.map(({ hook, problem }) => failed(hook, problem, false))];
+  before = [
+    ...before,
+    ...(await releaseAll()),
+    ...expired.map(({ hook, problem }) => failed(hook, problem, false)),
+  ];
   const after = await runAfterCapture(
     { hooks: withUnfreezeHooks(hooks), source, clock: deps.clock, progress: noProgress() },
     signal,
@@ -76,6 +91,27 @@ export async function withCaptureHooks<T>(
   }
   if (workResult === undefined || failures.length > 0) return { kind: 'failed', messages: failures };
   return { kind: 'done', value: workResult.value, warnings: warningsIn([...before, ...after]) };
+}
+
+/** Keeps the held hooks of one capture. `releaseAll` returns a failure for each lock that did not last. */
+function heldHooks(cluster: Cluster, clock: Clock, signal: AbortSignal) {
+  const releases: (() => Promise<readonly HookOutcome[]>)[] = [];
+  const hold: NonNullable<HookOptions['hold']> = async (pod, hook, timeout) => {
+    const maxDuration = parseDuration(hook.hold?.maxDuration ?? '') ?? minutes(1);
+    const started = await startHold(
+      pod,
+      { command: hook.command ?? [], timeout, maxDuration },
+      { cluster, clock },
+      signal,
+    );
+    if (typeof started === 'string') return started;
+    releases.push(async () => {
+      const { problem } = await started.release();
+      return problem === undefined ? [] : [failed(hook, problem, false)];
+    });
+    return undefined;
+  };
+  return { hold, releaseAll: async () => (await Promise.all(releases.map((release) => release()))).flat() };
 }
 
 /** Whether there are any BeforeCapture or AfterCapture hooks. */

@@ -5,10 +5,11 @@
 
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstLines } from '../../domain/first-few.ts';
-import { formatDuration, type Millis, millis, parseDuration, seconds } from '../../domain/time.ts';
-import type { Cluster, ExecResult } from '../../kube/cluster.ts';
+import { type Millis, millis, parseDuration, seconds } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
+import { describeExecError, problemOf } from './exec-problems.ts';
 import { freezeOrUnfreeze } from './freeze-guest.ts';
 import { type HookExecTarget, MAX_LISTED_HOOK_PODS, podsFor, podsText } from './pods.ts';
 
@@ -36,6 +37,8 @@ export interface HookOptions {
   readonly progress?: HookProgress;
   /** Caps the timeout of each command. */
   readonly maxCommandTimeout?: Millis;
+  /** Starts a hook that has `hold`, and returns why it got no lock, if so. */
+  readonly hold?: (pod: HookExecTarget, hook: HookSpec, timeout: Millis) => Promise<string | undefined>;
 }
 
 /** The number of Pods a hook runs in at once. They should all be frozen at about the same moment. */
@@ -52,14 +55,14 @@ export async function runHooks(
   hooks: readonly HookSpec[],
   cluster: Cluster,
   signal: AbortSignal,
-  { progress = noProgress(), maxCommandTimeout }: HookOptions = {},
+  { progress = noProgress(), maxCommandTimeout, hold }: HookOptions = {},
 ): Promise<readonly HookOutcome[]> {
   const outcomes: HookOutcome[] = [];
   for (const hook of hooks) {
     if (hook.when !== when) continue;
     signal.throwIfAborted();
     const known = progress.hooks.get(keyOf(hook));
-    const outcome = known ?? (await runHook(hook, cluster, { progress, maxCommandTimeout }, signal));
+    const outcome = known ?? (await runHook(hook, cluster, { progress, maxCommandTimeout, hold }, signal));
     if (!isRetryableOutcome(outcome)) progress.hooks.set(keyOf(hook), outcome);
     outcomes.push(outcome);
     if (outcome.kind === 'failed' && when !== 'AfterCapture') break;
@@ -74,6 +77,7 @@ export const isRetryableOutcome = (outcome: HookOutcome): boolean =>
 const keyOf = ({ name, podSelector }: HookSpec): string => JSON.stringify([name, podSelector]);
 
 interface Run {
+  readonly hold: HookOptions['hold'];
   readonly progress: HookProgress;
   readonly maxCommandTimeout: Millis | undefined;
 }
@@ -81,7 +85,7 @@ interface Run {
 async function runHook(
   hook: HookSpec,
   cluster: Cluster,
-  { progress, maxCommandTimeout }: Run,
+  { progress, maxCommandTimeout, hold }: Run,
   signal: AbortSignal,
 ): Promise<HookOutcome> {
   const timeout = timeoutOf(hook, maxCommandTimeout);
@@ -92,6 +96,8 @@ async function runHook(
       return withoutGuests(hook, selection.problem);
     if ('problem' in selection) return failed(hook, selection.problem, selection.again);
     results = await inParallel(selection.pods, CONCURRENCY, async (pod) => {
+      if (hook.hold !== undefined && hold !== undefined)
+        return { problem: await hold(pod, hook, timeout), again: false, isTerminating: false };
       const key = `${keyOf(hook)} ${pod.uid}`;
       const result = progress.pods.get(key) ?? (await runIn(pod, hook, timeout, cluster, signal));
       if (!result.again) progress.pods.set(key, result);
@@ -165,34 +171,4 @@ async function runIn(
     const again = error.retry === 'backoff' || error.code === 'NotFound';
     return { problem: describeExecError(error), again, isTerminating };
   }
-}
-
-function problemOf(
-  { name, container }: HookExecTarget,
-  result: ExecResult,
-  timeout: Millis,
-): string | undefined {
-  const output = result.output === '' ? '' : `: ${result.output}`;
-  const where = `in Pod ${name}, container ${container}`;
-  switch (result.kind) {
-    case 'exited':
-      return result.code === 0 ? undefined : `ended with exit code ${result.code} ${where}${output}`;
-    case 'not-started':
-      return `could not be started ${where}: ${result.message}`;
-    case 'timed-out':
-      break;
-  }
-  return `did not end within ${formatDuration(timeout)} ${where}, and may still be running there${output}`;
-}
-
-/** From 1.35 on, API servers give no further detail to a user who may `get` but not `create` pods/exec. */
-const FORBIDDEN_WITHOUT_DETAIL = /is forbidden:\s*$/;
-
-/** Returns the API server's error, with the fix if RBAC permissions are missing. */
-function describeExecError({ message, denial, cluster }: KubeError): string {
-  if (denial !== 'rbac' && !FORBIDDEN_WITHOUT_DETAIL.test(message)) return `exec is not possible: ${message}`;
-  return (
-    `exec is not allowed: ${message.replace(/:\s*$/, '')}. Set hooks.enabled=true in the chart's release in ${cluster}, ` +
-    'or allow get and create of pods/exec there'
-  );
 }

@@ -68,7 +68,14 @@ export async function captureVolumes(
   signal: AbortSignal,
 ): Promise<VolumeCaptureResult> {
   const capture: CaptureRun = { ...planned, since: planned.clock.tick() };
-  return discardOnFailure(capture, () => takeSnapshots(capture, signal), signal);
+  const take = async () => {
+    try {
+      return await takeSnapshots(capture, signal);
+    } finally {
+      await planned.databases.unlock('copies');
+    }
+  };
+  return discardOnFailure(capture, take, signal);
 }
 
 /** Takes PVCs out of the capture. Each keeps its first problem. */
@@ -79,22 +86,30 @@ const without = (capture: CaptureRun, problems: Problems): CaptureRun => ({
 });
 
 async function takeSnapshots(whole: CaptureRun, signal: AbortSignal): Promise<VolumeCaptureResult> {
-  const { regions, choices, prepared } = whole;
+  const { regions, choices, prepared, databases } = whole;
+  await databases.lock('snapshots', signal);
   const { requested, refused } = await requestAllSnapshots(whole, signal);
   let capture = without(whole, refused);
   if (mustAbandon(capture)) return incomplete(capture.failed);
   const { reached, problems } = await waitFor('cut', capture, requested, signal);
+  await databases.unlock('snapshots');
   capture = without(capture, problems);
   if (mustAbandon(capture)) return incomplete(capture.failed);
   const taken = await readSnapshotDetails(reached, regions.source, signal);
+  await databases.lock('copies', signal);
   const started = new Map<MethodName, StartedCopy>();
   for (const [name, copy] of prepared) started.set(name, await copy.start(signal));
-  // An application that hooks have frozen stays frozen until every method has its data. Without hooks nothing waits.
-  for (const copy of hasCaptureHooks(capture.spec.replication.hooks) ? started.values() : []) {
+  // A frozen application stays frozen until every method has its data. Otherwise nothing waits.
+  const isFrozen = hasCaptureHooks(capture.spec.replication.hooks) || databases.lockedClaims.size > 0;
+  for (const copy of isFrozen ? started.values() : []) {
     capture = without(capture, (await copy.untilConsistent?.(signal)) ?? new Map());
     if (mustAbandon(capture)) return incomplete(capture.failed);
   }
+  await databases.unlock('copies');
+  capture = without(capture, databases.tornCopies(capture.previous));
+  if (mustAbandon(capture)) return incomplete(capture.failed);
   const instants = [
+    ...(databases.dataAt === undefined ? [] : [databases.dataAt]),
     ...[...taken.values()].map(({ cutAt }) => cutAt),
     ...[...started.values()].flatMap(({ at }) => at ?? []),
   ];

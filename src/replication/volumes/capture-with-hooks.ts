@@ -2,13 +2,24 @@
  * Takes the snapshots between the user's hooks, so that a frozen application is thawed as soon as they are taken
  * instead of after the upload. Planning comes before the hooks, because it is slow and may reject the capture.
  */
+
+import { withStoppedDatabases } from '../../domain/databases/guarantee.ts';
+import { type PointVolume } from '../../domain/protection/point.ts';
+import { between } from '../../domain/time.ts';
+import { preparingHook } from '../../domain/volumes/pvc-users.ts';
+import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import { withCaptureHooks } from '../hooks/hook-order.ts';
-import { captureVolumes, type VolumeCaptureResult } from './capture-volumes.ts';
-import { planVolumeCapture, type VolumeCaptureRequest, type VolumeDeps } from './plan-capture.ts';
+import { captureVolumes, type Settled, type VolumeCaptureResult } from './capture-volumes.ts';
+import {
+  planVolumeCapture,
+  type VolumeCapturePlan,
+  type VolumeCaptureRequest,
+  type VolumeDeps,
+} from './plan-capture.ts';
 
 export type HookedVolumeCapture =
   | (Extract<VolumeCaptureResult, { kind: 'cut' }> & {
-      /** Failures of hooks with `onFailure: Continue`. */
+      /** Failures of hooks with `onFailure: Continue`, and of the search for databases. */
       readonly warnings: readonly string[];
     })
   | Extract<VolumeCaptureResult, { kind: 'incomplete' }>;
@@ -24,6 +35,8 @@ export async function captureVolumesWithHooks(
   if (planned.kind === 'incomplete') return planned;
   const results: VolumeCaptureResult[] = [];
   const { hooks } = spec.replication;
+  await planned.databases.prepare(signal);
+  const since = deps.clock.tick();
   const hooked = await withCaptureHooks(hooks, regions.source, deps, signal, async () => {
     const result = await captureVolumes(planned, signal);
     results.push(result);
@@ -34,5 +47,30 @@ export async function captureVolumesWithHooks(
     return { kind: 'incomplete', messages: hooked.messages };
   }
   const { value, warnings } = hooked;
-  return value.kind === 'cut' ? { ...value, warnings } : value;
+  if (value.kind !== 'cut') return value;
+  const hooksTook = Math.round(between(since, deps.clock.tick()));
+  await planned.databases.finish(signal);
+  const settle = async (settleSignal: AbortSignal): Promise<Settled> => {
+    const settled = await value.cut.settle(settleSignal);
+    if (settled.kind !== 'settled') return settled;
+    const volumes = settled.data.volumes.map((volume) => withPreparation(volume, planned, hooksTook));
+    return { ...settled, data: { ...settled.data, volumes } };
+  };
+  return { ...value, cut: { ...value.cut, settle }, warnings: [...warnings, ...planned.warnings] };
+}
+
+/** Records how hooks and database profiles prepared the PVC for its copy. */
+function withPreparation(
+  volume: PointVolume,
+  { choices, spec, databases, regions, previous = [] }: VolumeCapturePlan,
+  hooksTook: number,
+): PointVolume {
+  if (volume.carriedFrom !== undefined) return volume;
+  if (regions.isSourceFenced === true) return withStoppedDatabases(volume, previous);
+  const { users = [], isQuiesced } = choices.get(volume.claim)?.surveyed ?? {};
+  const preparedBy = isCopied(volume) ? preparingHook(users, spec.replication.hooks) : undefined;
+  return databases.describe({
+    ...volume,
+    ...(preparedBy && { preparedBy, ...(isQuiesced === true && { pausedMillis: hooksTook }) }),
+  });
 }

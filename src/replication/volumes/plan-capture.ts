@@ -8,6 +8,7 @@ import { carriedForward, type LastCopies, shortWaits } from '../../domain/volume
 import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
 import { chosenMethod } from '../../domain/volumes/strategy.ts';
 import type { Log } from '../../kube/log.ts';
+import { type DatabaseCapture } from '../databases/database-capture.ts';
 import {
   assignmentsOf,
   type Choices,
@@ -21,6 +22,7 @@ import type { PointOwner } from './kinds.ts';
 import type { CopyContext, PreparedCopy, Problems } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';
 import type { Mover } from './mover/access.ts';
+import { planDatabases } from './plan-databases.ts';
 import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
 import type { SnapshotRequest } from './snapshot/snapshots.ts';
 
@@ -54,6 +56,8 @@ export interface VolumeCapturePlan extends VolumeCaptureRequest, VolumeDeps, Pic
   readonly failed: Problems;
   readonly timeout: Millis;
   readonly prepared: ReadonlyMap<MethodName, PreparedCopy>;
+  readonly databases: DatabaseCapture;
+  readonly warnings: readonly string[];
 }
 
 /** Does everything that can be done before the snapshots are taken. @throws KubeError */
@@ -74,7 +78,8 @@ export async function planVolumeCapture(
   );
   const previous = regions.isSourceFenced === true ? [] : (request.previous ?? []);
   const limits = shortWaits(copied, previous, parseDuration(spec.objectives.rpo) ?? timeout);
-  const context = { ...request, ...deps, regions, limits };
+  const { databases, warnings } = await planDatabases(choices, request, deps.clock, signal);
+  const context = { ...request, ...deps, regions, limits, locked: databases.lockedClaims };
   const prepared = new Map<MethodName, PreparedCopy>();
   for (const { name, method, items } of assignedBy(choices)) {
     const copy = await method.prepare(items, { ...context, timeout }, signal);
@@ -91,6 +96,8 @@ export async function planVolumeCapture(
     wanted: snapshotRequestsOf(choices),
     timeout,
     prepared,
+    databases,
+    warnings,
   };
 }
 

@@ -65,6 +65,8 @@ export const drExecutionReasons = {
   FailoverBegan:
     'A failover started, which ended this execution. Objects from a Restore stay; a Test is cleaned up.',
   Proven: 'The DR test passed and was cleaned up.',
+  DataNotVerified:
+    'No step of the DR test failed, but a workload with data was omitted or renamed, or a database was not read.',
   NothingRan: 'The DR test restored its objects, but nothing shows that a Pod of the application ran.',
   StepsFailed: 'At least one step failed. The message names the steps and what to do.',
   ScenarioDeleted: 'The scenario was deleted during the execution. Restored objects stay.',

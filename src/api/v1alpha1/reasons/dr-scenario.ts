@@ -41,6 +41,7 @@ export const drScenarioReasons = {
   ProofSucceeded: 'The last DR test passed.',
   ProofFailed: 'The last DR test failed. The message gives the cause.',
   ProofTooOld: 'No test has succeeded for more than twice verification.every.',
+  DataNotVerified: 'The last DR test omitted or renamed a workload with data, or did not read a database.',
   NothingRan: 'The last DR test restored its objects, but nothing shows that a Pod of the application ran.',
   NeverProven:
     'No DR test has passed in the current recovery region, although one is scheduled or passed in another.',
@@ -114,8 +115,10 @@ export const drScenarioReasons = {
   VolumeDataStale:
     'A PVC could not be copied, so the newest recovery point has its earlier data. The message gives the cause.',
   CheckOverdue: 'The stored data of a PVC has not been read back as mover.checkPeriod requires.',
+  DatabaseNotFlushed:
+    'The profile of an in-memory database could not write its data to the PVC before the copy.',
   LiveCopyNotAllowed:
-    'A PVC is copied while in use, without a snapshot or hooks, and is not listed in mover.allowLiveCopy.',
+    'A PVC is copied while in use, without a snapshot or a lock, and is not listed in mover.allowLiveCopy.',
   // DNSReady
   RecordsServed:
     'The authoritative servers resolve every record to the active region, and external-dns owns the records.',

@@ -9,6 +9,7 @@ import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { millis } from '../../../domain/time.ts';
 import { isRetryableCheckError, runCheck } from '../../../dr-test/check.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import { checkDatabase } from './check-database.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { moveChecksHint } from './move-preflight.ts';
 import { drTestRbacHint } from './prepare-dr-test.ts';
@@ -23,6 +24,7 @@ async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promi
   const { step, world, target, point, age } = context;
   const { drill, checks = drill?.checks } = world.plan;
   const wanted = checks?.find(({ name }) => name === subjectOf(step));
+  if (drill?.data?.checks.includes(subjectOf(step))) return checkDatabase(context, drill.id, signal);
   if (wanted === undefined) return { kind: 'failed', message: 'the plan has no such check' };
   const place = {
     target,

@@ -7,6 +7,7 @@ import {
   type PrefillStatus,
   type VolumeStatus,
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { databaseStatus } from '../../../domain/databases/guarantee.ts';
 import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
@@ -121,7 +122,8 @@ function describeAll({ volumes, record: { volumesWithoutData } }: SourceView): r
 }
 
 function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
-  const { claim, strategy, reason, instant, restic } = volume;
+  const { claim, strategy, reason, instant, restic, preparedBy, pausedMillis } = volume;
+  const database = databaseStatus(volume);
   const isCaptured = isCopied(volume) && (instant !== undefined || volume.volume !== undefined);
   const usesSnapshot = isCaptured && (restic === undefined || restic.sourceSnapshot !== undefined);
   const snapshotDriver = usesSnapshot ? textAt(volume.volume?.spec, 'csi', 'driver') : undefined;
@@ -133,6 +135,9 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     ...(instant !== undefined && { instant }),
     ...(volume.carriedFrom !== undefined && { copyError: volume.copyError }),
     ...(isCaptured && { consistency: volume.consistency ?? 'Crash' }),
+    ...(preparedBy && { preparedBy }),
+    ...(pausedMillis !== undefined && { pausedMillis }),
+    ...(database && { database }),
     ...(snapshotDriver !== undefined && { snapshotDriver }),
     ...(volume.snapshot?.location !== undefined && { snapshotLocation: volume.snapshot.location }),
     ...(restic && {

@@ -22,7 +22,6 @@ import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Regions } from '../../engine.ts';
-import { hasCaptureHooks } from '../../hooks/hook-order.ts';
 import {
   getOne,
   hasVolume,
@@ -58,7 +57,7 @@ export interface SurveyedPvc {
   readonly properties: DriverProperties;
   /** Of the driver that would provision its volume in the recovery region. */
   readonly recoveryProperties: DriverProperties;
-  /** Pods that use it. Read only if the mover or hooks need them. */
+  /** Pods that use it. */
   readonly users: readonly KubeObject[];
   /** Hooks prepare all of those Pods for the copy. */
   readonly isQuiesced: boolean;
@@ -101,11 +100,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
     first && (await volSyncProblem(first.metadata.namespace ?? '', source, recovery, signal));
   const moverUnavailable = first && (await moverProblem(request.mover, spec, { source, recovery }, signal));
   const { hooks, transforms } = spec.replication;
-  const pods = await podsByNamespace(
-    moverUnavailable === undefined || hasCaptureHooks(hooks) ? claims : [],
-    source,
-    signal,
-  );
+  const pods = await podsByNamespace(claims, source, signal);
   const methods = new Map(previous.map((volume) => [volume.claim, methodNameOf(volume)]));
   const surveyed = claims.map((claim, index): SurveyedPvc => {
     const { volume = { kind: 'none' as const }, object } = volumes[index] ?? {};

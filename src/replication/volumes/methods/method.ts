@@ -72,6 +72,8 @@ export interface CopyContext {
   readonly regions: Regions;
   readonly maker: PointOwner;
   readonly timeout: Millis;
+  /** Keys of the PVCs that database profiles lock until `untilConsistent` resolves. */
+  readonly locked?: ReadonlySet<string>;
   /** Shorter timeouts, by key of the PVC. */
   readonly limits?: ReadonlyMap<string, Millis> | undefined;
   readonly clock: Clock;
@@ -105,7 +107,7 @@ export interface Snapshots {
 export interface StartedCopy {
   /** No later than the instant of any copy that is not made from {@link Snapshots}. */
   readonly at?: Instant | undefined;
-  /** Resolves when the AfterCapture hooks may run. Called only if there are hooks. */
+  /** Resolves when the AfterCapture hooks may run. Called only if there are hooks or locks. */
   untilConsistent?(signal: AbortSignal): Promise<Problems>;
   /** @param claims may have more than were prepared: those whose snapshots the recovery region cannot read */
   finish(claims: readonly Assignment[], snapshots: Snapshots, signal: AbortSignal): Promise<Copies>;

@@ -41,7 +41,9 @@ export async function prepareCopies(
   const { clock } = context;
   const direct = claims.filter(({ choice }) => snapshotFor(choice) === undefined);
   // Without a snapshot, hooks must hold for the whole copy. A pass before them keeps that short.
-  const quiesced = direct.filter(({ surveyed }) => surveyed.isQuiesced);
+  const quiesced = direct.filter(
+    ({ surveyed }) => surveyed.isQuiesced || context.locked?.has(objectKey(surveyed.claim)),
+  );
   const firstPassAt = clock.now();
   const firstPass = await copyAll(quiesced, { at: firstPassAt }, context, signal);
   return {
@@ -178,7 +180,7 @@ function describe(
   const consistency = (): Consistency => {
     if (taken !== undefined) return surveyed.isQuiesced ? 'Application' : 'Crash';
     if (!wasInUse) return 'Stopped';
-    return pass.firstPass === undefined ? 'None' : 'Application';
+    return pass.firstPass !== undefined && surveyed.isQuiesced ? 'Application' : 'None';
   };
   // A group is deleted as a whole, so one that another method needs stays with its recovery point.
   const isRemovable = taken !== undefined && pass.snapshots?.isInKeptGroup(taken) !== true;

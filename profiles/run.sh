@@ -1,0 +1,101 @@
+# Runs one script of a database profile in the database's container, and defines the functions that scripts can use.
+# Arguments: the script, then the values of MOUNTS, PATHS and MODE. See docs/configure/databases.md.
+script=$1 MOUNTS=$2 PATHS=$3 MODE=$4
+
+fail() { printf '%s\n' "$*" >&2; exit 1; }
+
+# setting NAME...: prints the first variable that is set, or the content of the file in NAME_FILE
+setting() (
+  for name; do
+    eval "value=\${$name:-} file=\${${name}_FILE:-}"
+    if [ -z "$value" ] && [ -r "$file" ]; then value=$(cat "$file"); fi
+    if [ -n "$value" ]; then printf %s "$value"; break; fi
+  done
+)
+
+# program NAME...: prints the first of these programs that the container has
+program() (
+  for name; do command -v "$name" && exit; done
+  fail "the container has none of these programs: $*"
+)
+
+# pids NAME...: prints the IDs of the processes with these names
+pids() (
+  for process in /proc/[0-9]*; do
+    { read -r actual <"$process/comm"; } 2>/dev/null || continue
+    for name; do [ "$actual" != "$name" ] || echo "${process#/proc/}"; done
+  done
+)
+
+# each LINES COMMAND...: runs the command with each line as its last argument
+each() (
+  lines=$1; shift
+  printf '%s\n' "$lines" | while IFS= read -r line; do [ -z "$line" ] || "$@" "$line" </dev/null; done
+)
+
+# session CLIENT...: starts an SQL client that stays connected until the script ends
+session() {
+  pipes=$(mktemp -d /dev/shm/antipode.XXXXXX 2>/dev/null || mktemp -d)
+  mkfifo "$pipes/in" "$pipes/out"
+  "$@" <"$pipes/in" >"$pipes/out" &
+  exec 8>"$pipes/in" 9<"$pipes/out"
+  rm -r "$pipes"
+}
+
+# send SQL: runs statements in the session, and sets `reply` to the last line that they print
+send() {
+  printf '%s\n' "$1" "SELECT 'antipode-done';" >&8
+  while IFS= read -r line <&9; do
+    [ "$line" != antipode-done ] || return 0
+    reply=$line
+  done
+  fail 'the database session has ended'
+}
+
+file_times() { find -H "$1" -type f -exec stat -c '%y %s %n' {} + 2>/dev/null || true; }
+file_state() { each "$PATHS" file_times | grep -Ev "$1" | sort; }
+
+# held [PATTERN]: reports that the lock is taken, and waits until the copy ends. With a pattern and without a snapshot,
+# it fails if a file in PATHS that does not match the pattern changes during the copy.
+held() {
+  if [ "$MODE" != Files ] || [ $# = 0 ]; then echo antipode-held; cat >/dev/null; return; fi
+  before=$(file_state "$1") tries=0
+  [ -n "$before" ] || fail "cannot list the files in $PATHS with find and stat"
+  while sleep 1; now=$(file_state "$1"); [ "$now" != "$before" ]; do
+    before=$now tries=$((tries + 1))
+    [ $tries -lt 15 ] || fail 'the data files keep changing although writes are paused'
+  done
+  echo antipode-held
+  cat >/dev/null
+  now=$(file_state "$1")
+  [ "$now" = "$before" ] ||
+    fail "a file changed during the copy: $(printf '%s\n' "$before" "$now" | sort | uniq -u | sed -n '1s/^[^/]*//p')"
+}
+
+# A script redefines this function to undo something, however the script ends.
+release() { :; }
+
+# This shell must outlive the script: PostgreSQL as PID 1 restarts if it inherits a process that then fails.
+trap : TERM
+exec 5>&1
+errors=$(
+  exec 2>&1 >&5
+  trap 'code=$?; set +e; release || code=1; exec 8>&-; wait; exit $code' EXIT
+  trap 'exit 1' TERM HUP INT
+  set -e
+  eval "$script"
+)
+code=$?
+[ $code != 0 ] || exit 0
+
+# Error messages are shown in the status, so credentials are removed before they leave the container.
+for name in $(env | sed -n 's/^\([A-Za-z_][A-Za-z0-9_]*\)=.*/\1/p' | grep -iE 'PASS|PWD.|.._PWD|SECRET|TOKEN|AUTH$|COOKIE|KEY|UR[IL]$|DSN|CTL_USER'); do
+  secret=$(setting "${name%_FILE}") clean=
+  case $secret in '' | yes | no | true | false) continue ;; esac
+  while [ "${errors#*"$secret"}" != "$errors" ]; do
+    clean="$clean${errors%%"$secret"*}***" errors=${errors#*"$secret"}
+  done
+  errors=$clean$errors
+done
+printf '%s\n' "${errors:-no error message}" >&2
+exit $code

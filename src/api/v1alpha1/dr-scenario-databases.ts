@@ -1,0 +1,74 @@
+/** `spec.replication.databases` of a DRScenario: the profiles that prepare databases for a copy and check them. */
+import { z } from 'zod';
+import { dnsLabel } from './common.ts';
+import { durationText } from './text.ts';
+
+const list = <Item extends z.ZodType>(item: Item) =>
+  z.array(item).min(1).max(32).meta({ 'x-kubernetes-list-type': 'atomic' });
+const words = list(z.string().min(1).max(255));
+const script = z.string().max(8192).optional();
+
+export const databaseProfile = z.object({
+  name: dnsLabel.describe(
+    'Name of the profile. With the name of a built-in profile, the fields that you set replace its fields.',
+  ),
+  match: z
+    .object({
+      processes: words.optional().describe("Names of the server's process."),
+      files: words
+        .optional()
+        .describe('For an embedded database: file names in the top three levels of a PVC, e.g. `*.db`.'),
+      images: words.optional().describe('Image names without registry, path and tag; `*` matches any text.'),
+      ports: list(z.int().min(1).max(65_535)).optional().describe('Container ports.'),
+    })
+    .optional()
+    .describe(
+      'Recognises a container that mounts a PVC. Images and ports are used if processes cannot be listed or none is named. `{}` turns a profile off.',
+    ),
+  setup: script.describe('Shell script that runs before each of the other scripts.'),
+  paths: script.describe(
+    'Prints the paths of the data, one on each line, or nothing if the container has no such database. Default: all mounted PVCs.',
+  ),
+  flush: script.describe('Writes all acknowledged data to disk before a copy.'),
+  inMemory: z
+    .boolean()
+    .optional()
+    .describe('Whether acknowledged writes may be missing from the volume unless `flush` succeeds.'),
+  hold: script.describe(
+    'Takes a lock and calls `held`, which returns when the copy has ended. It runs unless one atomic snapshot has all the data.',
+  ),
+  holdForSnapshots: z.boolean().optional().describe('Whether `hold` also runs for an atomic snapshot.'),
+  holdPausesWrites: z.boolean().optional().describe('Whether `hold` is reported as a pause. Default: true.'),
+  maxHold: durationText('1s').optional().describe('The lock is released after this time. Default: 1m.'),
+  fingerprint: script.describe(
+    'Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source.',
+  ),
+  ignore: words.optional().describe('Names of items that a DR test does not compare; `*` matches any text.'),
+  check: script.describe('Checks the integrity of the restored data. It runs only in DR tests.'),
+  timeout: durationText('1s').optional().describe('Timeout of each script in the source. Default: 1m.'),
+  checkTimeout: durationText('1s').optional().describe('Timeout of `check`. Default: 30m.'),
+  withoutShell: z
+    .object({
+      fingerprint: words.describe('Command that prints lines of the form `FIELD: NUMBER`.'),
+      fields: words.describe('The fields that make up the fingerprint.'),
+      check: words.optional().describe('Command that checks the integrity of the restored data.'),
+    })
+    .optional()
+    .describe('Replaces the scripts in a container that has no `sh`.'),
+});
+export type DatabaseProfile = z.infer<typeof databaseProfile>;
+
+export const databases = z.object({
+  enabled: z
+    .boolean()
+    .describe(
+      'Runs the commands of database profiles in containers that mount a replicated PVC. Requires the same permissions as hooks.',
+    ),
+  profiles: z
+    .array(databaseProfile)
+    .max(16)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .describe('Additional profiles, and changes to the built-in ones.'),
+});
+export type DatabasesSpec = z.infer<typeof databases>;

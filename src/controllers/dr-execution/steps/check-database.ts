@@ -1,0 +1,129 @@
+/**
+ * Reads a restored database in a DR test. The step is applied once the fingerprint matches that of the source. The
+ * engine's integrity check can take long, so it then runs in the background like a hook.
+ */
+import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { counted } from '../../../domain/counted.ts';
+import {
+  type Fingerprint,
+  missingData,
+  parseFingerprint,
+  withoutIgnored,
+} from '../../../domain/databases/fingerprint.ts';
+import { commandFor, profilesOf, type ScriptInput } from '../../../domain/databases/profiles.ts';
+import { candidatesIn } from '../../../domain/databases/recognise.ts';
+import { databasesIn } from '../../../domain/databases/test-coverage.ts';
+import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
+import type { Observation } from '../../../domain/execution/reducer.ts';
+import { subjectOf } from '../../../domain/execution/step-kinds.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { hasTerminated } from '../../../domain/pod-phase.ts';
+import { minutes, parseDuration, seconds } from '../../../domain/time.ts';
+import { PODS } from '../../../kube/resource-types.ts';
+import { runScript } from '../../../replication/databases/run-script.ts';
+import type { ExecTarget } from '../../../replication/hooks/exec-problems.ts';
+import { hookContextOf } from './hook-context.ts';
+import type { RestoreContext } from './in-region.ts';
+
+/** Members of a cluster may still be catching up when their Pods are ready. */
+const CATCH_UP_TIME = seconds(30);
+const ATTEMPT_TIMEOUT = seconds(60);
+
+interface Restored extends ScriptInput {
+  readonly pod: KubeObject;
+  readonly target: ExecTarget;
+  readonly expected: Fingerprint;
+}
+
+/** @throws KubeError */
+export async function checkDatabase(
+  context: RestoreContext,
+  testId: string,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const { step, world, point, target: cluster } = context;
+  const database = databasesIn(point.captured.volumes ?? []).get(subjectOf(step));
+  const profile = profilesOf(world.acceptedSpec.replication.databases).find(
+    ({ name }) => name === database?.profile,
+  );
+  if (database?.fingerprint === undefined || profile === undefined)
+    return {
+      kind: 'failed',
+      message:
+        'its profile is no longer in spec.replication.databases.profiles: add it again, or test a newer recovery point',
+    };
+  const { container, claim } = database;
+  const { namespace: source = '', name: pvc } = parseRefKey(claim) ?? {};
+  const namespace = drTestNamespace(testId, source);
+  const claims = new Set([`PersistentVolumeClaim/${namespace}/${pvc}`]);
+  const { items } = await cluster.list(PODS, { namespace }, signal);
+  const users = items.filter(
+    (one) => !hasTerminated(one) && candidatesIn(one, claims).some((each) => each.container === container),
+  );
+  const pod = users.find(({ metadata }) => metadata.name === database.pod) ?? users[0];
+  if (pod === undefined)
+    return retry(`no Pod in ${namespace} mounts the PVC ${pvc} in a container ${container}`, context);
+  const target = { namespace, name: pod.metadata.name, container };
+  const expected = withoutIgnored(database.fingerprint, profile.ignore);
+  const restored = { ...database, profile, mode: 'Test', pod, target, expected } as const;
+  return step.appliedAt === undefined
+    ? compare(restored, context, signal)
+    : checkIntegrity(restored, context);
+}
+
+const retry = (message: string, { age, world }: RestoreContext): Observation => ({
+  kind: age < (parseDuration(world.plan.stepTimeout) ?? minutes(5)) ? 'waiting' : 'failed',
+  message,
+});
+
+const describeMatch = ({ expected }: Restored): string =>
+  expected.length === 0
+    ? 'the database answers, and the source had no data to compare'
+    : `found the source's ${counted(expected.length, 'item')} (${firstFew(
+        expected.map(({ name }) => name),
+        3,
+      )})`;
+
+async function compare(
+  restored: Restored,
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const command = commandFor('fingerprint', restored);
+  if (command === undefined)
+    return { kind: 'failed', message: 'its profile no longer has a fingerprint script' };
+  const result = await runScript(
+    restored.target,
+    { command, timeout: ATTEMPT_TIMEOUT },
+    context.target,
+    signal,
+  );
+  if (result.kind !== 'printed') return retry(`script fingerprint: ${result.problem}`, context);
+  const missing = missingData(restored.expected, parseFingerprint(result.lines, restored));
+  if (missing.length === 0) return { kind: 'applied', message: describeMatch(restored) };
+  return {
+    kind: context.age < CATCH_UP_TIME ? 'waiting' : 'failed',
+    message: `the restored database lacks data that the source had: ${firstFew(missing, 3)}. Check that it opens the restored files. If the application itself removes an item, list it in spec.replication.databases.profiles[${restored.profile.name}].ignore`,
+  };
+}
+
+function checkIntegrity(restored: Restored, context: RestoreContext): Observation {
+  const { profile, pod, target } = restored;
+  const [command, matched] = [commandFor('check', restored), describeMatch(restored)];
+  if (command === undefined)
+    return { kind: 'done', message: `${matched}; its profile has no integrity check` };
+  const hook = {
+    name: `${profile.name}-integrity`,
+    when: 'AfterRestore',
+    namespace: target.namespace,
+    podSelector: { ...pod.metadata.labels },
+    container: target.container,
+    timeout: profile.checkTimeout ?? '30m',
+    onFailure: 'Fail',
+  } as const;
+  const [outcome] = hookContextOf(context).run([{ ...hook, command: [...command] }]) ?? [];
+  if (outcome === undefined) return { kind: 'waiting', message: `${matched}; checking the integrity` };
+  if (outcome.kind === 'succeeded')
+    return { kind: 'done', message: `${matched}; the integrity check passed` };
+  return { kind: outcome.again ? 'blocked' : 'failed', message: outcome.message };
+}

@@ -1,0 +1,180 @@
+// Generated from profiles/ by `make crds`. Do not edit.
+// biome-ignore-all format: generated
+import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+
+export const DETECT_SCRIPT = "mounts=$1; shift\nfor process in /proc/[0-9]*; do\n{ read -r name <\"$process/comm\"; } 2>/dev/null && printf 'process %s\\n' \"$name\"\ndone\nfor pattern; do\nprintf '%s\\n' \"$mounts\" | while IFS= read -r mount; do\nfind \"$mount\" -maxdepth 3 -name \"$pattern\" 2>/dev/null | { read -r _ && printf 'file %s\\n' \"$pattern\"; }\ndone\ndone\nexit 0\n";
+export const HOLD_SCRIPT = "limit=$1; shift\nif timeout 5 true 2>/dev/null; then set -- timeout $((limit + 2)) \"$@\"; fi\ntrap '' PIPE\nexec 3>&1 4<&0\n{\nsleep \"$limit\" &\ntimer=$!\n{ read -r _ <&4 && printf '\\nantipode-released\\n' >&3; kill $timer; } &\nwait $timer && kill $!\nwait\n} 2>/dev/null | {\n\"$@\" 3>&- 4<&-\nprintf '\\nantipode-ended %s\\n' $? || true\n}\n";
+export const RUN_SCRIPT = "script=$1 MOUNTS=$2 PATHS=$3 MODE=$4\nfail() { printf '%s\\n' \"$*\" >&2; exit 1; }\nsetting() (\nfor name; do\neval \"value=\\${$name:-} file=\\${${name}_FILE:-}\"\nif [ -z \"$value\" ] && [ -r \"$file\" ]; then value=$(cat \"$file\"); fi\nif [ -n \"$value\" ]; then printf %s \"$value\"; break; fi\ndone\n)\nprogram() (\nfor name; do command -v \"$name\" && exit; done\nfail \"the container has none of these programs: $*\"\n)\npids() (\nfor process in /proc/[0-9]*; do\n{ read -r actual <\"$process/comm\"; } 2>/dev/null || continue\nfor name; do [ \"$actual\" != \"$name\" ] || echo \"${process#/proc/}\"; done\ndone\n)\neach() (\nlines=$1; shift\nprintf '%s\\n' \"$lines\" | while IFS= read -r line; do [ -z \"$line\" ] || \"$@\" \"$line\" </dev/null; done\n)\nsession() {\npipes=$(mktemp -d /dev/shm/antipode.XXXXXX 2>/dev/null || mktemp -d)\nmkfifo \"$pipes/in\" \"$pipes/out\"\n\"$@\" <\"$pipes/in\" >\"$pipes/out\" &\nexec 8>\"$pipes/in\" 9<\"$pipes/out\"\nrm -r \"$pipes\"\n}\nsend() {\nprintf '%s\\n' \"$1\" \"SELECT 'antipode-done';\" >&8\nwhile IFS= read -r line <&9; do\n[ \"$line\" != antipode-done ] || return 0\nreply=$line\ndone\nfail 'the database session has ended'\n}\nfile_times() { find -H \"$1\" -type f -exec stat -c '%y %s %n' {} + 2>/dev/null || true; }\nfile_state() { each \"$PATHS\" file_times | grep -Ev \"$1\" | sort; }\nheld() {\nif [ \"$MODE\" != Files ] || [ $# = 0 ]; then echo antipode-held; cat >/dev/null; return; fi\nbefore=$(file_state \"$1\") tries=0\n[ -n \"$before\" ] || fail \"cannot list the files in $PATHS with find and stat\"\nwhile sleep 1; now=$(file_state \"$1\"); [ \"$now\" != \"$before\" ]; do\nbefore=$now tries=$((tries + 1))\n[ $tries -lt 15 ] || fail 'the data files keep changing although writes are paused'\ndone\necho antipode-held\ncat >/dev/null\nnow=$(file_state \"$1\")\n[ \"$now\" = \"$before\" ] ||\nfail \"a file changed during the copy: $(printf '%s\\n' \"$before\" \"$now\" | sort | uniq -u | sed -n '1s/^[^/]*//p')\"\n}\nrelease() { :; }\ntrap : TERM\nexec 5>&1\nerrors=$(\nexec 2>&1 >&5\ntrap 'code=$?; set +e; release || code=1; exec 8>&-; wait; exit $code' EXIT\ntrap 'exit 1' TERM HUP INT\nset -e\neval \"$script\"\n)\ncode=$?\n[ $code != 0 ] || exit 0\nfor name in $(env | sed -n 's/^\\([A-Za-z_][A-Za-z0-9_]*\\)=.*/\\1/p' | grep -iE 'PASS|PWD.|.._PWD|SECRET|TOKEN|AUTH$|COOKIE|KEY|UR[IL]$|DSN|CTL_USER'); do\nsecret=$(setting \"${name%_FILE}\") clean=\ncase $secret in '' | yes | no | true | false) continue ;; esac\nwhile [ \"${errors#*\"$secret\"}\" != \"$errors\" ]; do\nclean=\"$clean${errors%%\"$secret\"*}***\" errors=${errors#*\"$secret\"}\ndone\nerrors=$clean$errors\ndone\nprintf '%s\\n' \"${errors:-no error message}\" >&2\nexit $code\n";
+export const BUILT_IN_PROFILES: readonly DatabaseProfile[] = [
+  {
+    "name": "etcd",
+    "match": {
+      "processes": [
+        "etcd"
+      ],
+      "images": [
+        "etcd"
+      ],
+      "ports": [
+        2379
+      ]
+    },
+    "setup": "flags=$(for pid in $(pids etcd); do tr '\\0' '\\n' <\"/proc/$pid/cmdline\"; done)\n# option FLAG VARIABLE: prints a setting of the server\noption() { printf '%s\\n' \"$flags\" | sed -n -e \"s/^--$1=//p\" -e \"/^--$1\\$/{n;p;}\" | grep . || setting \"$2\"; }\nurl=$(option listen-client-urls ETCD_LISTEN_CLIENT_URLS | sed 's/,.*//; s/0\\.0\\.0\\.0/127.0.0.1/')\nexport ETCDCTL_API=3 ETCDCTL_ENDPOINTS=\"${url:-http://127.0.0.1:2379}\" ETCDCTL_COMMAND_TIMEOUT=20s\ncase $url in https:*)\n  export ETCDCTL_INSECURE_TRANSPORT=false ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true\n  export ETCDCTL_CERT=\"${ETCDCTL_CERT:-$(option cert-file ETCD_CERT_FILE)}\" ETCDCTL_KEY=\"${ETCDCTL_KEY:-$(option key-file ETCD_KEY_FILE)}\"\nesac\npassword=$(setting ETCD_ROOT_PASSWORD)\n[ -z \"$password\" ] || export ETCDCTL_USER=\"root:$password\"\n",
+    "fingerprint": "fields=$(etcdctl get '' --prefix --keys-only --limit=1 --write-out=fields)\nprintf '%s\\n' \"$fields\" | sed -n -e 's/^\"Revision\" : \\(.*\\)/\\1 Revision/p' -e 's/^\"Count\" : \\(.*\\)/\\1 Count/p'\n",
+    "check": "etcdctl endpoint hashkv\nalarms=$(etcdctl alarm list)\n[ -z \"$alarms\" ] || fail \"$alarms\"\n",
+    "withoutShell": {
+      "fingerprint": [
+        "etcdctl",
+        "get",
+        "\u0001",
+        "--from-key",
+        "--keys-only",
+        "--limit=1",
+        "--write-out=fields"
+      ],
+      "fields": [
+        "Revision",
+        "Count"
+      ],
+      "check": [
+        "etcdctl",
+        "endpoint",
+        "hashkv"
+      ]
+    }
+  },
+  {
+    "name": "mongodb",
+    "match": {
+      "processes": [
+        "mongod"
+      ],
+      "images": [
+        "mongo",
+        "mongodb",
+        "mongodb-community-server",
+        "percona-server-mongodb"
+      ],
+      "ports": [
+        27017
+      ]
+    },
+    "setup": "client=$(program mongosh mongo)\nport=$(setting MONGODB_PORT_NUMBER)\nDB_USER=$(setting MONGO_INITDB_ROOT_USERNAME MONGODB_INITDB_ROOT_USERNAME MONGODB_ROOT_USER MONGODB_INITIAL_PRIMARY_ROOT_USER)\nDB_PASSWORD=$(setting MONGO_INITDB_ROOT_PASSWORD MONGODB_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD MONGODB_INITIAL_PRIMARY_ROOT_PASSWORD)\nexport DB_USER DB_PASSWORD\njs() {\n  output=$(\"$client\" --quiet --norc --host 127.0.0.1 --port \"${port:-27017}\" admin --eval \"\n    function env(name) { return typeof process === 'undefined' ? _getEnv(name) : process.env[name]; }\n    function run(name, command) {\n      var result = db.getSiblingDB(name).runCommand(command);\n      if (!result.ok) throw new Error(result.errmsg);\n      return result;\n    }\n    function collections() {\n      var all = [];\n      for (var one of run('admin', { listDatabases: 1, nameOnly: true }).databases)\n        if (!['admin', 'config', 'local'].includes(one.name))\n          for (var found of db.getSiblingDB(one.name).getCollectionInfos({ type: 'collection' }))\n            if (!found.name.startsWith('system.')) all.push({ db: one.name, name: found.name, id: found.info.uuid });\n      return all;\n    }\n    var member = run('admin', { isMaster: 1 });\n    /* Neither an arbiter nor a member without a configuration has data or users. */\n    if (member.arbiterOnly || ('$MODE' === 'Test' && member.isreplicaset)) quit(0);\n    if (env('DB_PASSWORD') && !db.auth(env('DB_USER') || 'root', env('DB_PASSWORD'))) quit(1);\n    db.getMongo().setReadPref('nearest');\n    if (typeof process === 'undefined') db.getMongo().setSlaveOk();\n    $1; undefined\" </dev/null) || fail \"$output\"\n  printf '%s\\n' \"$output\"\n}\n",
+    "paths": "js \"print((run('admin', { getCmdLineOpts: 1 }).parsed.storage || {}).dbPath || '/data/db')\"\n",
+    "flush": "js \"run('admin', { fsync: 1 })\"\n",
+    "hold": "# This lock outlives its connection.\nrelease() { (js \"run('admin', { fsyncUnlock: 1 })\"); }\njs \"run('admin', { fsync: 1, lock: true })\"\nheld\n",
+    "fingerprint": "js \"if ('$MODE' === 'Test' && !member.ismaster && !member.primary) throw new Error('the replica set has no primary');\n  for (var one of collections()) {\n    var expires = db.getSiblingDB(one.db).getCollection(one.name).getIndexes().some((index) => 'expireAfterSeconds' in index);\n    var counted = db.getSiblingDB(one.db).getCollection(one.name).aggregate([{ \\$limit: 1000 }, { \\$count: 'n' }]).toArray();\n    print((expires || counted.length === 0 ? 0 : counted[0].n) + ' collection ' + one.db + '.' + one.name + ' ' + one.id);\n  }\"\n",
+    "check": "js \"for (var one of collections())\n  if (!run(one.db, { validate: one.name }).valid) throw new Error(one.db + '.' + one.name + ' is damaged')\"\n"
+  },
+  {
+    "name": "mysql",
+    "match": {
+      "processes": [
+        "mariadbd",
+        "mysqld"
+      ],
+      "images": [
+        "mariadb",
+        "mariadb-galera",
+        "mysql",
+        "mysql-server",
+        "percona-server"
+      ],
+      "ports": [
+        3306
+      ]
+    },
+    "setup": "client=$(program mariadb mysql)\nunset MYSQL_HOST MARIADB_HOST\nport=$(setting MARIADB_PORT_NUMBER MYSQL_PORT_NUMBER MYSQL_TCP_PORT)\nsql() { \"$client\" $address --user=\"$user\" --batch --raw --skip-column-names --unbuffered --skip-reconnect --connect-timeout=10 \"$@\"; }\nlogin() {\n  user=${1:-root}\n  export MYSQL_PWD=\"$2\"\n  for address in --host=localhost \"--host=127.0.0.1 --port=${port:-3306}\"; do\n    version=$(sql -e 'SELECT version()' 2>&1) && return\n  done\n  refusal=${refusal:-$version}\n  return 1\n}\nlogin \"$(setting MARIADB_ROOT_USER MYSQL_ROOT_USER)\" \\\n  \"$(setting MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD MARIADB_MASTER_ROOT_PASSWORD MYSQL_MASTER_ROOT_PASSWORD MYSQL_PWD)\" ||\n  login root '' || login \"$(setting MARIADB_USER MYSQL_USER)\" \"$(setting MARIADB_PASSWORD MYSQL_PASSWORD)\" || fail \"$refusal\"\ntable='CONCAT(\"`\", REPLACE(table_schema, \"`\", \"``\"), \"`.`\", REPLACE(table_name, \"`\", \"``\"), \"`\")'\ntables=\"information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')\n  AND engine IN ('InnoDB', 'MyISAM', 'Aria', 'ROCKSDB') AND table_schema NOT IN ('mysql', 'sys')\"\ngenerated() {\n  statements=$(sql -e \"SET sql_mode = ''; $1\") || exit\n  printf '%s\\n' \"SET sql_mode = '', lock_wait_timeout = 10;\" \"$statements\" | sql --binary-mode\n}\n",
+    "paths": "folders=$(sql -e 'SELECT @@datadir UNION SELECT @@innodb_log_group_home_dir UNION SELECT @@innodb_data_home_dir')\neach \"$(printf '%s\\n' \"$folders\" | grep ^/)\" readlink -f\n",
+    "hold": "session sql\nsend 'SET lock_wait_timeout = 3, wait_timeout = 86400;'\ncase $MODE/$version in\n  */10.[0-3].*) send 'FLUSH LOCAL TABLES WITH READ LOCK;' ;;\n  Snapshot/*MariaDB*) send 'BACKUP STAGE START; BACKUP STAGE BLOCK_COMMIT;' ;;\n  *) send 'FLUSH LOCAL TABLES WITH READ LOCK;' ;;\nesac\nsql -e 'FLUSH LOCAL ENGINE LOGS'\n# Unlike MariaDB, MySQL writes its modified pages as soon as it is idle.\ncase $MODE/$version in Snapshot/* | *MariaDB*) ;; *)\n  until send \"SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_pages_dirty';\"; [ \"${reply##*[!0-9]}\" = 0 ]; do sleep 0.5; done\nesac\n# InnoDB keeps writing in the background. That is harmless only as long as it just appends to its redo log.\nheld '/ib_logfile|/#innodb_(redo|temp)/|/ibtmp|/aria_log|relay|\\.(log|err|info|cache)$'\nsend 'DO 0;'\n",
+    "holdForSnapshots": true,
+    "fingerprint": "[ \"$MODE\" = Test ] && limit=5000 || limit=500\ngenerated \"SELECT CONCAT('SELECT CONCAT(COUNT(*), ', QUOTE(CONCAT(' table ', table_schema, '.', table_name)),\n  ') FROM (SELECT 1 FROM ', $table, ' LIMIT 1000) t;') FROM $tables ORDER BY table_schema, table_name LIMIT $limit\"\n",
+    "check": "results=$(generated \"SELECT CONCAT('CHECK TABLE ', $table, ';') FROM $tables\")\nif printf '%s\\n' \"$results\" | grep -iE '[[:space:]]check[[:space:]]error[[:space:]]' >&2; then exit 1; fi\n"
+  },
+  {
+    "name": "postgresql",
+    "match": {
+      "processes": [
+        "postgres",
+        "postmaster"
+      ],
+      "images": [
+        "postgres",
+        "postgresql",
+        "postgresql-repmgr",
+        "postgis",
+        "pgvector",
+        "timescaledb*"
+      ],
+      "ports": [
+        5432
+      ]
+    },
+    "setup": "program psql >/dev/null\nunset PGHOSTADDR PGSERVICE\nport=$(setting PGPORT POSTGRESQL_PORT_NUMBER)\nexport PGPORT=\"${port:-5432}\" PGCONNECT_TIMEOUT=10 PGAPPNAME=antipode PGDATABASE=postgres\nexport PGOPTIONS='-c lock_timeout=3s -c statement_timeout=0 -c idle_in_transaction_session_timeout=0'\nsql() { psql -XAtqw -v ON_ERROR_STOP=1 \"$@\"; }\nlogin() {\n  export PGUSER=\"${1:-postgres}\" PGPASSWORD=\"$2\" PGHOST\n  for PGHOST in /var/run/postgresql /tmp 127.0.0.1; do refusal=$(sql -c '' 2>&1) && return; done\n  return 1\n}\nconnect() {\n  admin=$(setting POSTGRES_POSTGRES_PASSWORD POSTGRESQL_POSTGRES_PASSWORD POSTGRESQL_ADMIN_PASSWORD PGPASSWORD_SUPERUSER)\n  user=$(setting POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER PGUSER)\n  password=$(setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD PGPASSWORD)\n  { [ -n \"$admin\" ] && login postgres \"$admin\"; } || login \"$user\" \"$password\" || login postgres \"$password\" || fail \"$refusal\"\n}\nin_databases() {\n  names=$(sql -c \"SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT')\")\n  one() { PGDATABASE=$2; \"$1\"; }\n  each \"$names\" one \"$1\"\n}\n",
+    "paths": "connect\ndata=$(sql -c \"SELECT setting FROM pg_settings WHERE name = 'data_directory'\")\ndata=${data:-$PGDATA}\n[ -d \"$data\" ] || fail \"$PGUSER may not read data_directory, and PGDATA is not set\"\nfor path in \"$data\" \"$data/pg_wal\" \"$data\"/pg_tblspc/*; do [ ! -e \"$path\" ] || readlink -f \"$path\"; done\n",
+    "flush": "connect\nsql -c CHECKPOINT\n",
+    "hold": "data=$(printf '%s\\n' \"$PATHS\" | head -n 1) reply=\nread -r postmaster <\"$data/postmaster.pid\"\nif [ ! -e \"$data/standby.signal\" ]; then\n  connect\n  session sql\n  send 'BEGIN; LOCK pg_database; SELECT pg_backend_pid();'\nfi\nworkers=\nfor pid in $(pids postgres postmaster); do\n  if [ \"$pid\" != \"$reply\" ] && grep -qs \"^PPid:.$postmaster\\$\" \"/proc/$pid/status\"; then workers=\"$workers $pid\"; fi\ndone\nrelease() { kill -CONT $workers 2>/dev/null || true; }\nfor pid in $workers; do kill -STOP \"$pid\" || [ ! -d \"/proc/$pid\" ]; done\nheld '/(log|pg_log|pg_stat_tmp)/|/postmaster\\.pid$|/pg_internal\\.init'\nrelease\n[ -z \"$reply\" ] || send 'ROLLBACK;'\n",
+    "fingerprint": "connect\nsql -c \"SELECT '0 system identifier ' || system_identifier FROM pg_control_system()\"\ntables() {\n  printf '%s\\n' \"SELECT '0 database ' || current_database();\n    SELECT format('SELECT count(*) || %L FROM (SELECT FROM ONLY %I.%I LIMIT 1000) t',\n      ' table ' || current_database() || '.' || nspname || '.' || relname, nspname, relname)\n    FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace\n    WHERE relkind = 'r' AND relpersistence = 'p' AND nspname NOT IN ('pg_catalog', 'information_schema')\n      AND has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')\n    ORDER BY c.oid LIMIT 500 \\\\gexec\" | sql\n}\nin_databases tables\n",
+    "check": "connect\nusable=$(sql -c \"SELECT 1 FROM pg_available_extensions WHERE name = 'amcheck' AND NOT pg_is_in_recovery() AND current_setting('is_superuser')::bool\")\ndump() { pg_dump -w >/dev/null; }\nif [ -n \"$usable\" ] && command -v pg_amcheck >/dev/null; then pg_amcheck -w --all --install-missing >&2; else in_databases dump; fi\n"
+  },
+  {
+    "name": "rabbitmq",
+    "match": {
+      "processes": [
+        "beam.smp",
+        "rabbitmq-server"
+      ],
+      "images": [
+        "rabbitmq"
+      ],
+      "ports": [
+        5672
+      ]
+    },
+    "setup": "queues='[maps:from_list(rabbit_amqqueue:info(Q, [name, state, consumers, messages_persistent]))\n  || Q <- rabbit_amqqueue:list(), amqqueue:is_durable(Q), not amqqueue:is_auto_delete(Q), not is_pid(amqqueue:get_exclusive_owner(Q))]'\n",
+    "paths": "# Other Erlang programs have the same process name.\nif command -v rabbitmqctl >/dev/null; then printf '%s\\n' \"$MOUNTS\"; fi\n",
+    "fingerprint": "rabbitmqctl eval \"true = rabbit:is_running(),\n  io:format(\\\"0 cluster ~s~n\\\", [rabbit_nodes:persistent_cluster_id()]),\n  [io:format(\\\"~b queue ~ts in ~ts~n\\\", [if is_integer(N), (C =:= 0 orelse '$MODE' =:= 'Test') -> N; true -> 0 end, Name, Host])\n    || #{name := {resource, Host, queue, Name}, consumers := C, messages_persistent := N} <- $queues], ok.\"\n",
+    "check": "down=$(rabbitmqctl eval \"[Name || #{name := {resource, _, queue, Name}, state := State} <- $queues,\n  lists:member(State, [down, crashed, stopped, minority])].\")\n[ \"$down\" = '[]' ] || fail \"these queues are not running: $down\"\n"
+  },
+  {
+    "name": "redis",
+    "match": {
+      "processes": [
+        "redis-server",
+        "valkey-server"
+      ],
+      "images": [
+        "redis",
+        "redis-cluster",
+        "redis-stack*",
+        "valkey",
+        "valkey-cluster"
+      ],
+      "ports": [
+        6379
+      ]
+    },
+    "setup": "title=$(for pid in $(pids redis-server valkey-server); do tr '\\0' ' ' <\"/proc/$pid/cmdline\"; echo; done | grep -vE '(\\[|--)sentinel' | head -n 1)\nclient=$(program redis-cli valkey-cli)\nport=$(printf '%s\\n' \"$title\" | sed -n 's/^[^ ]* [^ ]*:\\([0-9][0-9]*\\).*/\\1/p')\ntls=\nif [ \"$(setting REDIS_TLS_ENABLED VALKEY_TLS_ENABLED)\" = yes ]; then\n  tls=\"--tls --insecure --cert $(setting REDIS_TLS_CERT_FILE VALKEY_TLS_CERT_FILE) --key $(setting REDIS_TLS_KEY_FILE VALKEY_TLS_KEY_FILE)\"\nfi\ncli() { \"$client\" -h 127.0.0.1 -p \"${port:-6379}\" $tls \"$@\" | tr -d '\\r'; }\ninfo() { cli INFO | sed -n \"s/^$1://p\"; }\nconnect() {\n  password=$(setting REDISCLI_AUTH REDIS_PASSWORD VALKEY_PASSWORD REDIS_AUTH REDIS_PASS AUTH)\n  [ -n \"$password\" ] || password=$(cat /data/conf/redis.conf /etc/redis/*.conf /usr/local/etc/redis/*.conf /usr/local/etc/valkey/*.conf 2>/dev/null |\n    sed -n 's/^requirepass  *\"*\\([^\"]*\\).*/\\1/p' | tail -n 1)\n  [ -z \"$password\" ] || export REDISCLI_AUTH=\"$password\"\n  answer=$(cli PING)\n  [ \"$answer\" = PONG ] || fail \"$answer\"\n}\n",
+    "paths": "# A Sentinel has no data.\n[ -n \"$title\" ] || exit 0\nconnect\n# The CONFIG command may be disabled.\ncli CONFIG GET dir | grep ^/ || printf '%s\\n' \"$MOUNTS\"\n",
+    "flush": "connect\n[ \"$(info master_link_status)\" != down ] || fail 'this replica is disconnected from its master'\nif [ \"$(info aof_enabled)\" = 1 ]; then\n  [ \"$(info aof_last_write_status)\" = ok ] || fail 'the append-only file cannot be written'\n  each \"$PATHS\" sync -f\nelse\n  # A save that is already running may lack the latest writes.\n  until answer=$(cli BGSAVE); [ \"$answer\" = 'Background saving started' ]; do\n    case $answer in *'in progress'* | *'child process'*) sleep 1 ;; *) fail \"$answer\" ;; esac\n  done\n  while [ \"$(info rdb_bgsave_in_progress)\" = 1 ]; do sleep 0.2; done\n  [ \"$(info rdb_last_bgsave_status)\" = ok ] || fail 'BGSAVE failed: see the log of the Pod'\nfi\n",
+    "inMemory": true,
+    "hold": "manifests() { find \"$1\" -maxdepth 2 -name '*.manifest' -exec cat {} + 2>/dev/null || true; }\nfirst=$(each \"$PATHS\" manifests)\nheld\n[ \"$(each \"$PATHS\" manifests)\" = \"$first\" ] || fail 'the append-only file was rewritten during the copy'\n",
+    "holdPausesWrites": false,
+    "fingerprint": "connect\n# Keys that the restored application has written since the start must not count.\nif [ \"$MODE/$(info role)/$(info aof_enabled)/$(info rdb_last_load_keys_loaded)\" = Test/master/0/0 ]; then exit 0; fi\ncli INFO keyspace | while IFS=':=,' read -r database _ keys _ expiring _; do\n  [ \"$keys\" = \"$expiring\" ] || echo \"$((keys - expiring)) keys without expiry in $database\"\ndone\n",
+    "check": "connect"
+  },
+  {
+    "name": "sqlite",
+    "match": {
+      "files": [
+        "*.db",
+        "*.sqlite*"
+      ]
+    },
+    "setup": "# sql FILE: runs the statements on standard input, one on each line\nsql() {\n  [ -s \"$1\" ] || fail \"$1 is missing or empty\"\n  client=$(program sqlite3 python3) || exit\n  case $client in\n    *sqlite3) \"$client\" -init /dev/null -batch -bail -cmd '.timeout 5000' \"$1\" ;;\n    *) \"$client\" -uc 'import sqlite3, sys\ndb = sqlite3.connect(sys.argv[1], isolation_level=None)\nfor line in sys.stdin:\n    for row in db.execute(line): print(row[0])' \"$1\" ;;\n  esac\n}\nquoted() { printf %s \"$1\" | sed \"s/'/''/g\"; }\ndatabase() { if [ \"$(head -c 15 \"$1\" | tr -d '\\0')\" = 'SQLite format 3' ]; then printf '%s\\n' \"$1\"; fi; }\n",
+    "paths": "search() { each \"$(find \"$1\" -maxdepth 3 -type f \\( -name '*.db' -o -name '*.sqlite*' \\) 2>/dev/null | sort)\" database; }\neach \"$MOUNTS\" search\n",
+    "hold": "session sql \"$(printf '%s\\n' \"$PATHS\" | head -n 1)\"\nattach() { send \"ATTACH '$(quoted \"$1\")' AS '$(quoted \"$1\")';\"; }\neach \"$(printf '%s\\n' \"$PATHS\" | sed 1d)\" attach\nsend 'BEGIN IMMEDIATE;'\n# The lock does not prevent a checkpoint, which changes the database file.\nheld '^$'\nsend 'ROLLBACK;'\n",
+    "fingerprint": "# Restored files do not count if the application has opened another database on its PVCs instead.\nif [ \"$MODE\" = Test ]; then\n  open=$(ls -l /proc/[0-9]*/fd 2>/dev/null | sed -n 's/.* -> //p' | grep -F \"$MOUNTS\" | grep -E '\\.(db|sqlite.*)$' || true)\n  if [ -n \"$open\" ] && ! printf '%s\\n' \"$open\" | grep -qxF \"$PATHS\"; then\n    [ -z \"$(each \"$open\" database)\" ] || exit 0\n  fi\nfi\ntables() {\n  statements=$(printf '%s %s\\n' \"SELECT printf('SELECT count(*) || %Q FROM (SELECT 1 FROM \\\"%w\\\" LIMIT 1000);', ' table ' || name || ' in $(quoted \"$1\")', name)\" \\\n    \"FROM sqlite_master WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite_%' LIMIT 500;\" | sql \"$1\")\n  printf '%s\\n' \"$statements\" | sql \"$1\"\n}\nexisting() { [ ! -s \"$1\" ] || tables \"$1\"; }\neach \"$PATHS\" existing\n",
+    "check": "verify() {\n  [ -s \"$1\" ] || return 0\n  result=$(echo 'PRAGMA integrity_check(5);' | sql \"$1\")\n  [ \"$result\" = ok ] || fail \"$1: $result\"\n}\neach \"$PATHS\" verify\n"
+  }
+];

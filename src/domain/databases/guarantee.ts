@@ -1,0 +1,66 @@
+/** Explains what the copy of a database does not guarantee when its profile did not run in full. Pure. */
+import { truncate } from '../../api/truncate.ts';
+import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointDatabase, PointVolume } from '../protection/point.ts';
+
+const MAX_WARNING = 900;
+
+function warningOf(database: PointDatabase, { consistency }: PointVolume): string | undefined {
+  const { profile, problem, isUnflushed, fingerprint } = database;
+  if (problem === undefined) return undefined;
+  const risks = [
+    ...(isUnflushed ? ['writes that were only in memory are missing, beyond the reported data loss'] : []),
+    ...(consistency === 'None' ? ['it may not start from this live copy'] : []),
+    ...((consistency ?? 'Crash') === 'Crash' ? ['the copy is only crash-consistent'] : []),
+    ...(fingerprint === undefined ? ['a DR test cannot compare its data'] : []),
+  ];
+  return truncate(`${profile}: ${risks.join('; ') || 'its profile failed'}. Cause: ${problem}`, MAX_WARNING);
+}
+
+/** The lines that the CLI and the console show for a PVC. */
+export function preparationNotes({
+  preparedBy,
+  pausedMillis,
+  database,
+}: Partial<VolumeStatus>): readonly string[] {
+  const actors = {
+    Profile: `the ${database?.profile} profile`,
+    HeldHook: 'your held hook',
+    Hook: 'your hook',
+  };
+  const pause = pausedMillis === undefined ? '' : `; writes paused for ${(pausedMillis / 1000).toFixed(1)}s`;
+  return [
+    ...(preparedBy === undefined ? [] : [`prepared by ${actors[preparedBy]}${pause}`]),
+    ...(database?.warning === undefined ? [] : [database.warning]),
+  ];
+}
+
+/** A fenced source has no Pods to recognise. A DR test of its copy must still know that a database was not read. */
+export function withStoppedDatabases(volume: PointVolume, previous: readonly PointVolume[]): PointVolume {
+  const databases = previous
+    .find(({ claim }) => claim === volume.claim)
+    ?.databases?.map(({ profile, pod, container, mounts, paths }) => ({
+      profile,
+      pod,
+      container,
+      mounts,
+      paths,
+    }));
+  return databases === undefined ? volume : { ...volume, databases };
+}
+
+/** Reports the database with the worst problem, if the PVC has several. */
+export function databaseStatus(volume: PointVolume): VolumeStatus['database'] {
+  const { databases = [] } = volume;
+  const database =
+    databases.find(({ isUnflushed }) => isUnflushed) ??
+    databases.find(({ problem }) => problem !== undefined) ??
+    databases[0];
+  if (database === undefined || volume.strategy === 'Exclude') return undefined;
+  const warning = warningOf(database, volume);
+  return {
+    profile: database.profile,
+    ...(warning !== undefined && { warning }),
+    ...(database.isUnflushed && { unflushed: true }),
+  };
+}

@@ -1,0 +1,55 @@
+/** The database profiles of a scenario, and the commands that run their scripts. Pure. */
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DatabaseProfile, DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import type { PointDatabase } from '../protection/point.ts';
+import { type Millis, minutes, parseDuration } from '../time.ts';
+import { BUILT_IN_PROFILES, RUN_SCRIPT } from './built-in.ts';
+
+const builtIn = (name: string) => BUILT_IN_PROFILES.find((profile) => profile.name === name);
+
+/** The first profile that matches a container wins, so additional ones come first. */
+export function profilesOf(spec: DatabasesSpec | undefined): readonly DatabaseProfile[] {
+  const own = spec?.profiles ?? [];
+  return [
+    ...own.filter(({ name }) => builtIn(name) === undefined),
+    ...BUILT_IN_PROFILES.map((profile) => ({ ...profile, ...own.find(({ name }) => name === profile.name) })),
+  ];
+}
+
+/** Each problem names the field and the fix. */
+export function profileProblems({ databases, engine }: DRScenarioSpec['replication']): readonly string[] {
+  const field = 'spec.replication.databases';
+  if (databases?.enabled === true && engine === 'velero')
+    return [`${field}.enabled needs engine: native. Remove it, and use spec.replication.hooks with Velero`];
+  const names = BUILT_IN_PROFILES.map(({ name }) => name).join(', ');
+  return (databases?.profiles ?? [])
+    .filter(({ name, match }) => match === undefined && builtIn(name) === undefined)
+    .map(
+      ({ name }) =>
+        `${field}.profiles[${name}].match is missing: set it, or use the name of a built-in profile (${names})`,
+    );
+}
+
+export const scriptTimeout = ({ timeout = '' }: DatabaseProfile): Millis =>
+  parseDuration(timeout) ?? minutes(1);
+export const maxHoldOf = ({ maxHold = '' }: DatabaseProfile): Millis => parseDuration(maxHold) ?? minutes(1);
+
+export type Script = 'paths' | 'flush' | 'hold' | 'fingerprint' | 'check';
+
+export interface ScriptInput extends Pick<PointDatabase, 'mounts' | 'paths' | 'hasNoShell'> {
+  readonly profile: DatabaseProfile;
+  /** Snapshot: every PVC gets an atomic snapshot. Files: they are read one by one. Test: in a DR test. */
+  readonly mode: 'Snapshot' | 'Files' | 'Test';
+}
+
+/** Returns undefined if the profile has no such script. Paths are arguments, so the shell never interprets them. */
+export function commandFor(
+  script: Script,
+  { profile, mounts, paths, mode, hasNoShell }: ScriptInput,
+): readonly string[] | undefined {
+  if (hasNoShell === true)
+    return script === 'fingerprint' || script === 'check' ? profile.withoutShell?.[script] : undefined;
+  const { setup = '', [script]: text = '' } = profile;
+  if (text === '') return undefined;
+  return ['sh', '-c', RUN_SCRIPT, 'antipode', `${setup}\n${text}`, mounts.join('\n'), paths.join('\n'), mode];
+}

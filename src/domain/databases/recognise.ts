@@ -1,0 +1,102 @@
+/** Decides which containers may run a database, which profiles match them, and which PVCs have their data. Pure. */
+import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import { matchesWildcard } from '../wildcard.ts';
+import { DETECT_SCRIPT } from './built-in.ts';
+
+/** With the value `false` on a Pod, no profile applies to it. */
+export const PROFILES_ANNOTATION = 'antipode.dev/database-profiles';
+
+export interface Mount {
+  readonly path: string;
+  readonly subPath: string | undefined;
+  /** The key of the PVC. Undefined for any other volume. */
+  readonly claim: string | undefined;
+}
+
+export interface Candidate {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+  readonly spec: unknown;
+  readonly volumes: readonly Mount[];
+  /** The paths at which it mounts the PVCs in question. */
+  readonly mounts: readonly string[];
+}
+
+/** Returns the containers that can write to one of these PVCs. A Job with a database's image is only a client. */
+export function candidatesIn(pod: KubeObject, claims: ReadonlySet<string>): readonly Candidate[] {
+  const { namespace = '', name, annotations, ownerReferences = [] } = pod.metadata;
+  if (annotations?.[PROFILES_ANNOTATION] === 'false' || ownerReferences.some(({ kind }) => kind === 'Job'))
+    return [];
+  const mountOf = (mount: unknown): Mount => {
+    const volume = arrayAt(pod, 'spec', 'volumes').find(
+      (one) => textAt(one, 'name') === textAt(mount, 'name'),
+    );
+    const pvc =
+      at(mount, 'readOnly') === true ? undefined : textAt(volume, 'persistentVolumeClaim', 'claimName');
+    return {
+      path: (textAt(mount, 'mountPath') ?? '').replace(/\/$/, ''),
+      subPath: textAt(mount, 'subPath'),
+      claim: pvc && `PersistentVolumeClaim/${namespace}/${pvc}`,
+    };
+  };
+  const sidecars = arrayAt(pod, 'spec', 'initContainers').filter(
+    (one) => at(one, 'restartPolicy') === 'Always',
+  );
+  return [...arrayAt(pod, 'spec', 'containers'), ...sidecars].flatMap((spec) => {
+    const volumes = arrayAt(spec, 'volumeMounts').map(mountOf);
+    const mounts = volumes.filter(({ claim = '' }) => claims.has(claim)).map(({ path }) => path);
+    const container = textAt(spec, 'name') ?? '';
+    return mounts.length === 0 ? [] : [{ namespace, pod: name, container, spec, volumes, mounts }];
+  });
+}
+
+/** Returns the innermost mount that contains the path. */
+export const mountAt = (path: string, { volumes }: Candidate): Mount | undefined =>
+  volumes
+    .filter((mount) => `${path}/`.startsWith(`${mount.path}/`))
+    .toSorted((a, b) => b.path.length - a.path.length)[0];
+
+const baseName = (path = ''): string => path.slice(path.lastIndexOf('/') + 1);
+
+export const hasPortOf = ({ match }: DatabaseProfile, { spec }: Candidate): boolean =>
+  arrayAt(spec, 'ports').some((port) => match?.ports?.includes(numberAt(port, 'containerPort') ?? 0));
+
+/** Recognises a database without running anything. */
+export function matchesSpec(profile: DatabaseProfile, candidate: Candidate): boolean {
+  const { images = [], processes = [] } = profile.match ?? {};
+  const [image = ''] = baseName(textAt(candidate.spec, 'image')).split(/[:@]/);
+  const [program] = [...arrayAt(candidate.spec, 'command'), ...arrayAt(candidate.spec, 'args')];
+  return (
+    hasPortOf(profile, candidate) ||
+    images.some((pattern) => matchesWildcard(pattern, image)) ||
+    (typeof program === 'string' && processes.includes(baseName(program)))
+  );
+}
+
+export function detectCommand(
+  profiles: readonly DatabaseProfile[],
+  { mounts }: Candidate,
+): readonly string[] {
+  const patterns = new Set(profiles.flatMap(({ match }) => match?.files ?? []));
+  return ['sh', '-c', DETECT_SCRIPT, 'antipode', mounts.join('\n'), ...patterns];
+}
+
+/** Linux truncates the name of a process. */
+const MAX_PROCESS_NAME = 15;
+
+/** @param lines the output of {@link detectCommand} */
+export function matchesDetected(
+  profile: DatabaseProfile,
+  candidate: Candidate,
+  lines: readonly string[],
+): boolean {
+  const { processes = [], files = [] } = profile.match ?? {};
+  const signs = [
+    ...processes.map((name) => `process ${name.slice(0, MAX_PROCESS_NAME)}`),
+    ...files.map((pattern) => `file ${pattern}`),
+  ];
+  return signs.length === 0 ? matchesSpec(profile, candidate) : signs.some((sign) => lines.includes(sign));
+}

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
+import { replication } from '../../api/v1alpha1/dr-scenario-replication.ts';
+import { verification } from '../../api/v1alpha1/dr-scenario-verification.ts';
+import { checkStep } from '../execution/plan.ts';
+import type { PointVolume } from '../protection/point.ts';
+import { withStoppedDatabases } from './guarantee.ts';
+import { type CoverageFacts, coverageGaps, planCoverage } from './test-coverage.ts';
+
+const uploads: PointVolume = { claim: 'PersistentVolumeClaim/shop/data', strategy: 'Mover', reason: '' };
+const database = {
+  ...uploads,
+  databases: [{ profile: 'mysql', pod: 'db-0', container: 'db', mounts: [], paths: [], fingerprint: [] }],
+};
+const specWith = (enabled: boolean, checks: readonly object[] = []) => ({
+  replication: replication.parse({ databases: { enabled } }),
+  verification: verification.parse({ checks }),
+});
+const plan = (facts: Partial<CoverageFacts>) =>
+  planCoverage({
+    volumes: [database],
+    omitted: [],
+    renamed: [],
+    isStarted: () => true,
+    spec: specWith(true),
+    ...facts,
+  });
+const custom = (spec: object) => ({
+  ...anObject('Pod', 'shop/x', { spec }),
+  apiVersion: 'example.com/v1',
+  kind: 'Thing',
+});
+
+test.each<[string, Partial<CoverageFacts>, number, number]>([
+  ['a database', {}, 1, 0],
+  ['a database on two PVCs', { volumes: [database, { ...database, claim: `${uploads.claim}-wal` }] }, 1, 0],
+  ['plain files', { volumes: [uploads] }, 0, 0],
+  ['a database without profiles', { spec: specWith(false) }, 0, 1],
+  [
+    'a database with a check instead',
+    { spec: specWith(false, [{ name: 'a', http: { service: 'shop/web' } }]) },
+    0,
+    0,
+  ],
+  ['a database that was stopped', { volumes: [withStoppedDatabases(uploads, [database])] }, 0, 1],
+  ['a database that nothing starts', { isStarted: () => false }, 0, 1],
+  ['a renamed workload', { renamed: ['StatefulSet.apps/shop/db'] }, 1, 1],
+  [
+    'an omitted Pod on a file server',
+    { omitted: [anObject('Pod', 'shop/x', { spec: { volumes: [{ nfs: {} }] } })] },
+    1,
+    1,
+  ],
+  ['an omitted custom resource with storage', { omitted: [custom({ nodes: [{ storage: {} }] })] }, 1, 1],
+  ['an omitted custom resource without', { omitted: [custom({ secretName: 'tls' })] }, 1, 0],
+])('plans the checks and gaps for %s', (_what, facts, checks, gaps) => {
+  expect([plan(facts)?.checks.length, plan(facts)?.gaps.length]).toEqual([checks, gaps]);
+});
+
+test.each([
+  ['Succeeded', 0],
+  ['Skipped', 1],
+] as const)('a check that is %s leaves %i gaps', (phase, gaps) => {
+  const data = plan({});
+
+  expect(coverageGaps({ data }, [{ ...checkStep(data?.checks[0] ?? ''), phase }])).toHaveLength(gaps);
+});

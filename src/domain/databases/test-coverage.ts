@@ -1,0 +1,131 @@
+/** Decides which data a DR test reads, and which gaps keep it from counting as passed. Pure. */
+import { arrayAt, at, isFields } from '../../api/fields.ts';
+import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
+import { truncate } from '../../api/truncate.ts';
+import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { MAX_DATABASE_CHECKS } from '../../api/v1alpha1/dr-execution-plan.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { counted } from '../counted.ts';
+import type { DrTest } from '../dr-test/source-namespace.ts';
+import { checkStepId } from '../execution/step-kinds.ts';
+import { firstFew, firstLines } from '../first-few.ts';
+import { isCustom } from '../graph/kinds.ts';
+import { keepsPodsRunning, podTemplatesOf } from '../graph/pod-template.ts';
+import type { PointDatabase, PointVolume } from '../protection/point.ts';
+import { isCopied } from '../volumes/shared-storage.ts';
+
+export const PROFILES_OFF = 'database profiles are off. Set spec.replication.databases.enabled: true';
+
+/** Lists each database once, by the name of its check. */
+export const databasesIn = (
+  volumes: readonly PointVolume[],
+): ReadonlyMap<string, PointDatabase & { readonly claim: string }> =>
+  new Map(
+    volumes.flatMap(({ claim, databases = [] }) =>
+      databases.map((database) => {
+        const { profile, pod, container } = database;
+        const name = `${profile} in ${parseRefKey(claim)?.namespace}/${pod}/${container} has its data`;
+        return [name, { ...database, claim }] as const;
+      }),
+    ),
+  );
+
+const DATA_VOLUMES = [
+  'persistentVolumeClaim',
+  'dataVolume',
+  'nfs',
+  'cephfs',
+  'iscsi',
+  'rbd',
+  'azureFile',
+  'glusterfs',
+];
+/** The fields with which StatefulSets and the custom resources of database operators request volumes. */
+const STORAGE_FIELD = /^(storage|persistence|volume)$|volumeClaim(Templates?|Spec)$/i;
+
+const requestsStorage = (value: unknown): boolean =>
+  Array.isArray(value)
+    ? value.some(requestsStorage)
+    : isFields(value) &&
+      Object.entries(value).some(([key, inner]) => STORAGE_FIELD.test(key) || requestsStorage(inner));
+
+const isWorkloadWithData = (object: KubeObject): boolean =>
+  object.metadata.namespace !== undefined &&
+  keepsPodsRunning(object) &&
+  (arrayAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||
+    (isCustom(groupOf(object.apiVersion)) && requestsStorage(at(object, 'spec'))) ||
+    podTemplatesOf(object)
+      .flatMap(({ spec }) => arrayAt(spec, 'volumes'))
+      .some((volume) => DATA_VOLUMES.some((type) => at(volume, type) !== undefined)));
+
+export interface CoverageFacts {
+  /** With their source names. */
+  readonly volumes: readonly PointVolume[];
+  /** The objects of the recovery point that the test does not restore. */
+  readonly omitted: readonly KubeObject[];
+  /** Keys of the workloads with data that cannot run under their original names. */
+  readonly renamed: readonly string[];
+  /** Whether a restored object may start this database's Pod. */
+  readonly isStarted: (claim: string) => boolean;
+  readonly spec: Pick<DRScenarioSpec, 'replication' | 'verification'>;
+}
+
+/** Returns undefined for an application without data. */
+export function planCoverage({ volumes, omitted, renamed, isStarted, spec }: CoverageFacts): DrTest['data'] {
+  const isEnabled = spec.replication.databases?.enabled === true;
+  const all = [...databasesIn(volumes)];
+  const checks = all
+    .filter(([, { fingerprint, claim }]) => isEnabled && fingerprint !== undefined && isStarted(claim))
+    .slice(0, MAX_DATABASE_CHECKS)
+    .map(([name]) => name);
+  // Without profiles, the scenario's own checks are responsible for reading the data.
+  const unread =
+    !isEnabled && spec.verification.checks.length > 0 ? [] : all.filter(([name]) => !checks.includes(name));
+  const gaps = [
+    ...omitted.filter(isWorkloadWithData).map((object) => `${objectKey(object)} has data and was omitted`),
+    ...renamed.map((key) => `${key} has data and ran under other names`),
+    ...unread.map(
+      ([
+        ,
+        { profile, claim, problem = 'it was stopped during the capture, or the test does not start it' },
+      ]) => `${profile} on ${claim} was not read: ${isEnabled ? problem : PROFILES_OFF}`,
+    ),
+  ];
+  if (volumes.length === 0 && gaps.length === 0) return undefined;
+  const isRead = (volume: PointVolume) =>
+    [...databasesIn([volume]).keys()].some((name) => checks.includes(name));
+  return {
+    checks,
+    gaps: firstLines(gaps, 10).map((gap) => truncate(gap, 600)),
+    unreadPvcs: volumes.filter((volume) => isCopied(volume) && !isRead(volume)).length,
+    emptyPvcs: volumes.filter((volume) => !isCopied(volume)).length,
+  };
+}
+
+/** Returns why a test without a failed step still does not count as passed. */
+export function coverageGaps(
+  { data }: Pick<DrTest, 'data'>,
+  steps: readonly StepStatus[],
+): readonly string[] {
+  const passed = new Set(steps.flatMap(({ id, phase }) => (phase === 'Succeeded' ? [id] : [])));
+  const skipped = (data?.checks ?? []).filter((name) => !passed.has(checkStepId(name)));
+  return [
+    ...(data?.gaps ?? []),
+    ...(skipped.length === 0 ? [] : [`it was not checked whether ${firstFew(skipped, 3)}`]),
+  ];
+}
+
+/** States only what a passed test has observed. */
+export function describeCoverage({ checks, data }: Pick<DrTest, 'checks' | 'data'>): string {
+  const { checks: databases = [], unreadPvcs = 0, emptyPvcs = 0 } = data ?? {};
+  return [
+    `all objects became ready${checks.length === 0 ? '' : ` and ${counted(checks.length, 'check')} passed`}`,
+    ...(databases.length === 0
+      ? []
+      : [
+          `the data of ${counted(databases.length, 'database instance')} was read and compared with the source`,
+        ]),
+    ...(unreadPvcs === 0 ? [] : [`no database profile read the data of ${counted(unreadPvcs, 'PVC')}`]),
+    ...(emptyPvcs === 0 ? [] : [`${counted(emptyPvcs, 'PVC')} started empty`]),
+  ].join('; ');
+}

@@ -1,0 +1,157 @@
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { localShell } from '../../../test/support/hooks/local-shell.ts';
+import { done, type Exec, never, region } from '../../../test/support/hooks/region.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import { systemClock } from '../../clock.ts';
+import { DETECT_SCRIPT } from '../../domain/databases/built-in.ts';
+import { databaseStatus } from '../../domain/databases/guarantee.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { DatabaseCapture } from './database-capture.ts';
+import { findDatabases } from './find-databases.ts';
+
+const claim = 'PersistentVolumeClaim/shop/data';
+const folder = mkdtempSync(join(tmpdir(), "antipode it's $(false) "));
+const write = () => appendFileSync(join(folder, 'rows'), 'row\n');
+write();
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** The processes of this machine must not be taken for those of the container. */
+const container: Exec = async (pod, request, signal) => {
+  if (!request.command.includes(DETECT_SCRIPT))
+    return localShell({ DB_PASSWORD: 'h*nter 2' })(pod, request, signal);
+  request.onLine?.('process ledgerd');
+  return done;
+};
+
+async function capture(
+  scripts: Partial<DatabaseProfile>,
+  {
+    isAtomic = false,
+    enabled = true,
+    image = 'renamed:1',
+    exec = container,
+    copy = (): void => undefined,
+  } = {},
+) {
+  const pod = anObject('Pod', 'shop/db-0', {
+    spec: {
+      containers: [{ name: 'db', image, volumeMounts: [{ name: 'data', mountPath: folder }] }],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+    },
+  });
+  const { cluster, ran } = region([pod], exec);
+  const profiles = [
+    { name: 'ledger', match: { processes: ['ledgerd'] }, fingerprint: 'echo 3 rows', ...scripts },
+  ];
+  const found = await findDatabases(
+    { pods: [pod], claims: new Set([claim]), spec: { enabled, profiles }, cluster, previous: [] },
+    never,
+  );
+  const stage = isAtomic ? 'snapshots' : 'copies';
+  const run = new DatabaseCapture(
+    found.databases,
+    new Map([[claim, { stage, isAtomic, needsNoLock: false }]]),
+    { cluster, clock: systemClock },
+  );
+  await run.prepare(never);
+  await run.lock(stage, never);
+  const instant = new Date().toISOString();
+  copy();
+  await run.unlock(stage);
+  await run.finish(never);
+  const volume = run.describe({
+    claim,
+    strategy: 'Mover',
+    reason: '',
+    instant,
+    consistency: isAtomic ? 'Crash' : 'None',
+  });
+  const torn = [...run.tornCopies([{ ...volume, consistency: 'Application' }]).keys()];
+  return { volume, status: databaseStatus(volume), ran, torn, instant };
+}
+
+test('a lock that lasts makes a live copy consistent', async () => {
+  const { volume, status, torn } = await capture({ hold: "held '^$'" });
+
+  expect(volume).toMatchObject({
+    consistency: 'Application',
+    preparedBy: 'Profile',
+    databases: [{ fingerprint: [{ name: 'rows', size: 3 }] }],
+  });
+  expect(volume.pausedMillis).toBeGreaterThan(0);
+  expect([status, torn]).toEqual([{ profile: 'ledger' }, []]);
+});
+
+test.each([
+  ['a file changes despite the lock', { hold: "held '^$'" }, '/rows'],
+  ['the lock is refused', { hold: 'fail busy' }, 'busy'],
+  ['the data is not on the PVC', { hold: 'held', paths: 'echo /var/elsewhere' }, '/var/elsewhere'],
+])('if %s, the copy does not replace a consistent one', async (_what, scripts, cause) => {
+  const { volume, status, torn } = await capture(scripts, { copy: write });
+
+  expect([volume.consistency, torn]).toEqual(['None', [claim]]);
+  expect(status?.warning).toContain(cause);
+});
+
+test('a flush is enough for a snapshot, but not for a live copy', async () => {
+  expect((await capture({ flush: 'true', hold: 'false' }, { isAtomic: true })).volume.consistency).toBe(
+    'Application',
+  );
+  expect((await capture({ flush: 'true' })).volume.consistency).toBe('None');
+});
+
+test('the copy of an in-memory database is as old as the start of its flush', async () => {
+  const { volume, instant } = await capture({ inMemory: true, flush: 'sleep 0.1' }, { isAtomic: true });
+
+  expect(Date.parse(instant) - Date.parse(volume.instant ?? '')).toBeGreaterThanOrEqual(100);
+});
+
+test('a failed flush is reported without the password', async () => {
+  const { volume, status } = await capture({ inMemory: true, flush: 'set -x; fail "refused $DB_PASSWORD"' });
+
+  expect(status).toMatchObject({ unflushed: true, warning: expect.stringContaining('refused ***') });
+  expect(JSON.stringify(volume)).not.toContain('nter 2');
+});
+
+test('with profiles off nothing runs, and a known image gets a warning', async () => {
+  const { status, ran } = await capture(
+    {},
+    { enabled: false, image: 'mirror:5000/bitnami/redis:7@sha256:0' },
+  );
+
+  expect(ran).toEqual([]);
+  expect(status).toEqual({
+    profile: 'redis',
+    unflushed: true,
+    warning: expect.stringContaining('databases.enabled'),
+  });
+});
+
+const forbidden: Exec = () =>
+  Promise.reject(new KubeError('Forbidden', 'pods "db-0" is forbidden:', { cluster: 'eu-west' }));
+
+test('without the permission, the warning names it', async () => {
+  expect((await capture({}, { exec: forbidden, image: 'postgres' })).status?.warning).toContain(
+    'hooks.enabled',
+  );
+});
+
+const distroless: Exec = async (_pod, { command, onLine }) => {
+  if (command[0] === 'sh')
+    return { kind: 'not-started', message: 'exec: "sh": executable file not found in $PATH', output: '' };
+  for (const line of ['"Revision" : 9', '"ModRevision" : 2', '"Count" : 4']) onLine?.(line);
+  return done;
+};
+
+test('etcd is read in an image without a shell', async () => {
+  const { volume } = await capture({}, { exec: distroless, image: 'quay.io/coreos/etcd:v3.6.0' });
+
+  expect(volume.databases?.[0]?.fingerprint).toEqual([
+    { name: 'Revision', size: 9 },
+    { name: 'Count', size: 4 },
+  ]);
+});

@@ -1,0 +1,38 @@
+/** Runs a command of a database profile and collects the lines that it prints. */
+import type { Millis } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { describeExecError, type ExecTarget, problemOf } from '../hooks/exec-problems.ts';
+
+export type ScriptResult =
+  | { readonly kind: 'printed'; readonly lines: readonly string[] }
+  /** `missing`: the container does not have the program. */
+  | { readonly kind: 'failed' | 'missing'; readonly problem: string };
+
+const MAX_LINES = 20_000;
+/** Some container runtimes report a missing program as an exit code. */
+const NOT_FOUND = /executable file .*not found/;
+
+/** @throws the signal's reason */
+export async function runScript(
+  pod: ExecTarget,
+  { command, timeout }: { readonly command: readonly string[]; readonly timeout: Millis },
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const lines: string[] = [];
+  const onLine = (line: string): void => {
+    if (lines.length < MAX_LINES) lines.push(line);
+  };
+  try {
+    const result = await cluster.exec(pod, { container: pod.container, command, timeout, onLine }, signal);
+    // Credentials are removed from the output only when a script ends.
+    const problem = problemOf(pod, result.kind === 'timed-out' ? { ...result, output: '' } : result, timeout);
+    if (problem === undefined) return { kind: 'printed', lines };
+    return { kind: NOT_FOUND.test(problem) ? 'missing' : 'failed', problem };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!(error instanceof KubeError)) throw error;
+    return { kind: 'failed', problem: describeExecError(error) };
+  }
+}

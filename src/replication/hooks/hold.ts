@@ -1,0 +1,111 @@
+/**
+ * Runs a command that keeps a lock during a copy. A wrapper in the Pod (profiles/hold.sh) enforces the deadline, so the
+ * lock is released even if this process is killed or cut off. The lock counts only if the wrapper confirms that it lasted.
+ */
+import { HOLD_SCRIPT } from '../../domain/databases/built-in.ts';
+import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { waitAtMost } from '../../kube/deadline.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { describeError } from '../../kube/log.ts';
+import { describeExecError, type ExecTarget, problemOf } from './exec-problems.ts';
+
+export interface HoldRequest {
+  readonly command: readonly string[];
+  /** How long the command may take to get its lock. */
+  readonly timeout: Millis;
+  /** Counted from the start of the command. */
+  readonly maxDuration: Millis;
+}
+
+export interface Released {
+  /** Undefined if the lock lasted until it was released. */
+  readonly problem: string | undefined;
+  /** From the start of the command to its end, which is at least as long as the lock. */
+  readonly took: Millis;
+}
+
+export interface Hold {
+  /** Idempotent, and never rejects. */
+  release(): Promise<Released>;
+}
+
+/** Time for the command to end after its deadline. */
+const GRACE_PERIOD = seconds(10);
+const [HELD, RELEASED, ENDED] = ['antipode-held', 'antipode-released', 'antipode-ended'] as const;
+
+/** @returns the hold once the lock is taken, or why it was not. @throws the signal's reason, which also releases it */
+export async function startHold(
+  pod: ExecTarget,
+  { command, timeout, maxDuration }: HoldRequest,
+  { cluster, clock }: { readonly cluster: Cluster; readonly clock: Clock },
+  signal: AbortSignal,
+): Promise<Hold | string> {
+  const since = clock.tick();
+  const [locked, input] = [trigger(), trigger()];
+  const seen: { isHeld?: true; isReleased?: true; code?: number } = {};
+  const onLine = (line: string): void => {
+    if (seen.code !== undefined) return;
+    if (line.trim() === HELD) {
+      seen.isHeld = true;
+      locked.fire();
+    } else if (line === RELEASED) seen.isReleased = true;
+    else if (line.startsWith(ENDED)) {
+      seen.code = Number(line.slice(ENDED.length));
+      input.fire();
+    }
+  };
+  const request = {
+    container: pod.container,
+    command: ['sh', '-c', HOLD_SCRIPT, 'antipode', String(Math.ceil(maxDuration / 1000)), ...command],
+    timeout: millis(maxDuration + GRACE_PERIOD),
+    input: input.fired.then(() => '\n'),
+    onLine,
+  };
+  const ended = cluster
+    .exec(pod, request, signal)
+    .then(
+      (result) => {
+        const output = result.output.replaceAll(/antipode-(held|released|ended \d+)/g, '').trim();
+        return problemOf(
+          pod,
+          seen.code === undefined ? result : { kind: 'exited', code: seen.code, output },
+          request.timeout,
+        );
+      },
+      (error: unknown) => (error instanceof KubeError ? describeExecError(error) : describeError(error)),
+    )
+    .then((problem) => ({ problem, took: millis(Math.round(between(since, clock.tick()))) }));
+  await waitAtMost(clock, timeout, Promise.race([locked.fired, ended]), signal);
+  if (!seen.isHeld) {
+    input.fire();
+    let problem: string | undefined;
+    await waitAtMost(
+      clock,
+      seconds(1),
+      ended.then((end) => (problem = end.problem)),
+      signal,
+    );
+    return problem ?? `did not print the line ${HELD} within ${formatDuration(timeout)} in Pod ${pod.name}`;
+  }
+  return {
+    release: async () => {
+      input.fire();
+      const { problem, took } = await ended;
+      if (seen.isReleased) return { problem, took };
+      const early =
+        took >= maxDuration
+          ? `released its lock in Pod ${pod.name} at the deadline of ${formatDuration(maxDuration)}, before the copy was complete: raise the deadline`
+          : `lost its lock before the copy was complete: ${problem ?? `it ended in Pod ${pod.name} without waiting for its standard input to close`}`;
+      return { problem: early, took };
+    },
+  };
+}
+
+function trigger(): { readonly fired: Promise<void>; fire(): void } {
+  let settle: (() => void) | undefined;
+  const fired = new Promise<void>((resolve) => {
+    settle = resolve;
+  });
+  return { fired, fire: () => settle?.() };
+}
