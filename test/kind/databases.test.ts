@@ -1,0 +1,189 @@
+/**
+ * Real databases under writes, protected by the built-in profiles alone. Each application runs by itself;
+ * `ANTIPODE_APPLICATIONS=etcd,redis` runs only those, together.
+ */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { waitFor } from '../../hack/harness/wait.ts';
+import { bash, bashWithLibrary } from '../../hack/kind/bash.ts';
+import { addressOf, startNode } from '../../hack/kind/clusters.ts';
+import type { Clusters } from '../../hack/lab/types.ts';
+import { findCondition } from '../../src/domain/conditions.ts';
+import { APPLICATIONS, type Application } from './databases/applications.ts';
+import { Deployment } from './databases/deployment.ts';
+import { makeSite, type Site } from './site.ts';
+
+const timeout = 1_800_000;
+const chosen = process.env['ANTIPODE_APPLICATIONS']?.split(',');
+const GROUPS =
+  chosen === undefined
+    ? APPLICATIONS.map((one) => [one])
+    : [APPLICATIONS.filter(({ name }) => chosen.includes(name))];
+const DAMAGE = [
+  ['emptied', '/spec/template/spec/initContainers/0/command/2', 'rm -rf /data/*; chown 65534 /data'],
+  ['hidden under another name', '/spec/template/spec/containers/0/env/0/value', '/data/other'],
+];
+
+let site: Site;
+let clusters: Clusters;
+
+beforeAll(async () => {
+  site = await makeSite('apart');
+  ({ clusters } = site);
+  await bash('hack/kind/local-path.sh && hack/kind/databases/up.sh');
+  for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
+  const soon = JSON.stringify({ spec: { failure: { recoverAfter: '20s' } } });
+  await clusters.objective.kubectl(['patch', `rh/${clusters.source.name}`, '--type=merge', '-p', soon]);
+}, 3_600_000);
+afterAll(() => site?.remove(), 300_000);
+
+const untilSource = (verdict: string) =>
+  clusters.objective.kubectl([
+    'wait',
+    `--for=jsonpath={.status.verdict}=${verdict}`,
+    '--timeout=5m',
+    `rh/${clusters.source.name}`,
+  ]);
+
+async function isProtected(deployment: Deployment): Promise<void> {
+  const { name, profile, replicas = 1, hasSnapshots } = deployment.application;
+  const { volumes = [] } = await deployment.untilProtectedIn(clusters.recovery);
+
+  const own = volumes.filter(({ claim }) => claim.includes('/data-db-'));
+  console.log(
+    name,
+    own.map(({ consistency, pausedMillis = 0 }) => `${consistency}, paused ${pausedMillis} ms`),
+  );
+  expect(own.map(({ database }) => database)).toEqual(Array.from({ length: replicas }, () => ({ profile })));
+  const needsNothing = hasSnapshots && ['etcd', 'rabbitmq', 'sqlite'].includes(profile);
+  expect(new Set(own.map(({ consistency }) => consistency))).toEqual(
+    new Set([needsNothing ? 'Crash' : 'Application']),
+  );
+}
+
+describe.each(GROUPS.map((group) => [group.map(({ name }) => name).join(', '), group] as const))(
+  '%s',
+  (_names, group) => {
+    /** Lets every application finish before a failure is thrown. */
+    async function forEach(work: (deployment: Deployment, application: Application) => Promise<void>) {
+      const results = await Promise.allSettled(group.map((one) => work(new Deployment(one, clusters), one)));
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+    }
+    beforeAll(() => forEach((deployment) => deployment.install()), timeout);
+    afterAll(() => forEach((deployment) => deployment.remove()), timeout);
+
+    test('is recognised and protected', { timeout }, () => forEach(isProtected));
+
+    test('a DR test reads the data of every member', { timeout }, () =>
+      forEach(async (deployment, { name, replicas = 1 }) => {
+        const { conditions, steps = [], message } = await deployment.execute('Test');
+
+        const checks = steps.filter(({ kind }) => kind === 'Check');
+        console.log(name, message, checks[0]?.message);
+        expect(findCondition(conditions, 'Complete')?.reason).toBe('Proven');
+        expect(checks).toHaveLength(replicas);
+      }),
+    );
+
+    test.each(DAMAGE)('a DR test fails if the data is %s', { timeout }, (_how, path, value) =>
+      forEach(async (deployment, { name }) => {
+        const transform = {
+          name: 'damage',
+          match: "object.kind == 'StatefulSet'",
+          patch: [{ op: 'replace', path, value: JSON.stringify(value) }],
+        };
+        await deployment.patch({ replication: { transforms: [transform] } });
+
+        const { steps = [] } = await deployment.execute('Test');
+
+        await deployment.patch({ replication: { transforms: [] } });
+        const failed = steps.filter(({ phase }) => phase === 'Failed');
+        console.log(name, failed[0]?.message);
+        expect(new Set(failed.map(({ kind }) => kind))).toEqual(new Set(['Check']));
+      }),
+    );
+
+    test.each([
+      ['Switchover', 'recovery'],
+      ['Failback', 'source'],
+    ] as const)('a %s loses nothing', { timeout }, (kind, target) =>
+      forEach(async (deployment, { name }) => {
+        await deployment.untilProtectedIn(clusters[target]);
+
+        const { phase, message, report } = await deployment.execute(kind);
+
+        console.log(name, message);
+        expect(phase).toBe('Succeeded');
+        expect(await deployment.missingIn(clusters[target])).toEqual([]);
+        expect(report?.warnings.filter((warning) => warning.includes('ms apart'))).toEqual([]);
+      }),
+    );
+
+    test('a killed region loses no more than the report says', { timeout }, async ({ onTestFinished }) => {
+      const { source, recovery } = clusters;
+      const address = await addressOf(source.name);
+      await forEach(isProtected);
+      await source.kill();
+      onTestFinished(async () => {
+        await startNode(source.name, address);
+        await untilSource('Healthy');
+      }, timeout);
+      await untilSource('Failed');
+
+      await forEach(async (deployment, { name }) => {
+        const { phase, message, report, plan } = await deployment.execute('Failover');
+
+        expect({ phase, message }).toMatchObject({ phase: 'Succeeded' });
+        const missing = await deployment.missingIn(recovery);
+        const actual = (missing.at(-1)?.at ?? 0) - (missing[0]?.at ?? 0);
+        console.log(name, { actual, reported: report?.achievedRpoMillis, took: report?.took });
+        expect(report?.achievedRpoMillis).toBeGreaterThanOrEqual(actual);
+        expect(missing.filter(({ at }) => at < Date.parse(plan?.pointCapturedAt ?? ''))).toEqual([]);
+      });
+    });
+  },
+);
+
+describe.each(GROUPS.flat().filter(({ name }) => name === 'mysql-local' || name === 'postgresql-local'))(
+  'the lock of $name',
+  (application) => {
+    const DEADLINE_SECONDS = 30;
+    const signalOperator = (signal: string) =>
+      bashWithLibrary(
+        `"$RUNTIME" exec objective-control-plane pkill -${signal} -f '^/usr/local/bin/node .*dist/main.js'`,
+      );
+    let deployment: Deployment;
+
+    beforeAll(async () => {
+      deployment = new Deployment(
+        { ...application, name: `${application.name}-lock`, nodePort: application.nodePort + 20 },
+        clusters,
+      );
+      await deployment.install();
+      const profiles = [{ name: application.profile, maxHold: `${DEADLINE_SECONDS}s` }];
+      await deployment.patch({ objectives: { rpo: '1m' }, replication: { databases: { profiles } } });
+      await deployment.untilProtectedIn(clusters.recovery);
+    }, timeout);
+    afterAll(() => deployment.remove(), timeout);
+
+    // A stopped process keeps its connection open, like an operator that is cut off.
+    test.each([
+      ['KILL', 0, DEADLINE_SECONDS / 2],
+      ['STOP', DEADLINE_SECONDS / 2, DEADLINE_SECONDS + 2],
+    ])('ends when the operator gets SIG%s', { timeout }, async (signal, least, most) => {
+      // `held` runs cat while it waits.
+      await waitFor({ what: 'the lock', seconds: 600, every: 200 }, () =>
+        deployment.inServer('grep -qsx cat /proc/[0-9]*/comm'),
+      );
+      await signalOperator(signal);
+      const since = Date.now();
+
+      const written = await deployment.untilWritten(1);
+
+      if (signal === 'STOP') await signalOperator('CONT');
+      const paused = ((written.find(({ at }) => at > since)?.at ?? 0) - since) / 1000;
+      console.log(application.name, signal, { paused });
+      expect(paused).toBeGreaterThan(least);
+      expect(paused).toBeLessThan(most);
+    });
+  },
+);
