@@ -7,6 +7,8 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createAuthority, issueServer } from '../../../hack/lab/pki/certificate.ts';
+import { minutes } from '../../../src/domain/time.ts';
+import { type Exec } from '../../support/hooks/region.ts';
 
 export interface Kubelet {
   readonly port: number;
@@ -20,7 +22,8 @@ export interface Kubelet {
 const DAY = 86_400_000;
 const PROTOCOL = 'v4.channel.k8s.io';
 
-export async function startKubelet(): Promise<Kubelet> {
+/** @param exec runs all commands instead. It gets the Pod as `namespace/name`. */
+export async function startKubelet(exec?: Exec): Promise<Kubelet> {
   const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
   const authority = createAuthority('kubelet-authority', validity);
   const { certificate, key } = issueServer(
@@ -55,7 +58,8 @@ export async function startKubelet(): Promise<Kubelet> {
     }
     webSockets.handleUpgrade(request, socket, head, (webSocket) => {
       webSocket.on('error', () => webSocket.terminate());
-      run(command, webSocket, waiting);
+      if (exec === undefined) run(command, webSocket, waiting);
+      else void relay(exec, `${namespace}/${pod}`, command, webSocket);
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -83,6 +87,24 @@ const failure = (code: number) => ({
   message: `command terminated with non-zero exit code: exit status ${code}`,
   details: { causes: [{ reason: 'ExitCode', message: String(code) }] },
 });
+
+async function relay(exec: Exec, pod: string, command: readonly string[], socket: WebSocket): Promise<void> {
+  const connection = new AbortController();
+  socket.on('close', () => connection.abort());
+  const input = new Promise<string>((resolve) => {
+    socket.once('message', (data: Buffer) => resolve(data.subarray(1).toString()));
+  });
+  const onLine = (line: string) => socket.send(Buffer.from(`\u0001${line}\n`));
+  const result = await exec(
+    pod,
+    { container: '', command, timeout: minutes(1), input, onLine },
+    connection.signal,
+  );
+  const code = result.kind === 'exited' ? result.code : 1;
+  socket.send(Buffer.from(`\u0002${result.output}`));
+  socket.send(Buffer.from(`\u0003${JSON.stringify(code === 0 ? SUCCESS : failure(code))}`));
+  socket.close(1000);
+}
 
 function run([program = '', ...words]: readonly string[], socket: WebSocket, waiting: (() => void)[]): void {
   const send = (channel: number, text: string) =>

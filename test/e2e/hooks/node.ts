@@ -1,5 +1,7 @@
 /** Creates a node that points to the test's fake kubelet, and Pods that appear to run on it. */
 import type { LabCluster } from '../../../hack/lab/types.ts';
+import { fieldsAt } from '../../../src/api/fields.ts';
+import { type KubeObject } from '../../../src/api/object.ts';
 
 export interface PodOnNode {
   readonly namespace: string;
@@ -10,10 +12,28 @@ export interface PodOnNode {
 
 export async function addNode(server: LabCluster, name: string, kubeletPort: number): Promise<void> {
   await apply(server, { apiVersion: 'v1', kind: 'Node', metadata: { name } });
+  await pointToKubelet(server, name, kubeletPort);
+}
+
+async function pointToKubelet(server: LabCluster, name: string, kubeletPort: number): Promise<void> {
   await setStatus(server, ['node', name], {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
     daemonEndpoints: { kubeletEndpoint: { Port: kubeletPort } },
   });
+}
+
+/** Points the lab's simulated nodes to the fake kubelet. @returns a function that undoes it */
+export async function redirectNodes(server: LabCluster, kubeletPort: number): Promise<() => Promise<void>> {
+  const { items }: { items: readonly KubeObject[] } = JSON.parse(
+    await server.kubectl(['get', 'nodes', '-o', 'json']),
+  );
+  for (const { metadata } of items) await pointToKubelet(server, metadata.name, kubeletPort);
+  return async () => {
+    for (const node of items) {
+      const { addresses = null, daemonEndpoints } = fieldsAt(node, 'status') ?? {};
+      await setStatus(server, ['node', node.metadata.name], { addresses, daemonEndpoints });
+    }
+  };
 }
 
 export async function addRunningPod(
