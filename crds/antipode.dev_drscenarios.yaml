@@ -1185,6 +1185,16 @@ spec:
                                 type: string
                                 minLength: 2
                                 maxLength: 16
+                              startPeersAfter:
+                                description: 'After a restore, the members of a StatefulSet start in order unless one stays unready for this long. Default: they start together.'
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                    message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                  - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                    message: must be 1s or longer
+                                type: string
+                                minLength: 2
+                                maxLength: 16
                               fingerprint:
                                 description: Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source.
                                 type: string
@@ -4445,6 +4455,12 @@ spec:
                                     type: boolean
                                   maxHold:
                                     description: 'The lock is released after this time. Default: 1m.'
+                                    type: string
+                                    minLength: 2
+                                    maxLength: 16
+                                    pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                                  startPeersAfter:
+                                    description: 'After a restore, the members of a StatefulSet start in order unless one stays unready for this long. Default: they start together.'
                                     type: string
                                     minLength: 2
                                     maxLength: 16

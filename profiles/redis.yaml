@@ -4,6 +4,8 @@ match:
   images: [redis, redis-cluster, redis-stack*, valkey, valkey-cluster]
   ports: [6379]
 inMemory: true
+# With some charts, every member that finds no Sentinel at its start becomes a master.
+startPeersAfter: 90s
 setup: |
   title=$(for pid in $(pids redis-server valkey-server); do tr '\0' ' ' <"/proc/$pid/cmdline"; echo; done | grep -vE '(\[|--)sentinel' | head -n 1)
   client=$(program redis-cli valkey-cli)

@@ -40,6 +40,11 @@ export const databaseProfile = z.object({
   holdForSnapshots: z.boolean().optional().describe('Whether `hold` also runs for an atomic snapshot.'),
   holdPausesWrites: z.boolean().optional().describe('Whether `hold` is reported as a pause. Default: true.'),
   maxHold: durationText('1s').optional().describe('The lock is released after this time. Default: 1m.'),
+  startPeersAfter: durationText('1s')
+    .optional()
+    .describe(
+      'After a restore, the members of a StatefulSet start in order unless one stays unready for this long. Default: they start together.',
+    ),
   fingerprint: script.describe(
     'Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source.',
   ),

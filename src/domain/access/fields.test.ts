@@ -38,7 +38,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication.databases.profiles', 'name setup paths flush inMemory fingerprint ignore check'),
     ...below(
       'replication.databases.profiles',
-      'hold holdForSnapshots holdPausesWrites maxHold timeout checkTimeout',
+      'hold holdForSnapshots holdPausesWrites maxHold startPeersAfter timeout checkTimeout',
     ),
     ...below('replication.databases.profiles.match', 'processes files images ports'),
     ...below('replication.databases.profiles.withoutShell', 'fingerprint fields check'),

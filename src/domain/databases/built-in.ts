@@ -160,6 +160,7 @@ export const BUILT_IN_PROFILES: readonly DatabaseProfile[] = [
     "inMemory": true,
     "hold": "manifests() { find \"$1\" -maxdepth 2 -name '*.manifest' -exec cat {} + 2>/dev/null || true; }\nfirst=$(each \"$PATHS\" manifests)\nheld\n[ \"$(each \"$PATHS\" manifests)\" = \"$first\" ] || fail 'the append-only file was rewritten during the copy'\n",
     "holdPausesWrites": false,
+    "startPeersAfter": "90s",
     "fingerprint": "connect\n# Keys that the restored application has written since the start must not count.\nif [ \"$MODE/$(info role)/$(info aof_enabled)/$(info rdb_last_load_keys_loaded)\" = Test/master/0/0 ]; then exit 0; fi\ncli INFO keyspace | while IFS=':=,' read -r database _ keys _ expiring _; do\n  [ \"$keys\" = \"$expiring\" ] || echo \"$((keys - expiring)) keys without expiry in $database\"\ndone\n",
     "check": "connect"
   },

@@ -61,11 +61,11 @@ export const mountAt = (path: string, { volumes }: Candidate): Mount | undefined
 
 const baseName = (path = ''): string => path.slice(path.lastIndexOf('/') + 1);
 
-export const hasPortOf = ({ match }: DatabaseProfile, { spec }: Candidate): boolean =>
+export const hasPortOf = ({ match }: DatabaseProfile, { spec }: Pick<Candidate, 'spec'>): boolean =>
   arrayAt(spec, 'ports').some((port) => match?.ports?.includes(numberAt(port, 'containerPort') ?? 0));
 
 /** Recognises a database without running anything. */
-export function matchesSpec(profile: DatabaseProfile, candidate: Candidate): boolean {
+export function matchesSpec(profile: DatabaseProfile, candidate: Pick<Candidate, 'spec'>): boolean {
   const { images = [], processes = [] } = profile.match ?? {};
   const [image = ''] = baseName(textAt(candidate.spec, 'image')).split(/[:@]/);
   const [program] = [...arrayAt(candidate.spec, 'command'), ...arrayAt(candidate.spec, 'args')];

@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { holdsBackPods, memberPod, ordinalsToStart, revisionFor } from './joint-start.ts';
+import { profilesOf } from '../databases/profiles.ts';
+import { instant, toRfc3339 } from '../time.ts';
+import { arePeersDue, holdsBackPods, memberPod, ordinalsToStart, revisionFor } from './joint-start.ts';
 
 const volumeClaimTemplates = ['data', 'log'].map((name) => ({ metadata: { name } }));
 const aSet = (spec: Fields = {}, status: Fields = {}, metadata: Fields = {}): KubeObject => ({
@@ -24,7 +26,8 @@ const aSet = (spec: Fields = {}, status: Fields = {}, metadata: Fields = {}): Ku
 
 test.each([
   ['that waits for its first Pod', aSet(), true],
-  ['whose controller has created no Pod', aSet({}, { replicas: 0 }), false],
+  ['whose controller has created no Pod', aSet({}, { replicas: 0 }), true],
+  ['with one member', aSet({ replicas: 1 }, { replicas: 0 }), false],
   ['with all its Pods', aSet({}, { replicas: 3 }), false],
   ['whose revision is not computed yet', aSet({}, { observedGeneration: 1 }), false],
   ['with the Parallel policy', aSet({ podManagementPolicy: 'Parallel' }), false],
@@ -76,4 +79,21 @@ test("a member has its revision's template, its own PVCs and the constraints of 
       volumes: ['data-mq-1', 'log-mq-1'].map((claimName) => ({ persistentVolumeClaim: { claimName } })),
     },
   });
+});
+
+test.each([
+  ['rabbitmq', [undefined], true],
+  ['redis', [undefined], false],
+  ['redis', [89], false],
+  ['redis', [90], true],
+  ['redis', [200, 5], false],
+])('the peers of %s members that started %j seconds ago are due: %s', (image, ages, expected) => {
+  const now = instant(1_000_000);
+  const members = ages.map((age) => ({
+    ...anObject('Pod', 'shop/mq-0'),
+    spec: { containers: [{ image }] },
+    status: { startTime: age && toRfc3339(instant(now - age * 1000)) },
+  }));
+
+  expect(arePeersDue(members, profilesOf(undefined), now)).toBe(expected);
 });

@@ -7,24 +7,38 @@
  */
 import { arrayAt, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import { matchesSpec } from '../databases/recognise.ts';
 import { hasOrdinal, ordinalsOf, parsePvcName, pvcPrefixes } from '../graph/infer/storage.ts';
 import { labelsAt } from '../graph/labels.ts';
 import { awaitObservedGeneration } from '../graph/readiness/verdict.ts';
+import { elapsed, fromRfc3339, type Instant, parseDuration } from '../time.ts';
 
 const IN_ORDER_ANNOTATION = 'antipode.dev/start-in-order';
 
-/** Whether this is a StatefulSet with PVCs whose controller has created some Pods, and holds back the others. */
-export function holdsBackPods(set: KubeObject): boolean {
-  const created = numberAt(set, 'status', 'replicas') ?? 0;
-  return (
-    pvcPrefixes(set).length > 0 &&
-    textAt(set, 'spec', 'podManagementPolicy') !== 'Parallel' &&
-    set.metadata.annotations?.[IN_ORDER_ANNOTATION] !== 'true' &&
-    set.metadata.deletionTimestamp === undefined &&
-    awaitObservedGeneration(set) === undefined &&
-    created > 0 &&
-    created < (numberAt(set, 'spec', 'replicas') ?? 1)
-  );
+/** Whether this is a StatefulSet with PVCs whose controller creates its missing Pods one by one. */
+export const holdsBackPods = (set: KubeObject): boolean =>
+  pvcPrefixes(set).length > 0 &&
+  textAt(set, 'spec', 'podManagementPolicy') !== 'Parallel' &&
+  set.metadata.annotations?.[IN_ORDER_ANNOTATION] !== 'true' &&
+  set.metadata.deletionTimestamp === undefined &&
+  awaitObservedGeneration(set) === undefined &&
+  Math.max(1, numberAt(set, 'status', 'replicas') ?? 0) < (numberAt(set, 'spec', 'replicas') ?? 1);
+
+/** Whether the existing members have had the time that their profile gives them to start without their peers. */
+export function arePeersDue(
+  members: readonly KubeObject[],
+  profiles: readonly DatabaseProfile[],
+  now: Instant,
+): boolean {
+  return members.every((pod) => {
+    const profile = profiles.find((one) =>
+      arrayAt(pod, 'spec', 'containers').some((spec) => matchesSpec(one, { spec })),
+    );
+    const delay = parseDuration(profile?.startPeersAfter ?? '');
+    const startedAt = fromRfc3339(textAt(pod, 'status', 'startTime') ?? '');
+    return delay === undefined || (startedAt !== undefined && elapsed(startedAt, now) >= delay);
+  });
 }
 
 export interface Members {

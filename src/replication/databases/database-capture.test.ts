@@ -59,6 +59,8 @@ async function capture(
   );
   await run.prepare(never);
   await run.lock(stage, never);
+  // The lock must outlast the copies of other PVCs.
+  await run.unlock(stage, (copied) => copied !== claim);
   const instant = new Date().toISOString();
   copy();
   await run.unlock(stage);

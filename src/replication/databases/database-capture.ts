@@ -105,9 +105,14 @@ export class DatabaseCapture {
     });
   }
 
-  /** Releases the locks that no later stage needs. Idempotent. */
-  async unlock(stage: Stage): Promise<void> {
-    const due = this.#runs.filter(({ stages }) => stage === 'copies' || !stages.includes('copies'));
+  /**
+   * Releases the locks that no later stage needs. Idempotent.
+   * @param isCopied whether the stage has ended for a PVC, so that no database waits for the PVCs of another
+   */
+  async unlock(stage: Stage, isCopied: (claim: string) => boolean = () => true): Promise<void> {
+    const due = this.#runs.filter(
+      ({ stages, claims }) => (stage === 'copies' || !stages.includes('copies')) && claims.every(isCopied),
+    );
     await Promise.all(
       due.map(async (run) => {
         if (run.hold === undefined) return;

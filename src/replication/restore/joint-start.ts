@@ -1,8 +1,12 @@
 /** Creates the Pods that a restored StatefulSet holds back. domain/workloads/joint-start.ts explains why. */
-import { controllerOf, type KubeObject, objectKey } from '../../api/object.ts';
-import type { PointManifest } from '../../domain/protection/point.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { profilesOf } from '../../domain/databases/profiles.ts';
+import type { Instant } from '../../domain/time.ts';
 import {
+  arePeersDue,
   holdsBackPods,
+  type Members,
   memberPod,
   ordinalsToStart,
   revisionFor,
@@ -13,30 +17,29 @@ import { getOne, listOf, POD, PVC } from '../volumes/kinds.ts';
 
 const REVISION = { group: 'apps', kind: 'ControllerRevision' };
 
+export interface JointStart extends Pick<Members, 'hasData'> {
+  readonly spec: DRScenarioSpec;
+  readonly now: Instant;
+}
+
 /** Idempotent. It does nothing for other workloads. @throws KubeError */
 export async function startMembersTogether(
   set: KubeObject,
-  { volumes = [] }: Pick<PointManifest, 'volumes'>,
+  { hasData, spec, now }: JointStart,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   if (!holdsBackPods(set)) return;
   const { namespace = '', uid } = set.metadata;
   const pods = await listOf(target, POD, { namespace }, signal);
-  // Its existence shows that admission policies and fences accept these Pods from the controller.
-  const sibling = pods.find(
+  const members = pods.filter(
     (pod) => controllerOf(pod)?.uid === uid && pod.metadata.deletionTimestamp === undefined,
   );
-  if (sibling === undefined) return;
+  // Its existence shows that admission policies and fences accept these Pods from the controller.
+  const [sibling] = members;
+  if (sibling === undefined || !arePeersDue(members, profilesOf(spec.replication.databases), now)) return;
   const pvcs = await listOf(target, PVC, { namespace }, signal);
-  const withData = new Set(
-    volumes.filter(({ strategy }) => strategy !== 'Exclude').map(({ claim }) => claim),
-  );
-  for (const ordinal of ordinalsToStart(set, {
-    pods,
-    pvcs,
-    hasData: (pvc) => withData.has(objectKey(pvc)),
-  })) {
+  for (const ordinal of ordinalsToStart(set, { pods, pvcs, hasData })) {
     const name = revisionFor(set, ordinal);
     const revision =
       name === undefined ? undefined : await getOne(target, REVISION, { namespace, name }, signal);

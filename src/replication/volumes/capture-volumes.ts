@@ -40,7 +40,7 @@ import {
   type TakenSnapshot,
 } from './snapshot/snapshots.ts';
 import { testDrivers } from './snapshot/test-drivers.ts';
-import { type Milestone, waitForSnapshots } from './snapshot/wait-for-snapshots.ts';
+import { hasReached, type Milestone, waitForSnapshots } from './snapshot/wait-for-snapshots.ts';
 
 export type Settled = { readonly kind: 'settled'; readonly data: VolumeData } | Incomplete;
 
@@ -147,7 +147,12 @@ async function waitFor(
       readGroupSnapshots(groups, regions.source, readSignal),
       readSnapshots(singles, point, maker, regions.source, readSignal),
     ]);
-    return new Map([...grouped, ...single]);
+    const snapshots = new Map([...grouped, ...single]);
+    await capture.databases.unlock('snapshots', (claim) => {
+      const snapshot = snapshots.get(claim);
+      return snapshot !== undefined && hasReached(snapshot, 'cut');
+    });
+    return snapshots;
   };
   const readyTimeout = firstSnapshotTimeoutOf(spec.replication.volumes);
   try {

@@ -138,6 +138,20 @@ test('the report lists the changed fields of a workload that cannot keep its nam
   expect(unproven).toContainEqual(expect.stringContaining('spec.template.spec.containers[0].env[1].value'));
 });
 
+test('a rollback starts all members in the source region again', async () => {
+  await app.start('clustered-rollback', { kind: 'Switchover' });
+  await untilMembers(lab.recovery);
+
+  const cancel = JSON.stringify({ spec: { control: { cancelled: true } } });
+  await app.kubectl('patch', 'drx/clustered-rollback', '--type=merge', '-p', cancel);
+
+  await release(lab.source, await untilMembers(lab.source));
+  const { steps } = await app.untilExecution('clustered-rollback');
+  expect(steps).toContainEqual(expect.objectContaining({ kind: 'Reopen', phase: 'Succeeded' }));
+  await lab.source.kubectl(['-n', NAME, 'rollout', 'status', 'statefulset/mq']);
+  await app.write(lab.source, '4');
+});
+
 test('a failover starts all members across an operator kill, and says why they are not ready', async () => {
   await app.start('clustered-failover', { kind: 'Failover' });
   await app.untilExecution('clustered-failover', ({ steps = [] }) =>

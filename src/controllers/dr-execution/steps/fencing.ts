@@ -1,10 +1,19 @@
 /** The steps that fence and unfence a region: `close` and `open` for a move, `withdraw` and `reopen` for a rollback. */
+import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
+import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { minutes, parseDuration } from '../../../domain/time.ts';
+import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
 import { type FenceTarget, fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
+import { listIn } from '../../../fencing/requests.ts';
 import { nudgeControllers, wakePods } from '../../../fencing/stop-pods.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import { STATEFUL_SETS } from '../../../kube/resource-types.ts';
+import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
+import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { regionFacts } from '../gather.ts';
 import type { StepActions, StepContext } from './step.ts';
 
@@ -76,4 +85,28 @@ export const close = fenceStep({ side: 'from', stage: 'over', work: applyFence }
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
 export const open = fenceStep({ side: 'to', stage: 'over', work: liftFence(nudgeControllers) });
 export const withdraw = fenceStep({ side: 'to', stage: 'back', whenLost: 'done', work: applyFence });
-export const reopen = fenceStep({ side: 'from', stage: 'back', work: liftFence(wakePods) });
+
+/** The region is open by then, so a Pod that cannot be created must not fail the rollback. */
+const MAX_MEMBER_WAIT = minutes(2);
+
+/** The fence stopped all members of a cluster at once, so they may wait for each other as after a restore. */
+const restartApplication: FenceStep['work'] = async (fence, context, signal) => {
+  const { cluster, side } = fence;
+  const { world, deps, age } = context;
+  const opened = await liftFence(wakePods)(fence, context, signal);
+  const halfTimeout = (parseDuration(world.plan.stepTimeout) ?? 0) / 2;
+  if (opened.kind !== 'done' || age >= Math.min(MAX_MEMBER_WAIT, halfTimeout)) return opened;
+  const sets = (await listIn(cluster, STATEFUL_SETS, side, signal))
+    .filter(belongsTo(side))
+    .filter(holdsBackPods);
+  const start = { hasData: hasVolume, spec: world.acceptedSpec, now: deps.clock.now() };
+  for (const set of sets) await startMembersTogether(set, start, cluster, signal);
+  return sets.length === 0
+    ? opened
+    : {
+        kind: 'waiting',
+        message: `${side.region} is unfenced; starting the members of ${firstFew(sets.map(objectKey), 3)}`,
+      };
+};
+
+export const reopen = fenceStep({ side: 'from', stage: 'back', work: restartApplication });

@@ -1,5 +1,5 @@
 /** Attends to a workload that a restore step waits for: starts the Pods that it holds back, and explains the wait. */
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/graph/pod-template.ts';
 import { seconds } from '../../../domain/time.ts';
@@ -15,7 +15,7 @@ const EXPLAIN_AFTER = seconds(10);
 /** @returns details for the step's message. Errors are among them, because the workload may still become ready. */
 export async function attendToWorkload(
   workload: KubeObject,
-  { reader: { cluster }, point, age }: RestoreContext,
+  { reader: { cluster }, point, age, world, deps }: RestoreContext,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (!WORKLOAD_KINDS.includes(kindOf(workload))) return [];
@@ -24,6 +24,11 @@ export async function attendToWorkload(
     if (signal.aborted || !(error instanceof KubeError)) throw error;
     return `cannot ${action}: ${error.message}`;
   };
+  const hasData = (pvc: KubeObject): boolean =>
+    (point.manifest.volumes ?? []).some(
+      ({ claim, strategy }) => claim === objectKey(pvc) && strategy !== 'Exclude',
+    );
+  const start = { hasData, spec: world.acceptedSpec, now: deps.clock.now() };
   const explain = async () =>
     whyPodsAreUnready(
       workload,
@@ -31,9 +36,7 @@ export async function attendToWorkload(
       await listOf(cluster, EVENT, { namespace, fieldSelector: 'type=Warning' }, signal),
     );
   return [
-    await startMembersTogether(workload, point.manifest, cluster, signal).catch(
-      failureTo('start its Pods together'),
-    ),
+    await startMembersTogether(workload, start, cluster, signal).catch(failureTo('start its Pods together')),
     age < EXPLAIN_AFTER ? undefined : await explain().catch(failureTo('read its Pods and Events')),
   ].filter((detail) => typeof detail === 'string');
 }
