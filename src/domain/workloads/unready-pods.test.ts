@@ -56,6 +56,7 @@ test("the workload's crashed Pod is described with its newest Event", () => {
     anEvent('db-1', '2', 'newest'),
     anEvent('db-1', '1', 'older'),
     anEvent('db-0', '3', 'other'),
+    { ...anEvent('db-1', '4', 'outdated'), reason: 'FailedScheduling' },
   ];
 
   expect(whyPodsAreUnready(workload, pods, events)).toMatch(/^Pod db-1: .*newest$/);

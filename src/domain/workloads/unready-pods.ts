@@ -27,7 +27,10 @@ export function whyPodsAreUnready(
   );
   const pod = unready.find((one) => lastExit(unreadyContainer(one)) !== undefined) ?? unready[0];
   // The controller reports a Pod that it cannot create in an Event about the workload.
-  const event = eventsFor(pod ?? workload, warnings).at(-1);
+  const event = eventsFor(pod ?? workload, warnings).findLast(
+    // The Pod's own condition reports this for as long as it is true.
+    (one) => textAt(one, 'reason') !== 'FailedScheduling',
+  );
   const parts = [
     pod && `Pod ${pod.metadata.name}: ${podProblem(pod)}`,
     event && `last Event: ${quoted(`${textAt(event, 'reason')}: ${textAt(event, 'message') ?? ''}`)}`,

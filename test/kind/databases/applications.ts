@@ -91,6 +91,8 @@ const SERVERS = {
     env: {
       RABBITMQ_USE_LONGNAME: 'true',
       RABBITMQ_LOGS: '-',
+      RABBITMQ_SCHEDULER_BIND_TYPE: 'u',
+      RABBITMQ_LOG_BASE: '/tmp',
       RABBITMQ_CONFIG_FILE: '/tmp/rabbitmq.conf',
       RABBITMQ_ENABLED_PLUGINS_FILE: '/tmp/plugins',
       ERL_MAX_PORTS: '4096',

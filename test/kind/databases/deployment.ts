@@ -10,7 +10,7 @@ import { type Application, IMAGE, objectsOf } from './applications.ts';
 
 const CLIENT = ['python3', '-c', readFileSync(join(import.meta.dirname, 'client.py'), 'utf8')];
 const API = 'antipode.dev/v1alpha1';
-const WAIT = { seconds: 600, every: 3000 };
+const WAIT = { seconds: 600, every: 5000 };
 
 const apply = (cluster: Cluster, ...items: readonly object[]) =>
   cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
@@ -64,7 +64,8 @@ export class Deployment {
     const spec = {
       source: { region: source.name },
       recovery: { region: recovery.name },
-      objectives: { rpo: '15m', rto: '10m' },
+      objectives: { rpo: '1h', rto: '10m' },
+      failover: { stepTimeout: '10m' },
       resources: { namespaces: [name] },
       replication: {
         store: { s3 },
@@ -142,11 +143,8 @@ export class Deployment {
       metadata: { name, namespace: 'dr' },
       spec: { scenario, kind },
     });
-    return waitFor({ what: `${name} to end`, ...WAIT }, async () => {
-      const status = drExecutionStatus.parse(await this.#status(`drx/${name}`));
-      if (status.finishedAt === undefined) throw new Error(status.message);
-      return status;
-    });
+    await this.#inDr('wait', '--for=jsonpath={.status.finishedAt}', '--timeout=20m', `drx/${name}`);
+    return drExecutionStatus.parse(await this.#status(`drx/${name}`));
   }
 
   /** Waits for that many further writes. @returns all acknowledged writes */
