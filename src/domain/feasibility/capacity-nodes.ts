@@ -8,6 +8,7 @@ import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Labels, labelsAt, matches } from '../graph/labels.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
+import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { hasTerminated } from '../pod-phase.ts';
 import { type Amounts, amountsAt, plus } from '../quantity.ts';
 import { type Demand, podAmounts } from './capacity-demand.ts';
@@ -62,6 +63,8 @@ function requestedByNode(
   for (const pod of pods) {
     const node = textAt(pod, 'spec', 'nodeName');
     if (node === undefined || hasTerminated(pod) || ownerOf(pod) !== undefined) continue;
+    // Mover Pods end by themselves, and a move starts some of its own before the application.
+    if (pod.metadata.namespace === MOVER_NAMESPACE) continue;
     const amounts = plus(podAmounts(fieldsAt(pod, 'spec'), 'requests'), new Map([['pods', 1]]));
     requested.set(node, plus(requested.get(node) ?? new Map(), amounts));
   }

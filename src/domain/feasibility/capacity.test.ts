@@ -63,13 +63,14 @@ describe('capacity', () => {
     ]);
   });
 
-  it('counts existing requests on the nodes, except those of the same workload and terminated pods', () => {
+  it('counts existing requests on the nodes, except those of the same workload, movers and terminated pods', () => {
     const others = running('other', 'a', requests('1'), { app: 'other' });
     const own = running('web-1', 'a', requests('1'), { app: 'web' });
     const ended = { ...others, status: { phase: 'Succeeded' } };
+    const mover = { ...others, metadata: { name: 'compare', namespace: 'antipode-data' } };
 
     expect(findings([web(2)], [aNode('a', '2')], [others])).toHaveLength(1);
-    expect(findings([web(2)], [aNode('a', '2')], [own, ended])).toEqual([]);
+    expect(findings([web(2)], [aNode('a', '2')], [own, ended, mover])).toEqual([]);
   });
 
   it('reports a pod that is too large for any node, even if the cluster total is enough', () => {
