@@ -12,5 +12,6 @@ spec:
       containers:
         - name: mailer
           image: localhost/antipode-kind/shop:1
-          command: [sh, -c, 'while :; do echo "$NAMESPACE" | socat -u - TCP:MAIL_SERVER:30025,connect-timeout=1; sleep 5; done']
-          env: [{ name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }]
+          command: [sh, -c, 'while :; do echo "$(cat $FILE)" | socat -u - TCP:MAIL_SERVER:30025,connect-timeout=1; sleep 5; done']
+          # In a DR test, the downward API reports the original namespace.
+          env: [{ name: FILE, value: /var/run/secrets/kubernetes.io/serviceaccount/namespace }]

@@ -58,6 +58,20 @@ test(
 );
 
 test(
+  'a DR test reaches a Service that it is allowed to',
+  async () => {
+    const verification = { allowEgress: [{ service: 'default/mail', port: 2525 }] };
+    await inDr('patch', 'drs/shop', '--type=merge', '-p', JSON.stringify({ spec: { verification } }));
+    await inDr('wait', '--for=jsonpath={.status.acceptedGeneration}=3', 'drs/shop');
+
+    await site.run('kubectl dr test shop -n dr');
+
+    expect(await site.clusters.recovery.kubectl(['logs', 'mail'])).toMatch(/^drill-\w+-shop$/m);
+  },
+  TIMEOUT,
+);
+
+test(
   'a failover recovers all orders, except for the reported data loss',
   async () => {
     const { first, missing, reported } = await loseRegion(site);
