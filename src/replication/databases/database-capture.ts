@@ -76,6 +76,10 @@ export class DatabaseCapture {
     );
   }
 
+  get hasLocks(): boolean {
+    return this.#runs.some(({ hold }) => hold !== undefined);
+  }
+
   /** The copy of an in-memory database is as old as its flush, however late the snapshot is taken. */
   get dataAt(): Instant | undefined {
     return this.#runs.some(isSavedFromMemory) ? this.#flushedAt : undefined;

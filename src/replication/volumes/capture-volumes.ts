@@ -154,10 +154,12 @@ async function waitFor(
     });
     return snapshots;
   };
+  const isUrgent =
+    milestone === 'cut' && (capture.databases.hasLocks || hasCaptureHooks(spec.replication.hooks));
   const readyTimeout = firstSnapshotTimeoutOf(spec.replication.volumes);
   try {
     return await waitForSnapshots(
-      { read, keys, milestone, since, timeout, readyTimeout, limits, clock },
+      { read, keys, milestone, isUrgent, since, timeout, readyTimeout, limits, clock },
       signal,
     );
   } finally {

@@ -17,6 +17,8 @@ import { pollUntil } from '../../../kube/poll.ts';
 
 const INITIAL_POLL_INTERVAL = millis(100);
 const MAX_POLL_INTERVAL = millis(1000);
+/** An urgent wait backs off only after this many polls. */
+const QUICK_POLLS = 30;
 /** The storage retries automatically, so an error is reported only after it has lasted this long. */
 const ERROR_GRACE_PERIOD = seconds(10);
 
@@ -29,6 +31,8 @@ export interface SnapshotWait {
   /** The keys to wait for. */
   readonly keys: readonly string[];
   readonly milestone: Milestone;
+  /** An application cannot write until the wait ends. */
+  readonly isUrgent?: boolean;
   /** When the timeout started. */
   readonly since: Tick;
   readonly timeout: Millis;
@@ -52,7 +56,9 @@ export function waitForSnapshots(wait: SnapshotWait, signal: AbortSignal): Promi
   const failingSince = new Map<string, Tick>();
   const everSeen = new Set<string>();
   let polls = 0;
-  const interval = (): Millis => millis(Math.min(INITIAL_POLL_INTERVAL * 1.5 ** polls++, MAX_POLL_INTERVAL));
+  const quick = wait.isUrgent === true ? QUICK_POLLS : 0;
+  const interval = (): Millis =>
+    millis(Math.min(INITIAL_POLL_INTERVAL * 1.5 ** Math.max(0, polls++ - quick), MAX_POLL_INTERVAL));
   return pollUntil({ clock, interval }, signal, async () => {
     const current = await read(signal);
     const now = clock.tick();
