@@ -76,8 +76,8 @@ export class DatabaseCapture {
     );
   }
 
-  get hasLocks(): boolean {
-    return this.#runs.some(({ hold }) => hold !== undefined);
+  isLocked(claim: string): boolean {
+    return this.#on(claim).some(({ hold }) => hold !== undefined);
   }
 
   /** The copy of an in-memory database is as old as its flush, however late the snapshot is taken. */

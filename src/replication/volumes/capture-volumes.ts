@@ -155,7 +155,8 @@ async function waitFor(
     return snapshots;
   };
   const isUrgent =
-    milestone === 'cut' && (capture.databases.hasLocks || hasCaptureHooks(spec.replication.hooks));
+    milestone === 'cut' &&
+    (keys.some((key) => capture.databases.isLocked(key)) || hasCaptureHooks(spec.replication.hooks));
   const readyTimeout = firstSnapshotTimeoutOf(spec.replication.volumes);
   try {
     return await waitForSnapshots(

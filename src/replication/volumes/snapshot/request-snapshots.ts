@@ -3,18 +3,22 @@
  * Creating a VolumeGroupSnapshot does not guarantee that it is taken, because the CRDs and class may exist while the
  * sidecar's feature gate is off. Groups that are not taken soon are replaced by single snapshots.
  */
-import { type Clock, type Millis, millis, type Tick } from '../../../domain/time.ts';
+import { type Clock, type Millis, millis, seconds, type Tick } from '../../../domain/time.ts';
 import type { Log } from '../../../kube/log.ts';
+import { DatabaseCapture } from '../../databases/database-capture.ts';
 import type { Regions } from '../../engine.ts';
 import { removeGroups } from '../clean/remove-snapshots.ts';
 import type { PointOwner } from '../kinds.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
 import { type RequestedGroup, readGroupSnapshots, requestGroupSnapshots } from './groups.ts';
-import { pvcKey, requestSnapshots, type SnapshotRequest } from './snapshots.ts';
+import { pvcKey, readSnapshots, requestSnapshots, type SnapshotRequest } from './snapshots.ts';
 import { waitForSnapshots } from './wait-for-snapshots.ts';
 
 /** The share of the timeout for groups: more than a sidecar allows one driver call, with time left for singles. */
 const GROUP_TIMEOUT_SHARE = 1 / 4;
+
+/** The snapshots of locked databases delay the others by at most this long. */
+const HEAD_START = seconds(3);
 
 export interface RequestedSnapshots {
   readonly groups: readonly RequestedGroup[];
@@ -32,6 +36,7 @@ export interface SnapshotsRequest {
   readonly timeout: Millis;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly log: Log;
+  readonly databases?: Pick<DatabaseCapture, 'isLocked' | 'unlock'>;
 }
 
 /**
@@ -48,7 +53,7 @@ export async function requestAllSnapshots(
   const groups = await requestGroupSnapshots(groupable, point, maker, regions, signal);
   const grouped = new Set(groups.flatMap(({ members }) => members));
   const singles = wanted.filter((item) => !grouped.has(item));
-  const refused = await requestSnapshots(singles, point, maker, source, signal);
+  const refused = await requestSingles(singles, request, signal);
   if (groups.length === 0) return { requested: { groups, singles }, refused };
   const failedGroups = await groupsNotTaken(groups, request, signal);
   if (failedGroups.length === 0) return { requested: { groups, singles }, refused };
@@ -62,6 +67,26 @@ export async function requestAllSnapshots(
     },
     refused: new Map([...refused, ...(await requestSnapshots(members, point, maker, source, signal))]),
   };
+}
+
+/** The snapshot controller limits its request rate, so each other snapshot would prolong a database's pause. */
+async function requestSingles(
+  singles: readonly SnapshotRequest[],
+  { point, maker, regions: { source }, clock, databases }: SnapshotsRequest,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const locked = singles.filter(({ claim }) => databases?.isLocked(pvcKey(claim)));
+  const others = singles.filter((single) => !locked.includes(single));
+  const refused = await requestSnapshots(locked, point, maker, source, signal);
+  if (locked.length > 0 && others.length > 0) {
+    const read = (readSignal: AbortSignal) => readSnapshots(locked, point, maker, source, readSignal);
+    const keys = locked.map(({ claim }) => pvcKey(claim));
+    const wait = { read, keys, isUrgent: true, since: clock.tick(), timeout: HEAD_START, clock };
+    // The caller waits for the rest, and reports their problems.
+    const { reached } = await waitForSnapshots({ ...wait, milestone: 'cut' }, signal);
+    await databases?.unlock('snapshots', (claim) => reached.has(claim));
+  }
+  return new Map([...refused, ...(await requestSnapshots(others, point, maker, source, signal))]);
 }
 
 async function groupsNotTaken(
