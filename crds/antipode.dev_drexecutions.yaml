@@ -73,10 +73,14 @@ spec:
             spec:
               description: Desired state.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
                   message: '`objects` is required for a Restore and not allowed for other kinds'
+                - rule: self.kind == 'Capture' || !has(self.keep)
+                  message: '`keep` is allowed only for a Capture'
+                - rule: self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))
+                  message: 'a Capture copies the whole scenario at once: remove `recoveryPoint`, `leaveOut`, `from` and `approval`'
                 - rule: '!(self.kind in [''Switchover'', ''Failback'']) || self.recoveryPoint == ''latest'''
                   message: 'a Switchover or Failback captures its own recovery point: remove `recoveryPoint`, or use kind Failover'
               type: object
@@ -90,7 +94,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 kind:
-                  description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up.'
+                  description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now.'
                   type: string
                   enum:
                     - Failover
@@ -98,6 +102,7 @@ spec:
                     - Failback
                     - Restore
                     - Test
+                    - Capture
                 from:
                   description: The region that the application is expected to leave. The execution is refused if it is not active there. Required for a Failover back to the primary region, unless the recovery region is Failed.
                   x-kubernetes-validations:
@@ -143,6 +148,9 @@ spec:
                   x-kubernetes-list-type: set
                 skipPreflight:
                   description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.'
+                  type: boolean
+                keep:
+                  description: 'For a Capture: exempts its recovery point from retention, with the execution''s name as the reason.'
                   type: boolean
                 approval:
                   description: 'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.'
@@ -242,6 +250,12 @@ spec:
                   type: string
                   format: date-time
                   maxLength: 40
+                capturedPoint:
+                  description: 'For a Capture that has succeeded: its recovery point.'
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 plan:
                   description: Inputs frozen at the start. A Switchover or Failback updates them after its final capture.
                   type: object

@@ -94,6 +94,7 @@ const NAME_INFIXES = {
   Failback: 'home',
   Restore: 'back',
   Test: 'test',
+  Capture: 'copy',
 } as const;
 
 const createdAt = ({ metadata }: Item): Instant => fromRfc3339(metadata.creationTimestamp) ?? instant(0);

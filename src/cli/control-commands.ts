@@ -127,6 +127,9 @@ const applyControl = (
     { patch: EXECUTIONS },
   );
 
+/** Kinds that a scenario's name selects only if no other is running. */
+const PRECEDENCE: readonly string[] = ['Test', 'Capture'];
+
 type Found = { readonly kind: 'running'; readonly execution: ReadExecution } | Problem;
 
 /** @throws KubeError */
@@ -142,7 +145,7 @@ async function findRunning(
   const running = matching.filter((one) => !hasEnded(one));
   // If a failover has interrupted a DR test, the user means the failover.
   const [execution] = running.toSorted(
-    (a, b) => Number(a.spec.kind === 'Test') - Number(b.spec.kind === 'Test'),
+    (a, b) => PRECEDENCE.indexOf(a.spec.kind) - PRECEDENCE.indexOf(b.spec.kind),
   );
   if (execution !== undefined) return { kind: 'running', execution };
   const why =

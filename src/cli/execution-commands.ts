@@ -1,4 +1,4 @@
-/** `antipode test`, `failover`, `switchover`, `failback` and `restore`: each creates a DRExecution and follows it to its end. */
+/** `antipode capture`, `test`, `failover`, `switchover`, `failback` and `restore`: each creates a DRExecution and follows it to its end. */
 import type { Command } from 'commander';
 import type { ScenarioFacts } from '../domain/overview/facts.ts';
 import { type PlannedKind } from '../domain/overview/move-preview.ts';
@@ -7,6 +7,7 @@ import { confirmFailover } from './confirm-failover.ts';
 import { confirmMove, VERBS } from './confirm-move.ts';
 import type { CliContext } from './context.ts';
 import type { Outcome } from './outcome.ts';
+import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
 import {
   type ExecutionRequest,
   executionRequest,
@@ -25,10 +26,13 @@ const withFollowOptions = (command: Command): Command =>
     .option('--reason <text>', 'reason, recorded in the report')
     .option('--no-wait', 'return immediately instead of waiting for the result');
 
-const withStartOptions = (command: Command): Command =>
-  withFollowOptions(command).option(
-    '--point <name>',
-    'recovery point to restore (default: the newest verified one)',
+const withStartOptions = (command: Command, cli: CliContext): Command =>
+  withAtOption(
+    withFollowOptions(command).option(
+      '--point <name>',
+      'recovery point or named capture to restore (default: the newest verified point)',
+    ),
+    cli,
   );
 
 const withFrom = (command: Command): Command =>
@@ -39,16 +43,27 @@ const startFor = (
   request: ExecutionRequest,
   options: StartOptions,
   cli: CliContext,
-  confirm?: (facts: ScenarioFacts) => Promise<Outcome | undefined>,
+  confirm?: (facts: ScenarioFacts, chosen: PointOptions) => Promise<Outcome | undefined>,
 ): Promise<Outcome> =>
   withObjective(
     options,
     cli,
     async (objective, namespace) => {
-      const begin = () => start(objective, namespace, request, options, cli);
+      const point = await resolvePoint(options, { namespace, name: request.scenario }, objective, cli);
+      if (typeof point === 'object') return point;
+      const begin = () =>
+        start(
+          objective,
+          namespace,
+          { ...request, ...(point !== undefined && { recoveryPoint: point }) },
+          options,
+          cli,
+        );
       if (confirm === undefined) return begin();
       const found = await readSurveyed(objective, { namespace, name: request.scenario }, cli);
-      return found.kind === 'problem' ? found : ((await confirm(found.facts)) ?? begin());
+      return found.kind === 'problem'
+        ? found
+        : ((await confirm(found.facts, point === undefined ? {} : { point })) ?? begin());
     },
     executionsOnly,
   );
@@ -60,9 +75,24 @@ export const addTestCommand: AddCommand = (program, cli, ended) => {
       .description(
         'Run a DR test: restore into isolated namespaces, run the configured checks, then clean up',
       ),
+    cli,
   ).action(async (scenario: string, options: StartOptions) => {
     ended(await startFor(executionRequest(scenario, 'Test', options), options, cli));
   });
+};
+
+export const addCaptureCommand: AddCommand = (program, cli, ended) => {
+  withFollowOptions(program.command('capture'))
+    .description('Capture a recovery point now, and wait until it is verified')
+    .option('--name <name>', 'name of the DRExecution, which --point then accepts')
+    .option('--keep', 'exempt the recovery point from retention')
+    .action(async (scenario: string, options: StartOptions & { readonly keep?: true }) => {
+      const request = {
+        ...executionRequest(scenario, 'Capture', options),
+        ...(options.keep && { keep: true }),
+      };
+      ended(await startFor(request, options, cli));
+    });
 };
 
 export const addRestoreCommand: AddCommand = (program, cli, ended) => {
@@ -70,6 +100,7 @@ export const addRestoreCommand: AddCommand = (program, cli, ended) => {
     program
       .command('restore')
       .description('Restore selected objects from a recovery point in the active region'),
+    cli,
   )
     .argument('<object...>', 'objects to restore, as Kind/namespace/name')
     .action(async (scenario: string, objects: string[], options: StartOptions) => {
@@ -82,7 +113,7 @@ export const addFailoverCommand: AddCommand = (program, cli, ended) => {
   const command = program
     .command('failover')
     .description('Fail over: restore the newest recovery point in the other region and switch DNS');
-  withYesOption(withFrom(withStartOptions(command)), 'fail over', cli)
+  withYesOption(withFrom(withStartOptions(command, cli)), 'fail over', cli)
     .option('--leave-out <object...>', 'objects to exclude, as Kind/namespace/name')
     .option(
       '--skip-preflight',
@@ -94,7 +125,11 @@ export const addFailoverCommand: AddCommand = (program, cli, ended) => {
         ...executionRequest(scenario, 'Failover', options),
         ...(leaveOut && { leaveOut: [...leaveOut] }),
       };
-      ended(await startFor(request, options, cli, (facts) => confirmFailover(facts, options, cli)));
+      ended(
+        await startFor(request, options, cli, (facts, chosen) =>
+          confirmFailover(facts, { ...options, ...chosen }, cli),
+        ),
+      );
     });
 };
 

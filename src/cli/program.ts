@@ -15,6 +15,7 @@ import { type CliContext, styleOf } from './context.ts';
 import { addControlCommands } from './control-commands.ts';
 import { addDoctorCommand } from './doctor/doctor-command.ts';
 import {
+  addCaptureCommand,
   addFailoverCommand,
   addMoveCommands,
   addRestoreCommand,
@@ -46,6 +47,7 @@ import {
 const COMMANDS: readonly AddCommand[] = [
   addStatusCommand,
   addPointsCommand,
+  addCaptureCommand,
   addTestCommand,
   addFailoverCommand,
   addMoveCommands,

@@ -22,6 +22,7 @@ import { describeEnd } from './execution-report.ts';
 import { follow } from './follow.ts';
 import { chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
+import { withAtOption } from './point-options.ts';
 import type { ReadExecution } from './read-overview.ts';
 import {
   describeRecovery,
@@ -38,7 +39,11 @@ import { type AddCommand, withImpersonationOptions } from './with-objective.ts';
 
 export const addRecoverCommand: AddCommand = (program, cli, ended) => {
   const description = 'Fail over without the operator, from the store into a cluster';
-  withYesOption(withImpersonationOptions(scenarioCommand(program, 'recover', description)), 'recover', cli)
+  withYesOption(
+    withImpersonationOptions(withAtOption(scenarioCommand(program, 'recover', description), cli)),
+    'recover',
+    cli,
+  )
     .option(
       '--kubeconfig <file>',
       'kubeconfig of the cluster to recover into (default: KUBECONFIG, ~/.kube/config)',
@@ -52,9 +57,9 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
       "namespace in that cluster for the recovery's journal",
       'antipode-system',
     )
-    .action(async (text: string, options: RecoverOptions) => {
+    .action(async (text: string, given: RecoverOptions) => {
       ended(
-        await withScenario(text, options, cli, async (scenario, opened) => {
+        await withScenario(text, given, cli, async (scenario, opened, options) => {
           const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
           if (chosen.kind === 'problem') return problem(chosen.message);
           const cluster = cli.connect(chosen.connection, chosen.context);

@@ -15,6 +15,7 @@ import {
   type ScenarioObject,
 } from '../domain/overview/facts.ts';
 import { isHealthyCondition } from '../domain/overview/healthy-condition.ts';
+import { type History, historyOf } from '../domain/overview/history.ts';
 import { lineOf, type ScenarioLine } from '../domain/overview/overview.ts';
 import { type VolumeLine, volumeLines } from '../domain/overview/volume-lines.ts';
 
@@ -37,6 +38,7 @@ export interface ScenarioDetail {
   readonly divergence?: DivergenceStatus;
   readonly volumes?: readonly VolumeLine[];
   readonly replicators?: readonly ReplicatorStatus[];
+  readonly history?: History;
   readonly running?: ExecutionLine;
   readonly lastTest?: ExecutionLine;
 }
@@ -48,11 +50,13 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
   const { gates, divergence, replicators } = scenario.status;
   const volumes = volumeLines(scenario);
+  const history = historyOf(scenario.status);
   const fenced = conditionOf(surveyed, 'Fenced');
   return {
     scenario: lineOf(surveyed),
     direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
     ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
+    ...(history && { history }),
     ...(gates && { gates }),
     ...(divergence && { divergence }),
     ...(replicators && { replicators }),

@@ -10,6 +10,7 @@ import type { CliContext } from './context.ts';
 import { describeEnd } from './execution-report.ts';
 import { follow } from './follow.ts';
 import { type Outcome, problem } from './outcome.ts';
+import type { PointOptions } from './point-options.ts';
 import type { ScenarioKey } from './read-scenario.ts';
 import type { AllowedWrites } from './restricted-client.ts';
 import { json } from './terminal-escape.ts';
@@ -18,9 +19,11 @@ import type { AnswerOptions, TextFormat } from './with-objective.ts';
 
 export type ExecutionRequest = z.input<typeof drExecutionSpec>;
 
-export interface StartOptions extends AnswerOptions {
+export interface StartOptions extends AnswerOptions, PointOptions {
+  /** Default: the scenario's name and the time. */
+  readonly name?: string;
   readonly reason?: string;
-  readonly point?: string;
+
   readonly from?: string;
   readonly skipPreflight?: boolean;
   /** False with `--no-wait`. */
@@ -56,13 +59,13 @@ export async function start(
   objective: Cluster,
   namespace: string,
   request: ExecutionRequest,
-  { output, wait }: StartOptions,
+  { output, wait, name }: StartOptions,
   cli: CliContext,
 ): Promise<Outcome> {
   const spec = drExecutionSpec.safeParse(request);
   if (!spec.success)
     return problem(spec.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
-  const key = { namespace, name: executionName(request.scenario, cli.clock.now()) };
+  const key = { namespace, name: name ?? executionName(request.scenario, cli.clock.now()) };
   const requestedBy = await whoAmI(objective, cli.signal);
   const execution: KubeObject = {
     apiVersion: API_VERSION,

@@ -2,6 +2,7 @@
 
 import { counted } from '../domain/counted.ts';
 import type { Style } from '../domain/graph/render/style.ts';
+import { formatBytes } from '../domain/mover/progress.ts';
 import type { Urgency } from '../domain/overview/assessment.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../domain/overview/overview.ts';
 import { type Instant, millis } from '../domain/time.ts';
@@ -102,6 +103,7 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
     divergenceLines(detail),
     volumesText(detail.volumes ?? [], options),
     replicatorsText(detail.replicators ?? [], options),
+    historyLines(detail, options),
     conditions.length === 0
       ? ['All conditions are healthy.']
       : [
@@ -127,6 +129,13 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`;
 }
+
+const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): readonly string[] =>
+  history === undefined
+    ? []
+    : [
+        `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store`,
+      ];
 
 function fencingLines({
   scenario,

@@ -13,6 +13,7 @@ import { announcement, promptForName, withYesOption, type YesOption } from './co
 import type { CliContext } from './context.ts';
 import { since } from './durations.ts';
 import { type Outcome, problem } from './outcome.ts';
+import { type PointOptions, pointAt, withAtOption } from './point-options.ts';
 import {
   directoryStore,
   type OpenStore,
@@ -25,9 +26,8 @@ import { table } from './table.ts';
 import { json, line } from './terminal-escape.ts';
 import type { AddCommand, AnswerOptions } from './with-objective.ts';
 
-export interface ScenarioOptions extends StoreOptions {
+export interface ScenarioOptions extends StoreOptions, PointOptions {
   readonly namespace?: string;
-  readonly point?: string;
 }
 
 /** Declares a command that works on one point of a scenario in a store. */
@@ -38,16 +38,27 @@ export const scenarioCommand = (program: Command, name: string, description: str
     .option('-n, --namespace <name>', 'namespace of the scenario, if the argument has only its name')
     .option('--point <name>', 'recovery point (default: the newest intact one)');
 
-export function withScenario(
+/** @param use receives the options with `--at` resolved to a point */
+export function withScenario<Options extends ScenarioOptions>(
   text: string,
-  options: ScenarioOptions,
+  options: Options,
   cli: CliContext,
-  use: (scenario: ScenarioName, opened: OpenStore) => Promise<Outcome>,
+  use: (scenario: ScenarioName, opened: OpenStore, resolved: Options) => Promise<Outcome>,
 ): Promise<Outcome> {
   const scenario = scenarioNamed(text, options.namespace);
-  return typeof scenario === 'string'
-    ? Promise.resolve(problem(scenario))
-    : withStore(options, cli, (opened) => use(scenario, opened));
+  if (typeof scenario === 'string') return Promise.resolve(problem(scenario));
+  return withStore(options, cli, async (opened) => {
+    if (options.at === undefined) return use(scenario, opened, options);
+    const usable = (await storedPoints(opened.store, scenario, cli.signal)).filter(
+      (one) => one.problem === undefined,
+    );
+    if (new Set(usable.flatMap(({ objective }) => objective ?? [])).size > 1)
+      return problem(
+        'several objective clusters have a scenario of this name in the store: choose with --point',
+      );
+    const point = pointAt(options.at, usable, cli);
+    return typeof point === 'string' ? use(scenario, opened, { ...options, point }) : point;
+  });
 }
 
 /** @param text the scenario, or undefined for all */
@@ -106,16 +117,19 @@ interface ExportOptions extends ScenarioOptions {
 }
 
 export const addExportCommand: AddCommand = (program, cli, ended) => {
-  scenarioCommand(
-    program,
-    'export',
-    "Print a recovery point's DRScenario, or write its objects as YAML and as a Velero backup",
+  withAtOption(
+    scenarioCommand(
+      program,
+      'export',
+      "Print a recovery point's DRScenario, or write its objects as YAML and as a Velero backup",
+    ),
+    cli,
   )
     .option('--to <directory>', 'write scenario.yaml, objects.yaml and velero/ there, unencrypted')
     .action(async (text: string, options: ExportOptions) => {
       ended(
-        await withScenario(text, options, cli, (scenario, { store }) =>
-          exportFrom(store, scenario, options, cli),
+        await withScenario(text, options, cli, (scenario, { store }, resolved) =>
+          exportFrom(store, scenario, resolved, cli),
         ),
       );
     });

@@ -9,6 +9,7 @@ import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './fi
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
+import { FileSampler } from './sample-files.ts';
 import { asSource } from './server-folders.ts';
 
 export const POINT_TAG = 'point=';
@@ -33,9 +34,13 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
 
   const { exclude = [] } = operation;
   const source = asSource(volume, exclude);
-  const { bytes, files, recent } = survey(source, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
+  const { bytes, sampler, recent } = survey(
+    source,
+    operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY,
+  );
 
-  const isSmall = bytes <= SMALL.bytes && files <= SMALL.files;
+  const sample = sampler.sample(volume, place.onWarning);
+  const isSmall = bytes <= SMALL.bytes && sample.files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
   const damage = await checking;
   if (damage !== undefined) return damage;
@@ -61,7 +66,9 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   }
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
   const result = await resultOf(run, place, parent === undefined, temporary);
-  return result.kind === 'BackedUp' && exclude.length > 0 ? { ...result, hasExcluded: true } : result;
+  return result.kind === 'BackedUp'
+    ? { ...result, sample, ...(exclude.length > 0 && { hasExcluded: true }) }
+    : result;
 }
 
 /** restic refuses to save an empty snapshot. This directory has only the entry that no restore writes. */
@@ -109,11 +116,11 @@ async function resultOf(
 }
 
 function survey(volume: Volume, rereadSince: number) {
-  const found = { bytes: 0, files: 0, recent: new Set<string>() };
+  const found = { bytes: 0, sampler: new FileSampler(), recent: new Set<string>() };
   for (const { path, stats } of walk(volume)) {
     if (!stats.isFile()) continue;
     found.bytes += stats.size;
-    found.files += 1;
+    found.sampler.add(path, stats);
     if (stats.mtimeMs >= rereadSince) found.recent.add(patternFor(path));
   }
   return found;

@@ -8,6 +8,7 @@ import { createReadStream, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { rootCertificates } from 'node:tls';
+import { DEFAULT_MAX_DELETIONS } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import {
   type BucketTask,
   EPOCH_KEY,
@@ -42,7 +43,7 @@ export async function copyBucket(
   const kept = await keepUnreplicated(rclone, { from, to, epoch: task.epoch, time, scratch });
   if (kept?.isOk === false) return failure('RcloneFailed', kept.stderr);
 
-  const extraFile = join(scratch, 'extra');
+  const [extraFile, sameFile] = [join(scratch, 'extra'), join(scratch, 'same')];
   const copied = await rclone(
     'copy',
     from,
@@ -51,15 +52,26 @@ export async function copyBucket(
     '--metadata',
     `--exclude=/${REPLICATOR_FOLDER}/**`,
     `--missing-on-src=${extraFile}`,
+    `--match=${sameFile}`,
   );
   if (!copied.isOk) return failure('RcloneFailed', copied.stderr);
-  let extra = 0;
-  for await (const _ of createInterface({ input: createReadStream(extraFile) })) extra += 1;
-  if (extra === 0 || extra > task.maxDeletions) return { kind: 'BucketCopied', heldDeletions: extra };
+  const extra = await countLines(extraFile);
+  if (extra === 0 || areDeletionsHeld(extra, await countLines(sameFile), task))
+    return { kind: 'BucketCopied', heldDeletions: extra };
   const trash = `${to}/${REPLICATOR_FOLDER}/deleted/${time}`;
   const moved = await rclone('move', to, trash, '--no-traverse', `--files-from-raw=${extraFile}`);
   return moved.isOk ? { kind: 'BucketCopied', heldDeletions: 0 } : failure('RcloneFailed', moved.stderr);
 }
+
+async function countLines(file: string): Promise<number> {
+  let count = 0;
+  for await (const _ of createInterface({ input: createReadStream(file) })) count += 1;
+  return count;
+}
+
+/** A small bucket never reaches the limit, so losing nine tenths of it counts too, unless the user has raised the limit. */
+const areDeletionsHeld = (deleted: number, unchanged: number, { maxDeletions }: BucketTask): boolean =>
+  deleted > maxDeletions || (maxDeletions <= DEFAULT_MAX_DELETIONS && deleted >= Math.max(10, 9 * unchanged));
 
 type Rclone = (...args: string[]) => Promise<RcloneRun>;
 

@@ -26,12 +26,18 @@ export interface PointSummary extends PointData {
   readonly lastWith?: readonly string[];
   /** Earlier points whose volume data it uses. That data outlives them. */
   readonly carriedFrom?: readonly string[];
+  /** Set if it has volume data, and all of that is in the store. */
+  readonly isDataInStore?: true;
+  /** The size of the files that the mover copied. */
+  readonly fileBytes?: number;
   /** Why the point is exempt from retention. See {@link Engine.hold}. */
   readonly held?: string;
 }
 
 /** Describes which of a scenario's recovery points are currently needed. */
 export interface PointUse {
+  /** The last point that passed a DR test. */
+  readonly proven?: string | undefined;
   /** The user of each point, by point name. */
   readonly inUse: ReadonlyMap<string, string>;
   /** The points listed in the scenario's status. An execution can choose any of them at any time. */

@@ -47,8 +47,15 @@ export function Execution({ namespace, name }: { namespace: string; name: string
           </p>
         </Notice>
       )}
-      {!hasEnded(execution) && <Controls execution={execution} />}
-      {phase === 'Running' && (
+      {phase === 'Running' && spec.kind === 'Capture' && (
+        <Notice mark="wait">
+          <p>
+            <bdi>{formatMessage(status.message ?? '')}</bdi>
+          </p>
+        </Notice>
+      )}
+      {!hasEnded(execution) && spec.kind !== 'Capture' && <Controls execution={execution} />}
+      {phase === 'Running' && spec.kind !== 'Capture' && (
         <Progress
           status={status}
           predicted={spec.kind === 'Failover' ? scenario?.status.rto : undefined}

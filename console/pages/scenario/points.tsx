@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../src/domain/first-few.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { historyOf } from '../../../src/domain/overview/history.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
 import { type Instant, parseDuration } from '../../../src/domain/time.ts';
 import type { ConsolePoint, World } from '../../live/world.ts';
@@ -14,6 +15,7 @@ import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
+import { CaptureButton } from './capture-button.tsx';
 import { PointLegend, PointLine } from './point-line.tsx';
 
 const INITIAL_ROWS = 6;
@@ -25,6 +27,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
   useEffect(() => document.getElementById(rowId(chosen[0] ?? ''))?.focus(), [chosen]);
   const { recoveryPoints = [], missingPoints = [] } = scenario.status;
   const points = newestFirst(recoveryPoints);
+  const history = historyOf(scenario.status);
   const kept = new Map(
     world.points.filter(({ namespace }) => namespace === scenario.namespace).map((one) => [one.name, one]),
   );
@@ -45,6 +48,12 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
         <p class="empty">None yet.</p>
       ) : (
         <>
+          {history && (
+            <p class="quiet">
+              The oldest usable point was captured <Ago at={history.since} now={world.now} />. The store holds
+              about {size(history.bytes)}.
+            </p>
+          )}
           <PointLine
             points={points}
             keepOf={(name) => kept.get(name)?.keep}
@@ -80,6 +89,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
           )}
         </p>
       )}
+      <CaptureButton scenario={scenario} />
     </CollapsibleSection>
   );
 }

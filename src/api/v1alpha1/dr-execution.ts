@@ -20,7 +20,7 @@ const { exclude } = resources.shape;
 /** CEL rule that makes every field except `control` immutable. */
 const UNCHANGED = [
   ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
-  ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from', 'skipPreflight'].map(
+  ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from', 'skipPreflight', 'keep'].map(
     (field) =>
       `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   ),
@@ -30,9 +30,9 @@ export const drExecutionSpec = z
   .object({
     scenario: objectName.describe('Name of a DRScenario in the same namespace.'),
     kind: z
-      .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test'])
+      .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture'])
       .describe(
-        'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up.',
+        'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now.',
       ),
     from: objectName
       .optional()
@@ -55,6 +55,12 @@ export const drExecutionSpec = z
       .optional()
       .describe(
         'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.',
+      ),
+    keep: z
+      .boolean()
+      .optional()
+      .describe(
+        "For a Capture: exempts its recovery point from retention, with the execution's name as the reason.",
       ),
     approval: z
       .literal('Required')
@@ -89,6 +95,15 @@ export const drExecutionSpec = z
       {
         rule: "(self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)",
         message: '`objects` is required for a Restore and not allowed for other kinds',
+      },
+      {
+        rule: "self.kind == 'Capture' || !has(self.keep)",
+        message: '`keep` is allowed only for a Capture',
+      },
+      {
+        rule: "self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))",
+        message:
+          'a Capture copies the whole scenario at once: remove `recoveryPoint`, `leaveOut`, `from` and `approval`',
       },
       {
         rule: "!(self.kind in ['Switchover', 'Failback']) || self.recoveryPoint == 'latest'",
@@ -181,6 +196,7 @@ export const drExecutionStatus = z.object({
   message: messageText.optional().describe('Current activity, or the result.'),
   startedAt: timestamp.optional().describe('When the execution was admitted.'),
   finishedAt: timestamp.optional().describe('When the execution finished.'),
+  capturedPoint: objectName.optional().describe('For a Capture that has succeeded: its recovery point.'),
   plan: plan
     .optional()
     .describe('Inputs frozen at the start. A Switchover or Failback updates them after its final capture.'),

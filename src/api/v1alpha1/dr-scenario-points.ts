@@ -83,6 +83,10 @@ export const massDeletionStatus = z.object({
     .max(64)
     .optional()
     .describe('Text appended to spec.keep of that RecoveryPoint. Remove it there to confirm the deletion.'),
+  needsConfirmation: z
+    .literal(true)
+    .optional()
+    .describe('Files on a volume were destroyed. Restoring them does not clear this state.'),
   isTold: z
     .boolean()
     .optional()

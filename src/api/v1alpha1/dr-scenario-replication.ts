@@ -122,7 +122,7 @@ export const replication = z
       },
       {
         // The status lists at most 100 points, and only listed points can be chosen for a failover.
-        rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + self.retention.daily + self.retention.weekly + self.retention.monthly <= 100',
+        rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + self.retention.weekly + self.retention.monthly <= 100',
         message: 'keep and the counts of retention are more than 100 points together: lower them',
       },
     ],
@@ -132,7 +132,7 @@ export const replication = z
     velero: { namespace: 'velero', storageLocation: 'default', snapshotMoveData: false },
     store: {},
     keep: 5,
-    retention: { daily: 0, weekly: 0, monthly: 0 },
+    retention: { weekly: 0, monthly: 0 },
     schedule: { exclusionWindows: [] },
     standby: 'None',
     conflicts: 'Report',

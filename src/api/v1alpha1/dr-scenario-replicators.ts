@@ -62,6 +62,8 @@ const bucketLocation = s3.omit({ prefix: true, objectLock: true, encryption: tru
 });
 export type BucketLocation = z.infer<typeof bucketLocation>;
 
+export const DEFAULT_MAX_DELETIONS = 1000;
+
 const bucket = z.object({
   source: bucketLocation.describe('The bucket that the application uses in the source region.'),
   recovery: bucketLocation.describe('The bucket that it uses in the recovery region. It must exist.'),
@@ -72,9 +74,9 @@ const bucket = z.object({
   maxDeletions: z
     .int()
     .min(0)
-    .default(1000)
+    .default(DEFAULT_MAX_DELETIONS)
     .describe(
-      'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy.',
+      'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy. Unless you raise it above the default, the same applies if nine tenths are missing.',
     ),
 });
 export type BucketSpec = z.infer<typeof bucket>;

@@ -185,6 +185,15 @@ const buckets = (unit: string) =>
     .default(0)
     .describe(`Also keep the newest point of each of this many recent ${unit}.`);
 
+/** Earlier releases stored 0 as the default. */
+const recentBuckets = (unit: string, count: number) =>
+  buckets(unit)
+    .removeDefault()
+    .optional()
+    .describe(
+      `Also keep the newest point of each of this many recent ${unit} that have one. Default: ${count}, or 0 for points that use storage snapshots.`,
+    );
+
 export const retention = z
   .object({
     maxAge: durationText('1m')
@@ -192,15 +201,9 @@ export const retention = z
       .describe(
         'Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.',
       ),
-    // The first release stored 0 here as the default.
-    hourly: buckets('hours (UTC)')
-      .removeDefault()
-      .optional()
-      .describe(
-        'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24 for points without volume data, otherwise 0.',
-      ),
-    daily: buckets('days (UTC)'),
+    hourly: recentBuckets('hours (UTC)', 24),
+    daily: recentBuckets('days (UTC)', 7),
     weekly: buckets('weeks (from Monday, UTC)'),
     monthly: buckets('months (UTC)'),
   })
-  .default({ daily: 0, weekly: 0, monthly: 0 });
+  .default({ weekly: 0, monthly: 0 });

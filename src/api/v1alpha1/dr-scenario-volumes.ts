@@ -44,6 +44,14 @@ const mover = z.object({
     .describe(
       'PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.',
     ),
+  volatile: z
+    .array(pvcPattern)
+    .max(128)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      'PVCs (`namespace/name`, `*` matches any text in the name) that the application routinely empties or rewrites. That is then not reported as a mass deletion.',
+    ),
   exclude: z
     .array(
       z.object({

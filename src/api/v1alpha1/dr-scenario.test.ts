@@ -18,7 +18,7 @@ describe('the spec of a DRScenario', () => {
         velero: { namespace: 'velero', storageLocation: 'default', snapshotMoveData: false },
         store: {},
         keep: 5,
-        retention: { daily: 0, weekly: 0, monthly: 0 },
+        retention: { weekly: 0, monthly: 0 },
         schedule: { exclusionWindows: [] },
         standby: 'None',
         conflicts: 'Report',

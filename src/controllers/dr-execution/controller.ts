@@ -27,6 +27,7 @@ import type { Principal } from '../../kube/cluster.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { cancelRead } from '../background-read.ts';
 import { isWatched } from './act.ts';
+import { awaitCapture } from './await-capture.ts';
 import { beginExecution, refuseExecution } from './begin.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed, waitingStatus } from './decide.ts';
 import {
@@ -104,6 +105,7 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
         const principal = principalOf(world.execution);
         cacheOf(key).principal = principal;
         const confined = depsFor(principal, deps);
+        if (spec.kind === 'Capture') return awaitCapture(world.execution, confined, signal);
         const waiting = testSlots.take(world.execution);
         if (waiting !== undefined) {
           await publish(

@@ -70,7 +70,7 @@ export type World =
       readonly held?: Execution;
     }
   | { readonly kind: 'invalid'; readonly object: KubeObject; readonly message: string }
-  /** Neither admitted nor refused yet. */
+  /** Neither admitted nor refused yet, or a Capture, which never has a plan. */
   | { readonly kind: 'new'; readonly execution: Execution }
   | RunningWorld;
 

@@ -124,6 +124,7 @@ const SUCCESS_REASONS: Readonly<Record<Execution['spec']['kind'], DRExecutionRea
   Failback: 'Moved',
   Restore: 'Restored',
   Test: 'Proven',
+  Capture: 'Captured',
 };
 
 type Finished = StepStatus & { readonly phase: keyof typeof RESULTS };

@@ -9,10 +9,14 @@ export function stateForMetrics(
   executions: readonly ExecutionView[],
   { phase = 'Pending', conditions = [] }: DRScenarioStatus,
 ): ScenarioState {
-  // DR tests have their own metrics. Neither a test nor a rolled-back move changes what a failed failover left.
+  // DR tests have their own metrics. No test, capture or rolled-back move changes what a failed failover left.
   const last = executions
     .filter(
-      ({ spec, status }) => spec.kind !== 'Test' && status.startedAt !== undefined && !wasRolledBack(status),
+      ({ spec, status }) =>
+        spec.kind !== 'Test' &&
+        spec.kind !== 'Capture' &&
+        status.startedAt !== undefined &&
+        !wasRolledBack(status),
     )
     .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
     .at(-1);

@@ -336,7 +336,10 @@ const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): stri
 
 /** The newest execution, and the RPO and RTO that the newest successful failover achieved. */
 function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) {
-  const ordered = inputs.executions.toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
+  // A requested capture must not hide a move that is running or has failed.
+  const ordered = inputs.executions
+    .filter(({ spec }) => spec.kind !== 'Capture')
+    .toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
   const last = ordered.at(-1);
   // A failed execution also has a report, but it achieved no RPO or RTO.
   const report = ordered.findLast(

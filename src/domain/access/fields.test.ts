@@ -112,7 +112,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
       'replication.volumes.drivers',
       'name atomicSnapshots minSnapshotInterval keepSnapshot clone setsOwners',
     ),
-    ...below('replication.volumes.mover', 'allowLiveCopy fullReadOnMove checkPeriod pruneInterval'),
+    ...below('replication.volumes.mover', 'allowLiveCopy volatile fullReadOnMove checkPeriod pruneInterval'),
     ...below(
       'failover',
       'mode maxDataLoss waitPeriod allowEmptyVolumes reprotect retiredRegions keepDivergence stepTimeout',
@@ -125,7 +125,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
 
 const EXECUTION: Partial<typeof SCENARIO> = {
   // The scenario is in the execution's namespace.
-  scenariosIn: ['scenario'],
+  scenariosIn: ['scenario', 'keep'],
   namespaces: ['recoveryPoint'],
   into: ['kind', 'objects'],
   harmless: [

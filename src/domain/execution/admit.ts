@@ -140,17 +140,16 @@ const evaluate = (request: AdmissionCase, missing: readonly Evidence[]): readonl
 function caseOf(facts: AdmissionFacts): AdmissionCase | Refusal {
   const { scenario } = facts;
   const name = facts.spec.scenario;
-  if (scenario === undefined)
-    return refuse(
-      'ScenarioNotFound',
-      `there is no DRScenario ${name} in this namespace: correct spec.scenario`,
-    );
+  if (scenario === undefined) return scenarioNotFound(name);
   if (scenario.acceptedSpec === undefined) {
     const message = `DRScenario ${name} has not been accepted: check its Accepted condition, then create another DRExecution`;
     return refuse('ScenarioNotAccepted', message);
   }
   return admissionCaseOf(facts, scenario, scenario.acceptedSpec);
 }
+
+export const scenarioNotFound = (name: string): Refusal =>
+  refuse('ScenarioNotFound', `there is no DRScenario ${name} in this namespace: correct spec.scenario`);
 
 export const refuse = (rule: DRExecutionReason, message: string): Refusal => ({
   kind: 'refused',

@@ -15,6 +15,7 @@ export const isPlannedMove = (kind: Kind): boolean => kind === 'Switchover' || k
  * to it, and may be stuck on the failed region. A Test blocks only other Tests.
  */
 const BLOCKED_BY: Readonly<Record<Kind, readonly Kind[]>> = {
+  Capture: [],
   Failover: MOVES,
   Switchover: [...MOVES, 'Restore'],
   Failback: [...MOVES, 'Restore'],

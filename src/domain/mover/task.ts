@@ -1,5 +1,6 @@
 /** The contract between the operator and a mover Pod: a task file, progress lines, and a termination message. */
 import { z } from 'zod';
+import { contentSample } from './content-sample.ts';
 
 /** The Pod's working directory. Its mounts have these names below it. */
 export const WORK_DIRECTORY = '/mover';
@@ -199,6 +200,7 @@ export const moverResult = z.discriminatedUnion('kind', [
     root: rootDirectory,
     bytes: z.int(),
     bytesUploaded: z.int(),
+    sample: contentSample.optional(),
     wasFullRead: z.boolean(),
     wasRepaired: z.boolean().optional(),
     /** The task had paths to exclude, and the image supports that. */

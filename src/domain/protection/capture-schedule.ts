@@ -83,6 +83,12 @@ export function soonestCapture(history: CaptureHistory): NextCapture {
   return { delay, because: 'the edited spec needs a trial capture' };
 }
 
+/** The pause lets the result of the last attempt reach the status, where it may satisfy the request. */
+export const requestedCapture = ({ last, now }: CaptureHistory): NextCapture => ({
+  delay: last === undefined ? millis(0) : waitFor(seconds(1), between(last.endedAt, now)),
+  because: 'a DRExecution has requested a capture',
+});
+
 /** Damaged volume data is copied again at once, unless the last attempt has just failed to. */
 export const repairCapture = (history: CaptureHistory): NextCapture =>
   history.consecutiveFailures + (history.consecutivePartials ?? 0) > 0

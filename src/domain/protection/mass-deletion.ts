@@ -11,12 +11,14 @@ import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { exclusionMatcher } from '../graph/exclusion.ts';
 import { selectedKindMatcher } from '../graph/select.ts';
-import type { Instant } from '../time.ts';
-import { fromRfc3339, instant } from '../time.ts';
+import { elapsed, fromRfc3339, type Instant, instant, minutes } from '../time.ts';
+import { pvcNameFromKey } from '../volumes/unprotected.ts';
+import { matchesWildcard } from '../wildcard.ts';
 import type { PointManifest } from './point.ts';
 import { isVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 import { largestRecentPoint } from './retention.ts';
+import { describeDestruction, type VolumeContent } from './volume-destruction.ts';
 
 /** The subset of a point's manifest that is compared. */
 export interface PointOutline {
@@ -27,12 +29,16 @@ export interface PointOutline {
   readonly others: ReadonlySet<string>;
   /** The name of each PVC's PersistentVolume, if known, by the PVC's refKey. */
   readonly volumes: ReadonlyMap<string, string | undefined>;
+  /** For the PVCs that the mover has sampled. */
+  readonly contents: ReadonlyMap<string, VolumeContent>;
 }
 
 export interface MassDeletion {
   /** The point that still contains the deleted objects. */
   readonly point: string;
   readonly message: string;
+  /** Later points cannot show that the data is back. */
+  readonly needsConfirmation?: true;
 }
 
 export function outlineOf({ name, objects, leftOut, volumes = [] }: PointManifest): PointOutline {
@@ -43,6 +49,15 @@ export function outlineOf({ name, objects, leftOut, volumes = [] }: PointManifes
     objects: new Set(named),
     others: new Set([...supporting, ...leftOut.map(({ key }) => key)]),
     volumes: new Map(volumes.map(({ claim, volume }) => [claim, volume?.name])),
+    contents: new Map(
+      volumes.flatMap(({ claim, restic, instant: time = '' }) => {
+        const { sample, bytes = 0, excludedPaths } = restic ?? {};
+        const at = fromRfc3339(time);
+        return sample === undefined || at === undefined
+          ? []
+          : [[claim, { sample, bytes, excludedPaths, at }]];
+      }),
+    ),
   };
 }
 
@@ -53,6 +68,16 @@ interface Comparable {
   readonly objects: number;
   readonly verifiedAt?: string | undefined;
 }
+
+const comparable = (points: readonly Comparable[], accepted: number) =>
+  newestFirst(points.filter((point) => isVerified(point) && (point.sequence ?? 0) > accepted)).map(
+    (point) => ({
+      name: point.name,
+      objects: point.objects,
+      verified: true,
+      capturedAt: fromRfc3339(point.capturedAt) ?? instant(0),
+    }),
+  );
 
 /**
  * Returns the names of the points that a new point is compared with.
@@ -65,17 +90,40 @@ export function comparedWith(
   unconfirmed: string | undefined,
   now: Instant,
 ): readonly string[] {
-  const candidates = newestFirst(
-    points.filter((point) => isVerified(point) && (point.sequence ?? 0) > accepted),
-  ).map((point) => ({
-    name: point.name,
-    objects: point.objects,
-    verified: true,
-    capturedAt: fromRfc3339(point.capturedAt) ?? instant(0),
-  }));
+  const candidates = comparable(points, accepted);
   const [newest] = candidates;
   const names = [unconfirmed, largestRecentPoint(candidates, now)?.name, newest?.name];
   return [...new Set(names.filter((name) => name !== undefined))];
+}
+
+/** Deleting or encrypting a large volume spans many captures, so it is also compared with its state an hour earlier. */
+export function volumesComparedWith(
+  points: readonly Comparable[],
+  accepted: number,
+  now: Instant,
+): readonly string[] {
+  const candidates = comparable(points, accepted);
+  const earlier =
+    candidates.find(({ capturedAt }) => elapsed(capturedAt, now) >= minutes(60)) ?? candidates.at(-1);
+  return [...new Set([candidates[0], earlier])].flatMap((point) => point?.name ?? []);
+}
+
+/** @param volatile patterns of the PVCs whose files may come and go */
+export function detectDestroyedVolumes(
+  earlier: PointOutline,
+  now: PointOutline,
+  volatile: readonly string[] = [],
+): MassDeletion | undefined {
+  const findings = [...now.contents].flatMap(([claim, content]) => {
+    const [before, name] = [earlier.contents.get(claim), pvcNameFromKey(claim)];
+    const finding = before && describeDestruction(before, content);
+    return finding === undefined || volatile.some((pattern) => matchesWildcard(pattern, name))
+      ? []
+      : [`PVC ${name} ${finding}`];
+  });
+  if (findings.length === 0) return undefined;
+  const message = `since recovery point ${earlier.name}, ${firstFew(findings, MAX_LISTED_OBJECTS, '; ')}`;
+  return { point: earlier.name, message: truncate(message, MAX_MESSAGE_LENGTH), needsConfirmation: true };
 }
 
 /** Appended to `spec.keep` of the last point before a mass deletion, and recorded in `status.vanished.marker`. */

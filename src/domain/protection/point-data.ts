@@ -53,3 +53,7 @@ export const isVerified = ({ verifiedAt }: VerifiablePoint): boolean => verified
 /** Whether a point counts for a recovery region. */
 export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegion: string): boolean =>
   isVerified(point) && !isDataElsewhere(point, recoveryRegion);
+
+/** A point whose volume data is damaged stays verified. */
+export const isIntact = (point: VerifiablePoint & { readonly damage?: string | undefined }): boolean =>
+  isVerified(point) && point.damage === undefined;

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { consistency, METHOD_NAMES, preparedBy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { contentSample } from '../mover/content-sample.ts';
 import { rootDirectory } from '../mover/task.ts';
 
 /**
@@ -90,6 +91,8 @@ export const resticCopy = z.object({
   root: rootDirectory,
   bytes: z.int(),
   bytesUploaded: z.int(),
+  /** Absent in points of earlier releases. */
+  sample: contentSample.optional(),
   /** When every file was last read regardless of its timestamps (RFC 3339). */
   fullReadAt: z.string(),
   /** How long that took, and how much it read. Absent in points of earlier releases. */

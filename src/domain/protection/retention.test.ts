@@ -166,20 +166,48 @@ test('the policy is read from the spec', () => {
   expect(retentionPolicy(spec)).toEqual({
     ...plain,
     keep: 3,
-    hourlyWithoutData: 24,
+    deduplicated: { hour: 24 },
     daily: 7,
     maxAge: 48 * HOUR,
   });
   const explicit = { ...spec.replication, retention: { ...spec.replication.retention, hourly: 0 } };
   expect(retentionPolicy({ ...spec, replication: explicit })).toMatchObject({ hourly: 0 });
-  expect(retentionPolicy({ ...spec, replication: explicit }).hourlyWithoutData).toBeUndefined();
+  expect(retentionPolicy({ ...spec, replication: explicit }).deduplicated).toEqual({});
 });
 
-test('keeps hourly points without volume data by default', () => {
-  const hours = [13, 12, 11].map((hour) => `2026-11-23T${hour}:30:00Z`);
-  const points = (claimsWithData: number) => hours.map((time) => ({ ...point(time), claimsWithData }));
-  expect(keptOf(points(0), { hourlyWithoutData: 2 })).toEqual(hours.slice(0, 2));
-  expect(keptOf(points(1), { hourlyWithoutData: 2 })).toEqual(hours.slice(0, 1));
+test.each([
+  [true, 24 + 5, '2026-11-17T23:50:00.000Z'],
+  [false, 1, '2026-11-23T14:00:00.000Z'],
+])(
+  'after ten days of captures, with deduplication %s, %i points reach back to %s',
+  (isDeduplicated, count, oldest) => {
+    const policy = { ...plain, deduplicated: { hour: 24, day: 7 } };
+    let points: readonly RetainedPoint[] = [];
+
+    for (let now = NOW - 240 * HOUR; now <= NOW; now += HOUR / 6) {
+      points = [{ ...point(new Date(now).toISOString()), isDeduplicated }, ...points];
+      const kept = names(retained(points, policy, none, instant(now)).kept);
+      points = points.filter(({ name }) => kept.includes(name));
+    }
+
+    expect([points.length, points.at(-1)?.name]).toEqual([count, oldest]);
+  },
+);
+
+test('keeps the last point that passed a DR test, up to maxAge', () => {
+  const points = [point('2026-11-23T13:30:00Z'), { ...point('2026-10-01T00:00:00Z'), isLastProven: true }];
+
+  expect(keptOf(points, {})).toEqual(names(points));
+  expect(keptOf(points, { maxAge: millis(HOUR) })).toHaveLength(1);
+});
+
+test('keeps the last point before the files shrank by half', () => {
+  const points = [10, 12, 30, 40].map((fileBytes, age) => ({
+    ...point(`2026-11-23T${13 - age}:00:00Z`),
+    fileBytes,
+  }));
+
+  expect(keptOf(points, {})).toEqual(['2026-11-23T13:00:00Z', '2026-11-23T11:00:00Z']);
 });
 
 test('keeps the point with the most objects of the last day while the newest has fewer', () => {

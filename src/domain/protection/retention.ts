@@ -28,8 +28,12 @@ export interface RetainedPoint {
   readonly carriedFrom?: readonly string[] | undefined;
   /** The number of objects in the point, if known. */
   readonly objects?: number | undefined;
-  /** The number of PVCs with data in the point, which incurs storage costs. Default: assumed to be above zero. */
-  readonly claimsWithData?: number | undefined;
+  /** It holds no storage snapshot, so it costs only what has changed. */
+  readonly isDeduplicated?: boolean | undefined;
+  /** No other point has passed a DR test since this one. */
+  readonly isLastProven?: boolean;
+  /** The size of the files that the mover copied. */
+  readonly fileBytes?: number | undefined;
   /** The reason why the point is exempt from retention. */
   readonly held?: string | undefined;
 }
@@ -40,12 +44,12 @@ export interface RetentionPolicy {
   readonly keep: number;
   /** Keeps the newest point of this many hours that have points. Likewise for days, weeks and months. */
   readonly hourly: number;
-  /** The same for points without volume data. Default: 0. */
-  readonly hourlyWithoutData?: number;
   readonly daily: number;
   readonly weekly: number;
   readonly monthly: number;
   readonly maxAge: Millis | undefined;
+  /** Replaces those counts for deduplicated points. */
+  readonly deduplicated?: Partial<Record<Period, number>>;
 }
 
 export type KeptBecause =
@@ -59,6 +63,9 @@ export type KeptBecause =
   | { readonly kind: 'excluded-since' }
   /** The best point has fewer objects, which may have been deleted by mistake a few at a time. */
   | { readonly kind: 'fullest' }
+  /** The files of the best point are less than half as large. That may be intended, so nobody is notified. */
+  | { readonly kind: 'before-shrinking' }
+  | { readonly kind: 'proven' }
   /** `bucket` as 2026-11-23T14, 2026-11-23, 2026-11-23 (a Monday), 2026-11. */
   | { readonly kind: 'period'; readonly period: Period; readonly bucket: string };
 
@@ -76,11 +83,12 @@ export type Period = 'hour' | 'day' | 'week' | 'month';
 
 export function retentionPolicy({ replication }: DRScenarioSpec): RetentionPolicy {
   const { keep, retention } = replication;
-  const { maxAge, hourly, ...counts } = retention;
-  const hours = hourly === undefined ? { hourly: 0, hourlyWithoutData: 24 } : { hourly };
+  const { maxAge, hourly, daily, ...counts } = retention;
   return {
     keep,
-    ...hours,
+    hourly: hourly ?? 0,
+    daily: daily ?? 0,
+    deduplicated: { ...(hourly === undefined && { hour: 24 }), ...(daily === undefined && { day: 7 }) },
     ...counts,
     maxAge: maxAge === undefined ? undefined : parseDuration(maxAge),
   };
@@ -88,7 +96,7 @@ export function retentionPolicy({ replication }: DRScenarioSpec): RetentionPolic
 
 /**
  * A point that is not older than `maxAge` is kept if it is among the newest `keep` points or verified points,
- * represents a period, is the last to contain since-excluded objects, or has the most objects of the last day. These
+ * represents a period, is the last that passed a DR test, or has objects or files that the best point lacks. These
  * are always kept: held points, points in use, and the newest verified point (or the newest, if none is verified).
  * Adding a point never brings back one that was dropped.
  * @param inUse maps the name of each point in use to its user
@@ -143,7 +151,7 @@ const bestOf = (newestFirst: readonly RetainedPoint[]): RetainedPoint | undefine
 
 function wantedBy(
   newestFirst: readonly RetainedPoint[],
-  { keep, hourly, hourlyWithoutData = 0, daily, weekly, monthly }: RetentionPolicy,
+  { keep, hourly, daily, weekly, monthly, deduplicated = {} }: RetentionPolicy,
   now: Instant,
 ): ReadonlyMap<string, readonly KeptBecause[]> {
   const wanted = new Map<string, KeptBecause[]>();
@@ -157,19 +165,31 @@ function wantedBy(
     want(point, { kind: 'in-use', by });
   const largest = largestRecentPoint(newestFirst, now);
   if (largest !== undefined) want(largest, { kind: 'fullest' });
+  const larger = lastBeforeShrinking(newestFirst, now);
+  if (larger !== undefined) want(larger, { kind: 'before-shrinking' });
+  for (const point of newestFirst.filter(({ isLastProven }) => isLastProven)) want(point, { kind: 'proven' });
   const count = Math.max(keep, 1);
   const verified = newestFirst.filter((point) => point.verified);
   // Points that failed verification must not displace verified ones.
   for (const point of new Set([...newestFirst.slice(0, count), ...verified.slice(0, count)]))
     want(point, { kind: 'count', keep: count });
   const periods = { hour: hourly, day: daily, week: weekly, month: monthly } as const;
+  const cheap = newestFirst.filter(({ isDeduplicated }) => isDeduplicated);
   for (const period of ['hour', 'day', 'week', 'month'] as const)
-    for (const [bucket, point] of representatives(newestFirst, period).slice(0, periods[period]))
+    for (const [bucket, point] of [
+      ...representatives(newestFirst, period).slice(0, periods[period]),
+      ...representatives(cheap, period).slice(0, deduplicated[period] ?? 0),
+    ])
       want(point, { kind: 'period', period, bucket });
-  const withoutData = newestFirst.filter(({ claimsWithData }) => claimsWithData === 0);
-  for (const [bucket, point] of representatives(withoutData, 'hour').slice(0, hourlyWithoutData))
-    want(point, { kind: 'period', period: 'hour', bucket });
   return wanted;
+}
+
+function lastBeforeShrinking(newestFirst: readonly RetainedPoint[], now: Instant): RetainedPoint | undefined {
+  const current = bestOf(newestFirst)?.fileBytes ?? 0;
+  return newestFirst.find(
+    ({ verified, fileBytes = 0, capturedAt }) =>
+      verified && fileBytes > 2 * current && elapsed(capturedAt, now) <= LARGEST_POINT_WINDOW,
+  );
 }
 
 /** For each period with points, latest first, returns its newest verified point, or else its newest point. */
@@ -214,6 +234,10 @@ export function describeKept(because: KeptBecause): string {
       return 'the last one that contains objects excluded since';
     case 'fullest':
       return 'the one with the most objects in the last day';
+    case 'before-shrinking':
+      return 'the last one before the volume data shrank by half';
+    case 'proven':
+      return 'the last one that passed a DR test';
     case 'period':
       return `the newest of the ${because.period} ${because.bucket}`;
   }

@@ -7,6 +7,8 @@
 import { pointData } from '../../domain/protection/point-data.ts';
 import { newestFirst, nextSequence } from '../../domain/protection/point-order.ts';
 import type { Keyring } from '../../domain/recovery-key.ts';
+import { traitsOf } from '../../domain/volumes/methods.ts';
+import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
@@ -136,6 +138,9 @@ const belongsTo = (
 export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
   const { name, sequence, capturedAt, scenario, sourceRegion, objective, lastWith } = manifest;
   const carriedFrom = manifest.volumes?.flatMap((volume) => volume.carriedFrom ?? []) ?? [];
+  const copied = manifest.volumes?.filter(isCopied) ?? [];
+  const isDataInStore = copied.length > 0 && copied.every((volume) => traitsOf(volume)?.location === 'store');
+  const fileBytes = copied.reduce((sum, { restic }) => sum + (restic?.bytes ?? 0), 0);
   return {
     name,
     ...(sequence === undefined ? {} : { sequence }),
@@ -149,6 +154,8 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
     ...(objective === undefined ? {} : { objective }),
     ...(lastWith === undefined ? {} : { lastWith }),
     ...(carriedFrom.length > 0 && { carriedFrom }),
+    ...(isDataInStore && { isDataInStore }),
+    ...(fileBytes > 0 && { fileBytes }),
   };
 }
 

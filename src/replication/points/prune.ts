@@ -69,7 +69,11 @@ async function droppedOf(
   if (lost.length + retained(own, request.policy, noUsers, now).dropped.length === 0) return new Map();
   const use = await request.use(signal);
   if (use.undecided !== undefined) return new Map();
-  const withHolds = own.map((point) => ({ ...point, held: holdOf(point, use) }));
+  const withHolds = own.map((point) => ({
+    ...point,
+    held: holdOf(point, use),
+    isLastProven: point.name === use.proven,
+  }));
   const { kept, dropped } = retained(
     withHolds,
     request.policy,
@@ -135,7 +139,7 @@ const holdOf = ({ name, held }: RetainedPoint, { holds }: PointUse): string | un
 
 /** A point with an invalid timestamp is treated as the oldest. */
 const candidate = (
-  { name, sequence, capturedAt, lastWith, carriedFrom, objects, claimsWithData, held }: PointSummary,
+  { name, sequence, capturedAt, lastWith, carriedFrom, objects, held, ...data }: PointSummary,
   { verified }: PruneRequest,
 ): RetainedPoint => ({
   name,
@@ -145,6 +149,7 @@ const candidate = (
   lastWith,
   carriedFrom,
   objects,
-  claimsWithData,
+  isDeduplicated: data.claimsWithData === 0 || data.isDataInStore,
+  fileBytes: data.fileBytes,
   held,
 });

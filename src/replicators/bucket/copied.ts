@@ -1,6 +1,6 @@
 /** Replicates a bucket by repeated copies. Its data is safe as of the start of the last complete pass. */
 import type { KubeObject } from '../../api/object.ts';
-import type { BucketSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { type BucketSpec, DEFAULT_MAX_DELETIONS } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { counted } from '../../domain/counted.ts';
 import { explainFailure, podState } from '../../domain/mover/pod.ts';
 import { failure, type MoverFailure, type MoverResult } from '../../domain/mover/task.ts';
@@ -55,7 +55,7 @@ const heldWarning = (count: number): Observed['warning'] =>
     ? undefined
     : {
         reason: 'DeletionsHeld',
-        message: `the copy keeps ${counted(count, 'object')} that the source no longer has. If that is intended, raise bucket.maxDeletions`,
+        message: `the copy keeps ${counted(count, 'object')} that the source no longer has. If that is intended, raise bucket.maxDeletions above ${Math.max(count, DEFAULT_MAX_DELETIONS)}`,
       };
 
 export function copiedBucket(settings: BucketSpec, subject: Subject, deps: ReplicatorDeps): Replicator {

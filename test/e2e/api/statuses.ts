@@ -60,7 +60,14 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   recoveryKey: { id: 'age1abc', encrypts: true },
   missingPoints: [point],
   failoverDeniedBy: 'MaxDataLoss',
-  vanished: { point: point.name, message: 'much', marker: 'deleted by mistake?', isTold: true, accepted: 3 },
+  vanished: {
+    point: point.name,
+    message: 'much',
+    marker: 'deleted by mistake?',
+    isTold: true,
+    needsConfirmation: true,
+    accepted: 3,
+  },
   proven: {
     at: time,
     execution: 'audit',
@@ -245,6 +252,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   startedAt: time,
   finishedAt: time,
   retries: 1,
+  capturedPoint: point.name,
   plan: {
     replicators: [{ name: 'orders', method: 'Bucket', safeAsOf: time, estimated: true }],
     scenarioUid: '00000000-0000-0000-0000-000000000000',

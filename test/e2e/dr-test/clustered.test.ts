@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
+import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { arrayAt, at, type Fields } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -48,10 +49,11 @@ let app: SmallApp;
 const members = async (cluster: LabCluster, namespace = NAME) =>
   (await objectsIn(cluster, 'pods', [namespace])).filter((pod) => pod.metadata.labels?.['app'] === 'mq');
 
-async function untilMembers(cluster: LabCluster, namespace = NAME, count = 2) {
-  await expect.poll(() => members(cluster, namespace), POLLING).toHaveLength(count);
-  return members(cluster, namespace);
-}
+const untilMembers = (cluster: LabCluster, namespace = NAME, count = 2) =>
+  waitFor({ what: `${count} members in ${cluster.name}`, seconds: 120, every: 500 }, async () => {
+    const pods = await members(cluster, namespace);
+    return pods.length === count ? pods : undefined;
+  });
 
 async function release(cluster: LabCluster, pods: readonly KubeObject[]) {
   const patch = JSON.stringify({ spec: { schedulingGates: null } });

@@ -83,7 +83,7 @@ afterAll(async () => {
 });
 
 test('the profile holds its lock during the snapshot', async () => {
-  const { volumes } = await app.untilProtectedIn(lab.source);
+  const { volumes } = await app.untilReplicatedFrom(lab.source);
 
   expect(volumes).toMatchObject([
     {

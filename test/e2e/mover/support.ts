@@ -36,7 +36,7 @@ export async function moverWorld(
     antipode,
     key,
     protect: (volumes: Fields, spec: Fields = {}) => {
-      const replication = { store: bucket.store, volumes, keep: 3 };
+      const replication = { store: bucket.store, volumes, keep: 3, retention: { hourly: 0, daily: 0 } };
       return apply(lab.objective, [
         aNamespace(key.namespace),
         aScenario(lab, { ...key, namespaces: [name], spec: { ...spec, replication } }),

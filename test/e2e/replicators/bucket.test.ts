@@ -1,5 +1,5 @@
 /** Copies a bucket between two real S3 servers with rclone. BUCKET_OBJECTS=100000 runs it at full size. */
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PutObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -102,6 +102,20 @@ test('a deleted object is kept aside, and a mass deletion is not copied', async 
   expect((await untilCopied(lab.source.name)).warning?.reason).toBe('DeletionsHeld');
   expect(keysBelow(pathIn(north, 'mass'))).toHaveLength(19);
   rmSync(pathIn(north, 'mass'), { recursive: true });
+});
+
+test('an emptied bucket is not copied, even within the default limit', async () => {
+  const patch = [{ op: 'remove', path: '/spec/replication/replicators/0/bucket/maxDeletions' }];
+  await scenario.kubectl('patch', 'drs', KEY.name, '--type=json', '-p', JSON.stringify(patch));
+  await scenario.until('the default limit', ({ acceptedGeneration }) => acceptedGeneration === 2);
+  const folders = readdirSync(pathIn(west)).filter((name) => name.startsWith('old-'));
+
+  for (const folder of folders) renameSync(pathIn(west, folder), join(west.directory, folder));
+
+  expect((await untilCopied(lab.source.name)).warning?.reason).toBe('DeletionsHeld');
+  expect(keysBelow(pathIn(north, 'old-0'))).toHaveLength(100);
+  for (const folder of folders) renameSync(join(west.directory, folder), pathIn(west, folder));
+  expect((await untilCopied(lab.source.name)).warning).toBeUndefined();
 });
 
 test('after the source is killed, nothing older than the reported lag is missing, and the copy is reversed', async () => {

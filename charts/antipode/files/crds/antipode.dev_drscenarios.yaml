@@ -402,7 +402,6 @@ spec:
                     store: {}
                     keep: 5
                     retention:
-                      daily: 0
                       weekly: 0
                       monthly: 0
                     schedule:
@@ -418,7 +417,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.engine != 'velero' || has(self.store.s3)
                       message: 'engine velero needs store.s3: the bucket of the BackupStorageLocation, and the folder its prefix `<folder>/velero` is in'
-                    - rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + self.retention.daily + self.retention.weekly + self.retention.monthly <= 100'
+                    - rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + self.retention.weekly + self.retention.monthly <= 100'
                       message: 'keep and the counts of retention are more than 100 points together: lower them'
                   type: object
                   properties:
@@ -688,7 +687,6 @@ spec:
                     retention:
                       description: Additional retention rules, and a maximum age.
                       default:
-                        daily: 0
                         weekly: 0
                         monthly: 0
                       type: object
@@ -704,14 +702,13 @@ spec:
                           minLength: 2
                           maxLength: 16
                         hourly:
-                          description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24 for points without volume data, otherwise 0.'
+                          description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24, or 0 for points that use storage snapshots.'
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
                         daily:
-                          description: Also keep the newest point of each of this many recent days (UTC).
-                          default: 0
+                          description: 'Also keep the newest point of each of this many recent days (UTC) that have one. Default: 7, or 0 for points that use storage snapshots.'
                           type: integer
                           minimum: 0
                           maximum: 1000
@@ -996,6 +993,18 @@ spec:
                               type: boolean
                             allowLiveCopy:
                               description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                              type: array
+                              items:
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                    message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                type: string
+                                minLength: 1
+                                maxLength: 317
+                              maxItems: 128
+                              x-kubernetes-list-type: atomic
+                            volatile:
+                              description: PVCs (`namespace/name`, `*` matches any text in the name) that the application routinely empties or rewrites. That is then not reported as a mass deletion.
                               type: array
                               items:
                                 x-kubernetes-validations:
@@ -1493,7 +1502,7 @@ spec:
                                   - Copy
                                   - Watch
                               maxDeletions:
-                                description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy.'
+                                description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy. Unless you raise it above the default, the same applies if nine tenths are missing.'
                                 default: 1000
                                 type: integer
                                 minimum: 0
@@ -4055,13 +4064,13 @@ spec:
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             hourly:
-                              description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24 for points without volume data, otherwise 0.'
+                              description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24, or 0 for points that use storage snapshots.'
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             daily:
-                              description: Also keep the newest point of each of this many recent days (UTC).
+                              description: 'Also keep the newest point of each of this many recent days (UTC) that have one. Default: 7, or 0 for points that use storage snapshots.'
                               type: integer
                               minimum: 0
                               maximum: 1000
@@ -4292,6 +4301,16 @@ spec:
                                   type: boolean
                                 allowLiveCopy:
                                   description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                                  type: array
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
+                                  maxItems: 128
+                                  x-kubernetes-list-type: atomic
+                                volatile:
+                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that the application routinely empties or rewrites. That is then not reported as a mass deletion.
                                   type: array
                                   items:
                                     type: string
@@ -4709,7 +4728,7 @@ spec:
                                       - Copy
                                       - Watch
                                   maxDeletions:
-                                    description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy.'
+                                    description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy. Unless you raise it above the default, the same applies if nine tenths are missing.'
                                     type: integer
                                     minimum: 0
                                     format: int64
@@ -6445,6 +6464,9 @@ spec:
                       description: Text appended to spec.keep of that RecoveryPoint. Remove it there to confirm the deletion.
                       type: string
                       maxLength: 64
+                    needsConfirmation:
+                      description: Files on a volume were destroyed. Restoring them does not clear this state.
+                      type: boolean
                     isTold:
                       description: Whether the marker has been written to spec.keep of the RecoveryPoint.
                       type: boolean

@@ -34,7 +34,8 @@ export const drScenarioReasons = {
     'A replicator has stopped, does not respond or gives invalid responses. The message names it.',
   NoHistory: 'A database has neither a WAL archive nor snapshots, so its replica cannot undo a mistake.',
   ReplicaOutdated: "A change to a database's settings or credentials could not be applied to its replica.",
-  DeletionsHeld: 'More objects were deleted from a bucket than maxDeletions allows, so its copy keeps them.',
+  DeletionsHeld:
+    'Nearly all objects were deleted from a bucket, or more than maxDeletions allows, so its copy keeps them.',
   RetrievalTooSlow:
     'The copy of a bucket has archived objects, and retrieving them takes longer than the RTO.',
   // Proven

@@ -6,12 +6,14 @@ import {
   captureBefore,
   type NextCapture,
   type nextCapture,
+  requestedCapture,
   withinLimit,
 } from '../../../domain/protection/capture-schedule.ts';
 import { captureDeadline, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
 import { closedSince, firstOpen, type Window } from '../../../domain/protection/exclusion-windows.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { currentAsOf } from '../../../domain/protection/point-age.ts';
+import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
 import {
   elapsed,
   fromRfc3339,
@@ -58,7 +60,9 @@ export function scheduleNextCapture(
   };
   const limit = snapshotLimit(spec.replication.volumes, inputs.parsed.status.volumes);
   const limited = (past: CaptureHistory) => withinLimit(plan(past), past, limit);
-  const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
+  const due = isCaptureRequested(inputs.executions, inputs.parsed.status, now.instant)
+    ? withinLimit(requestedCapture(history), history, limit)
+    : outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
   if (due.delay > 0) return { kind: 'wait', ...due };
   return { kind: 'now', ...captureRank(inputs, pastCaptures, rpo, now) };
 }

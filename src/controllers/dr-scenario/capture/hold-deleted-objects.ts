@@ -3,12 +3,14 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
   comparedWith,
+  detectDestroyedVolumes,
   detectMassDeletion,
   detectRebuiltSource,
   MASS_DELETION_MARKER,
   type MassDeletion,
   outlineOf,
   type PointOutline,
+  volumesComparedWith,
 } from '../../../domain/protection/mass-deletion.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import type { Instant } from '../../../domain/time.ts';
@@ -39,19 +41,31 @@ export async function holdOnMassDeletion(
   const key = `${namespace}/${name}`;
   const known = outlines.get(key) ?? [];
   const outline = outlineOf(manifest);
-  const { accepted = 0, point: flaggedPoint, message = '' } = inputs.parsed.status.vanished ?? {};
+  const {
+    accepted = 0,
+    point: flaggedPoint,
+    message = '',
+    needsConfirmation,
+  } = inputs.parsed.status.vanished ?? {};
+  if (flaggedPoint !== undefined && needsConfirmation)
+    return { point: flaggedPoint, message, needsConfirmation };
   const earlier = inputs.points.offered.filter((point) => point.name !== manifest.name);
-  const compared: PointOutline[] = [];
+  const compared = new Map<string, PointOutline>();
+  const outlinesOf = async (names: readonly string[]): Promise<readonly PointOutline[]> => {
+    for (const wanted of names.filter((one) => !compared.has(one))) {
+      const found =
+        known.find((candidate) => candidate.name === wanted) ?? (await readOutline(wanted, engine, signal));
+      if (found !== undefined) compared.set(wanted, found);
+    }
+    return names.flatMap((one) => compared.get(one) ?? []);
+  };
   let vanished = detectRebuiltSource(earlier, accepted, sourceCluster);
   try {
-    for (const pointName of comparedWith(earlier, accepted, flaggedPoint, now)) {
-      const before =
-        known.find((candidate) => candidate.name === pointName) ??
-        (await readOutline(pointName, engine, signal));
-      if (before === undefined) continue;
-      compared.push(before);
+    for (const before of await outlinesOf(comparedWith(earlier, accepted, flaggedPoint, now)))
       vanished ??= detectMassDeletion(before, outline, spec.resources);
-    }
+    if (outline.contents.size > 0)
+      for (const before of await outlinesOf(volumesComparedWith(earlier, accepted, now)))
+        vanished ??= detectDestroyedVolumes(before, outline, spec.replication.volumes.mover?.volatile);
     if (vanished !== undefined) await engine.hold(vanished.point, MASS_DELETION_MARKER, signal);
   } catch (error) {
     // The new point is still valid. Retention keeps the largest point of each day, and the next capture compares again.
@@ -59,7 +73,7 @@ export async function holdOnMassDeletion(
     // An incomplete comparison does not show that deleted objects are back.
     if (flaggedPoint !== undefined) vanished ??= { point: flaggedPoint, message };
   }
-  outlines.set(key, [outline, ...compared]);
+  outlines.set(key, [outline, ...compared.values()]);
   return vanished;
 }
 

@@ -9,6 +9,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
+import { newestDrTestResult } from '../../../domain/dr-test/results.ts';
 import { MASS_DELETION_MARKER, type MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
@@ -121,10 +122,13 @@ async function pointUse(
   const offered = [...listed, ...objects.filter(isNotDeleted).map(({ metadata }) => metadata.name)];
   const holds = new Map(objects.map((point) => [point.metadata.name, storedPoint(point).spec?.keep]));
   if (vanished !== undefined) holds.set(vanished.point, MASS_DELETION_MARKER);
-  const use = pointsUsedBy(await executionsOf(key, objective, signal), offered);
-  const departure = departurePoint(drScenarioStatus.safeParse(scenario['status']).data ?? {});
+  const executions = await executionsOf(key, objective, signal);
+  const use = pointsUsedBy(executions, offered);
+  const status = drScenarioStatus.safeParse(scenario['status']).data ?? {};
+  const departure = departurePoint(status);
   return {
     ...use,
+    proven: newestDrTestResult(executions, uid, status.proven)?.recoveryPoint,
     inUse: new Map([
       ...use.inUse,
       ...(departure === undefined ? [] : [[departure, 'a future failback'] as const]),

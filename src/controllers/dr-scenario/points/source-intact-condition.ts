@@ -58,7 +58,10 @@ export function sourceIntactCondition(
       withoutDeletionMarker(points.objects?.get(vanished.point)?.keep, massDeletionMarker(vanished)) ?? null;
     const patch = JSON.stringify({ spec: { keep } }).replaceAll("'", String.raw`\u0027`);
     const confirmCommand = `kubectl -n ${namespace} patch recoverypoint ${vanished.point} --type=merge -p '${patch}'`;
-    const message = `${vanished.message}. That recovery point is exempt from retention. If the deletion was a mistake, restore the objects with a DRExecution of kind Restore or, if the region is also lost, fail over to that point by name. If it was intended, confirm it: ${confirmCommand}`;
+    const advice = vanished.needsConfirmation
+      ? 'If the files are needed, restore the PVC from that point or fail over to it by name. If this is routine, list the PVC in spec.replication.volumes.mover.volatile. Then confirm'
+      : 'If the deletion was a mistake, restore the objects with a DRExecution of kind Restore or, if the region is also lost, fail over to that point by name. If it was intended, confirm it';
+    const message = `${vanished.message}. That recovery point is exempt from retention. ${advice}: ${confirmCommand}`;
     return { type: 'SourceIntact', status: 'False', reason: 'MuchVanished', message };
   }
   const known = findCondition(parsed.status.conditions ?? [], 'SourceIntact');

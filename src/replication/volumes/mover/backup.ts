@@ -108,6 +108,7 @@ export function backUp(
       root,
       bytes,
       bytesUploaded,
+      ...(result.sample && { sample: result.sample }),
       fullReadAt,
       ...(fullRead && { fullRead }),
       ...(result.hasExcluded === true && { excludedPaths: [...request.exclude] }),

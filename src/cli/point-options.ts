@@ -1,0 +1,97 @@
+/** `--point` and `--at`: the options that choose a recovery point. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { objectName } from '../api/v1alpha1/common.ts';
+import type { PointStatus } from '../api/v1alpha1/dr-scenario-points.ts';
+import { isIntact } from '../domain/protection/point-data.ts';
+import { newestFirst } from '../domain/protection/point-order.ts';
+import { fromRfc3339, type Instant, instant, parseDuration, toRfc3339 } from '../domain/time.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import type { CliContext } from './context.ts';
+import { type Outcome, problem } from './outcome.ts';
+import { EXECUTIONS, executionOf } from './read-overview.ts';
+import { readScenario, type ScenarioKey } from './read-scenario.ts';
+import { line } from './terminal-escape.ts';
+
+export interface PointOptions {
+  readonly point?: string;
+  readonly at?: Instant;
+}
+
+export const withAtOption = (command: Command, { clock }: CliContext): Command =>
+  command.addOption(
+    new Option(
+      '--at <time>',
+      'use the last recovery point up to this time, e.g. "2h ago" or "2026-03-01 14:30"',
+    )
+      .conflicts('point')
+      .argParser((text) => parseTime(text, clock.now())),
+  );
+
+const UNIT_WORD = /(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?/g;
+const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[t ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(z|utc|[+-]\d\d:?\d\d)?$/;
+
+/** A timestamp without a zone is in local time. @throws InvalidArgumentError */
+export function parseTime(input: string, now: Instant): Instant {
+  const text = input.trim().toLowerCase();
+  const age = parseDuration(text.replace(/ago$/, '').replaceAll(UNIT_WORD, '$1$2$3$4').replaceAll(' ', ''));
+  const time = age === undefined ? parseTimestamp(text) : instant(Math.max(0, now - age));
+  if (time === undefined)
+    throw new InvalidArgumentError(
+      'Write an age such as "2h ago", or a date and time such as 2026-03-01T14:30Z.',
+    );
+  if (time > now) throw new InvalidArgumentError(`${toRfc3339(time)} is in the future: check the time zone.`);
+  return time;
+}
+
+function parseTimestamp(text: string): Instant | undefined {
+  const [, date = '', time, zone = ''] = TIMESTAMP.exec(text) ?? [];
+  const day = fromRfc3339(date);
+  // JavaScript would read 30 February as a day in March.
+  if (day === undefined || !toRfc3339(day).startsWith(date)) return undefined;
+  return fromRfc3339(`${date}T${time}${zone.replace(/z|utc/, 'Z')}`);
+}
+
+/** Prints which point it has chosen. @returns its name */
+export function pointAt(
+  at: Instant,
+  usable: readonly Pick<PointStatus, 'name' | 'sequence' | 'capturedAt'>[],
+  { stderr }: Pick<CliContext, 'stderr'>,
+): string | Outcome {
+  const points = newestFirst(usable);
+  const chosen = points.find(({ capturedAt }) => Date.parse(capturedAt) <= at);
+  if (chosen === undefined) {
+    const oldest = points.at(-1);
+    const hint = oldest === undefined ? '' : `: the oldest is ${oldest.name}, from ${oldest.capturedAt}`;
+    return problem(`there is no usable recovery point up to ${toRfc3339(at)}${hint}`);
+  }
+  stderr(
+    `${line(`The last recovery point up to ${toRfc3339(at)} is ${chosen.name}, from ${chosen.capturedAt}.`)}\n`,
+  );
+  return chosen.name;
+}
+
+/** Resolves a time, or the name of a Capture, to the name of a recovery point. @throws KubeError */
+export async function resolvePoint(
+  { point, at }: PointOptions,
+  scenario: ScenarioKey,
+  objective: Cluster,
+  cli: CliContext,
+): Promise<string | undefined | Outcome> {
+  if (at !== undefined) {
+    const found = await readScenario(objective, scenario, cli.signal);
+    return found === undefined
+      ? problem(`there is no DRScenario ${scenario.namespace}/${scenario.name}: choose its namespace with -n`)
+      : pointAt(at, found.status.recoveryPoints?.filter(isIntact) ?? [], cli);
+  }
+  if (point === undefined || point === 'latest' || !objectName.safeParse(point).success) return point;
+  const object = await objective
+    .get(EXECUTIONS, { ...scenario, name: point }, cli.signal)
+    .catch((error: unknown) => {
+      // Naming a point needs no permission to read executions.
+      if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
+      throw error;
+    });
+  const execution = object && executionOf(object);
+  return (execution?.spec.scenario === scenario.name ? execution.status.capturedPoint : undefined) ?? point;
+}

@@ -1,0 +1,109 @@
+/** Reconciles a DRExecution of kind Capture: starts it, which makes its scenario capture, and waits for the point. */
+import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { recoveryPointKind, recoveryPointSpec } from '../../api/v1alpha1/recovery-point.ts';
+import { storedPoint } from '../../api/v1alpha1/stored.ts';
+import { withConditions } from '../../domain/conditions.ts';
+import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admit.ts';
+import { type CaptureProgress, captureProgress } from '../../domain/protection/requested-capture.ts';
+import { fromRfc3339, type Instant, seconds, toRfc3339 } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { after, done, type Next } from '../../kube/reconciler.ts';
+import { resourceOf } from '../resources.ts';
+import { refuseExecution } from './begin.ts';
+import type { ExecutionDeps } from './deps.ts';
+import type { Execution } from './gather.ts';
+import { condition } from './running-status.ts';
+import { type FoundScenario, scenarioOf } from './scenario-of.ts';
+import { publish } from './status.ts';
+
+/** @throws KubeError */
+export async function awaitCapture(
+  execution: Execution,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next> {
+  const { spec, status } = execution;
+  const scenario = await scenarioOf(execution, deps.objective, signal);
+  const now = deps.clock.now();
+  const requestedAt = fromRfc3339(status.startedAt ?? '') ?? now;
+  const refusal = refusalOf(spec, scenario);
+  if (refusal !== undefined) return refuseExecution(execution, refusal, deps, signal);
+  let progress = captureProgress(requestedAt, scenario?.status ?? {}, now);
+  deps.assertLeading();
+  if (
+    progress.kind === 'captured' &&
+    spec.keep === true &&
+    !(await keep(progress.point, execution, deps.objective, signal))
+  )
+    progress = { kind: 'waiting', message: `waiting for the RecoveryPoint ${progress.point} to be listed` };
+  await publish(
+    execution,
+    { ...statusAfter(progress, execution, now), startedAt: toRfc3339(requestedAt) },
+    deps,
+    signal,
+  );
+  return progress.kind === 'waiting' ? after(seconds(1)) : done;
+}
+
+function refusalOf(
+  { control, scenario: name }: DRExecutionSpec,
+  scenario: FoundScenario | undefined,
+): Refusal | undefined {
+  if (control?.cancelled === true)
+    return refuse('Cancelled', 'the request was cancelled; a capture that has started continues');
+  return scenario === undefined ? scenarioNotFound(name) : undefined;
+}
+
+/** @returns false if the point has no object yet */
+async function keep(
+  point: string,
+  { namespace, name }: Execution,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [type, key] = [resourceOf(recoveryPointKind), { namespace, name: point }];
+  const object = await objective.get(type, key, signal);
+  if (object === undefined) return false;
+  const reasons = storedPoint(object).spec?.keep?.split('; ') ?? [];
+  // The marker of a mass deletion must stay last.
+  const spec = { keep: [name, ...reasons].join('; ') };
+  // An unchanged source gives every request the same point. It stays kept if there is no room for another name.
+  if (!reasons.includes(name) && recoveryPointSpec.shape.keep.safeParse(spec.keep).success)
+    await objective.mergePatch(
+      type,
+      key,
+      { metadata: { resourceVersion: object.metadata.resourceVersion }, spec },
+      signal,
+    );
+  return true;
+}
+
+const RESULTS = {
+  waiting: ['Running', 'Unknown', 'StepsRunning'],
+  failed: ['Failed', 'False', 'NotCaptured'],
+  captured: ['Succeeded', 'True', 'Captured'],
+} as const;
+
+function statusAfter(
+  progress: CaptureProgress,
+  { spec, status, generation }: Execution,
+  now: Instant,
+): DRExecutionStatus {
+  const [phase, isComplete, reason] = RESULTS[progress.kind];
+  const message =
+    progress.kind === 'captured'
+      ? `recovery point ${progress.point} is current and verified${spec.keep === true ? ', and exempt from retention' : ''}`
+      : progress.message;
+  return {
+    phase,
+    message,
+    ...(progress.kind !== 'waiting' && { finishedAt: toRfc3339(now) }),
+    ...(progress.kind === 'captured' && { capturedPoint: progress.point }),
+    conditions: withConditions(
+      status.conditions ?? [],
+      [condition('Complete', isComplete, reason, message)],
+      generation,
+      now,
+    ),
+  };
+}

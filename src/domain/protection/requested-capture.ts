@@ -1,0 +1,75 @@
+/**
+ * Follows a DRExecution of kind Capture through its scenario's status. The scenario does the capture, as for any other
+ * point, so the execution needs no plan and no journal. Pure.
+ */
+import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { findCondition } from '../conditions.ts';
+import { counted } from '../counted.ts';
+import { formatDuration, fromRfc3339, type Instant, instant, minutes, parseDuration } from '../time.ts';
+import { currentAsOf } from './point-age.ts';
+import { isIntact } from './point-data.ts';
+
+export type CaptureProgress =
+  | { readonly kind: 'captured'; readonly point: string }
+  | { readonly kind: 'waiting' | 'failed'; readonly message: string };
+
+const timeOf = (text = ''): number => fromRfc3339(text) ?? 0;
+const failed = (message: string): CaptureProgress => ({ kind: 'failed', message });
+
+/** A capture that was already running at the time of the request decides nothing. */
+export function captureProgress(
+  requestedAt: Instant,
+  status: DRScenarioStatus,
+  now: Instant,
+): CaptureProgress {
+  const { recoveryPoint: point, replication = {}, volumes = [], acceptedSpec } = status;
+  const asOf = (point && isIntact(point) ? currentAsOf(point) : undefined) ?? 0;
+  if (point !== undefined && asOf >= requestedAt && asOf <= now) {
+    const empty = (point.claims ?? 0) - (point.claimsWithData ?? 0);
+    return empty === 0
+      ? { kind: 'captured', point: point.name }
+      : failed(
+          `recovery point ${point.name} lacks the data of ${counted(empty, 'PVC')}: see the scenario's status.volumes`,
+        );
+  }
+  const { lastStartedAt, lastFinishedAt, lastDurationMillis = 0, lastResult, lastMessage = '' } = replication;
+  if (timeOf(lastFinishedAt) - lastDurationMillis >= requestedAt) {
+    const uncopied = volumes.find(({ copyError }) => copyError !== undefined);
+    if (lastResult === 'Failed') return failed(lastMessage);
+    if (uncopied !== undefined) return failed(`${uncopied.claim} was not copied: ${uncopied.copyError}`);
+  }
+  if (acceptedSpec?.suspend === true)
+    return failed('the scenario is suspended: set its spec.suspend to false');
+  const canCapture = status.phase !== 'FailingOver' && status.phase !== 'FailedOver';
+  if (canCapture && timeOf(lastStartedAt) > timeOf(lastFinishedAt))
+    return { kind: 'waiting', message: 'capturing' };
+  return untilStart(requestedAt, status, now);
+}
+
+function untilStart(
+  requestedAt: Instant,
+  { replication, conditions, acceptedSpec }: DRScenarioStatus,
+  now: Instant,
+): CaptureProgress {
+  const cause =
+    replication?.nextReason ??
+    findCondition(conditions, 'Replicated')?.message ??
+    'see the conditions of the scenario';
+  const timeout = parseDuration(acceptedSpec?.failover.stepTimeout ?? '') ?? minutes(5);
+  return now - Math.max(requestedAt, timeOf(replication?.lastFinishedAt)) < timeout
+    ? { kind: 'waiting', message: 'waiting for the capture to start' }
+    : failed(`no capture started within ${formatDuration(timeout)}: ${cause}`);
+}
+
+export const isCaptureRequested = (
+  executions: readonly { readonly spec: DRExecutionSpec; readonly status: DRExecutionStatus }[],
+  scenario: DRScenarioStatus,
+  now: Instant,
+): boolean =>
+  executions.some(
+    ({ spec, status }) =>
+      spec.kind === 'Capture' &&
+      status.phase === 'Running' &&
+      captureProgress(instant(timeOf(status.startedAt)), scenario, now).kind === 'waiting',
+  );

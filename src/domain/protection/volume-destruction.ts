@@ -1,0 +1,59 @@
+/**
+ * Detects that the files on a volume were deleted or encrypted between two of its copies. A finding blocks automatic
+ * failover, so ordinary work must not match: log rotation keeps the number of files, and compaction writes new files
+ * that together are smaller, but not tiny. Pure.
+ */
+import { counted } from '../counted.ts';
+import { type ContentSample, SAMPLE_SIZE } from '../mover/content-sample.ts';
+import { formatBytes } from '../mover/progress.ts';
+import type { Instant } from '../time.ts';
+import type { ResticCopy } from './point.ts';
+
+export interface VolumeContent extends Pick<ResticCopy, 'bytes' | 'excludedPaths'> {
+  readonly sample: ContentSample;
+  readonly at: Instant;
+}
+
+/** A volume with less than this may hold only a lock or a few queued files. */
+const MIN = { files: 10, bytes: 2 ** 20 };
+/** Fewer sampled files than this say little about a large volume. */
+const MIN_COMPARED = 8;
+
+/** @returns what happened, to follow the PVC's name */
+export function describeDestruction(before: VolumeContent, after: VolumeContent): string | undefined {
+  if (after.excludedPaths?.some((path) => !before.excludedPaths?.includes(path))) return undefined;
+  const size = ({ sample, bytes }: VolumeContent): string =>
+    `${counted(sample.files, 'file')} (${formatBytes(bytes)})`;
+  if (hasCollapsed(before, after)) return `shrank from ${size(before)} to ${size(after)}`;
+  return wasEncrypted(before, after)
+    ? 'had nearly all its files rewritten, and they look encrypted'
+    : undefined;
+}
+
+const hasCollapsed = (before: VolumeContent, after: VolumeContent): boolean =>
+  (before.sample.files >= MIN.files || before.bytes >= MIN.bytes) &&
+  after.sample.files <= before.sample.files / 10 &&
+  after.bytes < before.bytes / 50;
+
+const encryptedShare = ({ sample }: VolumeContent): number =>
+  sample.encrypted / Math.max(1, sample.hashes.length);
+
+function wasEncrypted(before: VolumeContent, after: VolumeContent): boolean {
+  const hasShrunk = after.bytes < before.bytes || after.sample.files < before.sample.files;
+  if (hasShrunk || encryptedShare(after) < 0.75 || !areNearlyAllGone(before.sample, after.sample))
+    return false;
+  // Files that always look encrypted count only if they usually last much longer.
+  const usualAge = before.at - before.sample.modifiedAt;
+  return (
+    encryptedShare(before) <= 0.25 ||
+    (before.sample.files >= MIN.files && usualAge > 2 * (after.at - before.at))
+  );
+}
+
+function areNearlyAllGone(before: ContentSample, after: ContentSample): boolean {
+  // A full sample shows nothing about files with higher hashes.
+  const highest = after.hashes[SAMPLE_SIZE - 1] ?? Number.POSITIVE_INFINITY;
+  const compared = before.hashes.filter((hash) => hash <= highest);
+  const kept = compared.filter((hash) => after.hashes.includes(hash));
+  return compared.length >= Math.min(MIN_COMPARED, before.hashes.length) && kept.length < compared.length / 5;
+}
