@@ -83,8 +83,9 @@ afterAll(async () => {
 });
 
 test('the profile holds its lock during the snapshot', async () => {
-  const { volumes } = await app.untilReplicatedFrom(lab.source);
+  const { volumes, graph } = await app.untilReplicatedFrom(lab.source);
 
+  expect(graph?.warnings).toBeUndefined();
   expect(volumes).toMatchObject([
     {
       consistency: 'Application',
