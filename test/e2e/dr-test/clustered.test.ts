@@ -98,7 +98,7 @@ beforeAll(async () => {
   lab = await getLab();
   world = await volumesWorld(lab, { backend: 'shared' });
   antipode = await installOn(lab, {
-    regionValues: ['volumes.snapshots=true', 'recovery.tests=true', 'bothWays=true'],
+    regionValues: ['volumes.snapshots=true', 'recovery.tests=true', 'bothWays=true', 'hooks.enabled=true'],
   });
   app = smallApp(lab, antipode, NAME);
   await app.deploy(lab.source, OBJECTS);

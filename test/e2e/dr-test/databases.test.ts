@@ -61,7 +61,9 @@ beforeAll(async () => {
   lab = await getLab();
   world = await volumesWorld(lab, { backend: 'shared' });
   antipode = await installOn(lab, {
-    regionValues: ['volumes.snapshots=true', 'recovery.tests=true', 'hooks.enabled=true'],
+    // The lab keeps the admission policies of earlier installations, and one of them denies commands.
+    // `bothWays` replaces it in both regions.
+    regionValues: ['volumes.snapshots=true', 'recovery.tests=true', 'hooks.enabled=true', 'bothWays=true'],
   });
   kubelet = await startKubelet(inPod);
   for (const region of [lab.source, lab.recovery]) cleanups.push(await redirectNodes(region, kubelet.port));
