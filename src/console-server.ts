@@ -53,7 +53,12 @@ async function main(): Promise<string | undefined> {
   });
   // This path resolves to the same directory from the bundle and from the sources.
   const readPage = pagesIn(new URL('../dist/console/', import.meta.url));
-  const handler = createClusterHandler({ transport, readPage, version: ANTIPODE_VERSION });
+  const handler = createClusterHandler({
+    clock: systemClock,
+    transport,
+    readPage,
+    version: ANTIPODE_VERSION,
+  });
   const running = await serveConsole(listen, () => handler);
   process.stdout.write(`the console is listening on port ${running.port}\n`);
   for (const signal of ['SIGTERM', 'SIGINT'] as const)

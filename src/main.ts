@@ -1,7 +1,7 @@
 /** Entry point of the operator: parses the command line and handles signals. The rest is in `operator.ts`. */
 
 import { readFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { tmpdir, totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { pino } from 'pino';
@@ -46,7 +46,10 @@ async function main(): Promise<number> {
   const limits = limitsFor(getHeapStatistics().heap_size_limit);
   const memory = createMemory(largeValues(scratchFile(tmpdir()), log), limits);
   const proxyFor = proxyFromEnvironment(process.env);
-  const ambient = { clock: systemClock, random: Math.random, log, threads, memory, proxyFor };
+  const freeMemory = (): number =>
+    Math.min(process.constrainedMemory() || totalmem(), totalmem()) - process.memoryUsage.rss();
+  const children = { environment: process.env, freeMemory };
+  const ambient = { children, clock: systemClock, random: Math.random, log, threads, memory, proxyFor };
   const code = await runOperator(options, connection, ambient, stop.signal).then(
     () => (stop.signal.aborted ? 0 : 1),
     (error: unknown) => {

@@ -6,6 +6,8 @@ import { HOOKS_DEADLINE } from './controllers/dr-execution/hook-runs.ts';
 import { createObserverLinks } from './controllers/region-health/observer-links.ts';
 import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock, minutes, seconds } from './domain/time.ts';
+import { serveDownloads } from './inspect/downloads.ts';
+import type { ChildProcesses } from './inspect/read-files.ts';
 import type { BackoffPolicy, Random } from './kube/backoff.ts';
 import type { Cluster } from './kube/cluster.ts';
 import { createCluster } from './kube/cluster-client.ts';
@@ -35,6 +37,7 @@ export interface Ambient {
   /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
   readonly memory: Memory;
+  readonly children: ChildProcesses;
   /** Default: direct connections. */
   readonly proxyFor?: ProxyFor | undefined;
 }
@@ -141,7 +144,12 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     loops.push({ ...pool, queue: jobQueue, reconcile: job.reconcile });
     return job;
   };
-  const deps = { ...running, objectiveUid, watched, observerLinks, declareJob };
+  const service =
+    options.downloadService === undefined
+      ? undefined
+      : { namespace: options.namespace, name: options.downloadService };
+  const downloads = await serveDownloads(service, signal);
+  const deps = { ...running, downloads, objectiveUid, watched, observerLinks, declareJob };
   const reconcilers = createReconcilers(options, deps, clusters, queues);
   const addLoop = (name: keyof typeof queues, workers: number, deadline = RUN_DEADLINE): void => {
     loops.push({ name, workers, deadline, queue: queues[name], reconcile: reconcilers[name] });

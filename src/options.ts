@@ -28,6 +28,7 @@ export interface Options {
   /** An image with Node.js, for the Pods that check whether a DR test is isolated. */
   readonly probeImage: string;
   readonly probePullSecret: string | undefined;
+  readonly downloadService: string | undefined;
   readonly notify: NotifyOptions;
   readonly failovers: FailoverLimits;
   readonly lease: { readonly duration: Millis; readonly renewDeadline: Millis; readonly retryPeriod: Millis };
@@ -57,6 +58,8 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
                             access.stores as JSON (default: any; none for scenarios limited to some namespaces)
   --probe-image IMAGE       image with Node.js, for the Pods that check whether a DR test is isolated (default antipode)
   --probe-pull-secret NAME  Secret in the operator's namespace with which DR tests pull that image (default: none)
+  --download-service NAME   Service for port 8081, through which users get diffs and files (default: none; they are
+                            served on the loopback address)
   --notify JSON             notification receivers, in the format of a DRScenario's spec.notify, for scenarios that
                             define none (default [])
   --allowed-receivers LIST  comma-separated URLs that spec.notify may use, including all paths below them
@@ -112,6 +115,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     isObserver: read.observer,
     probeImage: read['probe-image'],
     probePullSecret: read['probe-pull-secret'],
+    downloadService: read['download-service'],
     access: {
       isClosed,
       stores,
@@ -140,6 +144,7 @@ function readFlags(args: readonly string[]) {
         'allowed-stores': { type: 'string' },
         'probe-image': { type: 'string', default: 'antipode' },
         'probe-pull-secret': { type: 'string' },
+        'download-service': { type: 'string' },
         notify: { type: 'string', default: '[]' },
         'allowed-receivers': { type: 'string' },
         'failovers-at-once': { type: 'string', default: '10' },

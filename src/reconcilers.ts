@@ -24,6 +24,8 @@ import { hostResolver } from './dns/resolve-host.ts';
 import type { PointOutline } from './domain/protection/mass-deletion.ts';
 import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock } from './domain/time.ts';
+import type { Downloads } from './inspect/downloads.ts';
+import type { ChildProcesses } from './inspect/read-files.ts';
 import type { Random } from './kube/backoff.ts';
 import type { Cluster, Clusters } from './kube/cluster.ts';
 import { createEventRecorder } from './kube/event-recorder.ts';
@@ -68,6 +70,8 @@ export interface ReconcilerDeps {
   readonly watched: Watched;
   readonly observerLinks: ObserverLinks;
   readonly declareJob: DeclareJob;
+  readonly downloads: Downloads;
+  readonly children: ChildProcesses;
 }
 
 export function createReconcilers(
@@ -171,9 +175,10 @@ export function createReconcilers(
     }),
     scenarios: drScenarioReconciler({ ...common, metrics, jobs, keyring }),
     points: recoveryPointReconciler(common),
-    drills: drTestCleanupReconciler({ clusters, objectiveUid, log }),
+    drills: drTestCleanupReconciler({ ...common, clusters, objectiveUid }),
     executions: drExecutionReconciler({
       mayMissMoves: true,
+      inspection: { ...deps.children, downloads: deps.downloads, secrets },
       ...common,
       ...dns,
       observer: metrics,

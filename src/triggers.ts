@@ -66,8 +66,8 @@ export function startTriggers(
     }
   };
   const executionChanged = (key: Key, object: KubeObject | undefined): void => {
-    const isTest = object === undefined || storedExecution(object).spec?.kind === 'Test';
-    if (isTest) addAll(regionInformer.list(), drills);
+    const kind = object && storedExecution(object).spec?.kind;
+    if (kind === undefined || kind === 'Test' || kind === 'Restore') addAll(regionInformer.list(), drills);
     const scenario = object && storedExecution(object).spec?.scenario;
     if (scenario !== undefined && !isJustCreatedByScenario(object))
       scenarios.add(keyText({ ...key, name: scenario }));

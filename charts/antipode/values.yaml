@@ -115,6 +115,11 @@ service:
   port: 8080
   annotations: {}
 
+downloads:
+  # The groups that can fetch the diffs and files that they have requested. A request needs the permission to create a
+  # DRExecution, and only its creator can decrypt the result.
+  groups: ["system:authenticated"]
+
 # The web console. Users log in with a token for this cluster; see docs/operate/console.md. It has its own
 # Deployment and Service, and uses the nodeSelector and tolerations above.
 console:

@@ -43,19 +43,22 @@ export function timeOf(response: Response): Instant | undefined {
 const CONTENT_TYPES = { POST: 'application/json', PATCH: 'application/merge-patch+json' } as const;
 
 /** Sends the `x-antipode` header, which a page of another site cannot set. @throws RefusedError */
-export async function write(
+export async function send(
   fetch: Fetch,
   method: 'POST' | 'PATCH',
   path: string,
   object: object,
-): Promise<unknown> {
+): Promise<Response> {
   const response = await fetch(path, {
     method,
     headers: { 'content-type': CONTENT_TYPES[method], 'x-antipode': 'console' },
     body: JSON.stringify(object),
   });
-  return (await answered(response)).json();
+  return answered(response);
 }
+
+export const write = async (...request: Parameters<typeof send>): Promise<unknown> =>
+  (await send(...request)).json();
 
 export const post = (fetch: Fetch, path: string, object: object): Promise<unknown> =>
   write(fetch, 'POST', path, object);

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../src/api/v1alpha1/dr-execution-control.ts';
+import type { InspectRequest } from '../../src/api/v1alpha1/dr-execution-inspect.ts';
 import { drScenarioSpec, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
 import { recoveryPointSpec, recoveryPointStatus } from '../../src/api/v1alpha1/recovery-point.ts';
@@ -25,7 +26,7 @@ import { type FollowDeps, follow, type Item } from './list-watch.ts';
 import { pace } from './pace.ts';
 import { type Permission, permissionChecker } from './permissions.ts';
 import { fetchReport } from './report.ts';
-import { answered, post, RefusedError, write } from './requests.ts';
+import { answered, post, RefusedError, send, write } from './requests.ts';
 import { type Scenarios, scenarios } from './scenarios.ts';
 import { whoAmI } from './who-am-i.ts';
 
@@ -69,6 +70,12 @@ export interface Live {
   readonly start: (namespace: string, execution: NewExecution, suffix?: string) => Promise<string>;
   /** Reads the last published dependency graph of a scenario. */
   readonly graphOf: (scenario: { readonly namespace: string; readonly name: string }) => Promise<GraphAnswer>;
+  /** Reads a diff, listing or file from a recovery point. @throws RefusedError */
+  readonly inspect: (
+    scenario: ScenarioObject,
+    recoveryPoint: string,
+    inspect: Partial<InspectRequest>,
+  ) => Promise<Blob>;
   /** Reads one file of an execution's signed report. */
   readonly reportOf: (execution: ExecutionObject, format: ReportFormat) => Promise<ReportFile>;
 }
@@ -95,6 +102,7 @@ const NAME_INFIXES = {
   Restore: 'back',
   Test: 'test',
   Capture: 'copy',
+  Inspect: 'read',
 } as const;
 
 const createdAt = ({ metadata }: Item): Instant => fromRfc3339(metadata.creationTimestamp) ?? instant(0);
@@ -190,6 +198,10 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
       }),
     start: (namespace, spec, suffix) => start(deps, namespace, spec, suffix),
     graphOf: (scenario) => graphOf(deps.fetch, scenario),
+    inspect: async ({ namespace, name: scenario }, recoveryPoint, inspect) =>
+      (
+        await send(deps.fetch, 'POST', '/api/inspect', { namespace, scenario, recoveryPoint, inspect })
+      ).blob(),
     reportOf: (execution, format) => fetchReport(deps.fetch, execution, format),
   };
 }

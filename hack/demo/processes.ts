@@ -10,6 +10,7 @@ import { addOnPrograms } from '../harness/add-on.ts';
 import type { LabCsi } from '../harness/csi.ts';
 import { installAntipode, OPERATOR_NAMESPACE } from '../harness/install.ts';
 import { ensureBucket } from '../harness/mover.ts';
+import { pathWithRestic } from '../harness/mover-process.ts';
 import { operatorCommand } from '../harness/operator.ts';
 import { freePort } from '../harness/ports.ts';
 import { deployShop, loadShop } from '../harness/shop.ts';
@@ -127,7 +128,8 @@ async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Pr
         identity: 'demo',
         storeDir: join(lab.objective.directory, 'points'),
       };
-      const { logFile } = await lab.run('operator', operatorCommand(operator));
+      const path = engine === 'velero' ? [] : ['env', `PATH=${await pathWithRestic()}`];
+      const { logFile } = await lab.run('operator', [...path, ...operatorCommand(operator)]);
       say(`operator log: ${logFile}`);
       await waitFor({ what: 'the operator to be ready', seconds: 30 }, async () =>
         (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,

@@ -75,3 +75,8 @@ export function isOurs(
 ): boolean {
   return object.metadata.labels?.[SCENARIO_LABEL] === scenarioLabel(scenario);
 }
+
+/** On a PVC that was restored beside its original. It is not captured while it has this label. */
+export const COPY_LABEL = 'antipode.dev/restored-copy';
+/** The names of the ConfigMaps in the mover's namespace that record a restore of PVC data start with this. */
+export const RESTORE_RECORD_PREFIX = 'antipode-restore-';

@@ -60,7 +60,12 @@ export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundin
     version: ANTIPODE_VERSION,
   };
   try {
-    const running = await listen(port, session, { transport, facts, readPage: consoleDeps.readPage });
+    const running = await listen(port, session, {
+      transport,
+      facts,
+      readPage: consoleDeps.readPage,
+      clock: cli.clock,
+    });
     if (typeof running === 'string') return problem(running);
     printUrl(running.port, session, options.open, cli);
     await new Promise<void>((resolve) => onAbort(cli.signal, resolve));
@@ -75,17 +80,19 @@ interface HandlerDeps {
   readonly transport: Transport;
   readonly facts: SessionFacts;
   readonly readPage: ReadPage;
+  readonly clock: Clock;
 }
 
 /** @returns the error message if the port is unavailable */
 async function listen(
   port: number,
   session: Session,
-  { transport, facts, readPage }: HandlerDeps,
+  { transport, facts, readPage, clock }: HandlerDeps,
 ): Promise<RunningConsole | string> {
   try {
     return await serveConsole({ host: '127.0.0.1', port }, (boundPort) =>
       createHandler({
+        clock,
         guard: loopbackGuard(boundPort, session),
         connectionOf: () => transport,
         sessionOf: async () => facts,

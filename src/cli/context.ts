@@ -35,8 +35,11 @@ export interface CliContext {
    * @throws FileTooLargeError
    */
   readonly read: (path: string, most?: number) => Promise<string | undefined>;
-  /** Creates a file that only the user can read, and flushes it. It never overwrites. @returns why that failed */
-  readonly createPrivateFile: (path: string, text: string) => Promise<string | undefined>;
+  /** Creates a file that only the user can read, and flushes it. It never overwrites, or leaves a part. @returns why that failed */
+  readonly createPrivateFile: (
+    path: string,
+    content: string | AsyncIterable<Uint8Array>,
+  ) => Promise<string | undefined>;
   readonly connect: (connection: Connection, name: string) => Cluster;
   /** For the web console. */
   readonly console: ConsoleEnvironment;

@@ -128,7 +128,7 @@ const applyControl = (
   );
 
 /** Kinds that a scenario's name selects only if no other is running. */
-const PRECEDENCE: readonly string[] = ['Test', 'Capture'];
+const PRECEDENCE: readonly string[] = ['Test', 'Capture', 'Inspect'];
 
 type Found = { readonly kind: 'running'; readonly execution: ReadExecution } | Problem;
 

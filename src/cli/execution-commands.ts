@@ -1,4 +1,4 @@
-/** `antipode capture`, `test`, `failover`, `switchover`, `failback` and `restore`: each creates a DRExecution and follows it to its end. */
+/** `antipode capture`, `test`, `failover`, `switchover` and `failback`: each creates a DRExecution and follows it to its end. */
 import type { Command } from 'commander';
 import type { ScenarioFacts } from '../domain/overview/facts.ts';
 import { type PlannedKind } from '../domain/overview/move-preview.ts';
@@ -26,7 +26,7 @@ const withFollowOptions = (command: Command): Command =>
     .option('--reason <text>', 'reason, recorded in the report')
     .option('--no-wait', 'return immediately instead of waiting for the result');
 
-const withStartOptions = (command: Command, cli: CliContext): Command =>
+export const withStartOptions = (command: Command, cli: CliContext): Command =>
   withAtOption(
     withFollowOptions(command).option(
       '--point <name>',
@@ -39,7 +39,7 @@ const withFrom = (command: Command): Command =>
   command.option('--from <region>', 'the region to leave; refused if the application is not active there');
 
 /** @param confirm returns an outcome to abort. Default: no confirmation */
-const startFor = (
+export const startFor = (
   request: ExecutionRequest,
   options: StartOptions,
   cli: CliContext,
@@ -76,9 +76,24 @@ export const addTestCommand: AddCommand = (program, cli, ended) => {
         'Run a DR test: restore into isolated namespaces, run the configured checks, then clean up',
       ),
     cli,
-  ).action(async (scenario: string, options: StartOptions) => {
-    ended(await startFor(executionRequest(scenario, 'Test', options), options, cli));
-  });
+  )
+    .option('--keep-for <duration>', 'keep the isolated copy for this long, e.g. 4h')
+    .option('--keep-failed-for <duration>', 'keep it only if the test fails')
+    .action(
+      async (
+        scenario: string,
+        options: StartOptions & Pick<ExecutionRequest, 'keepFor' | 'keepFailedFor'>,
+      ) => {
+        const { keepFor, keepFailedFor } = options;
+        ended(
+          await startFor(
+            { ...executionRequest(scenario, 'Test', options), keepFor, keepFailedFor },
+            options,
+            cli,
+          ),
+        );
+      },
+    );
 };
 
 export const addCaptureCommand: AddCommand = (program, cli, ended) => {
@@ -91,20 +106,6 @@ export const addCaptureCommand: AddCommand = (program, cli, ended) => {
         ...executionRequest(scenario, 'Capture', options),
         ...(options.keep && { keep: true }),
       };
-      ended(await startFor(request, options, cli));
-    });
-};
-
-export const addRestoreCommand: AddCommand = (program, cli, ended) => {
-  withStartOptions(
-    program
-      .command('restore')
-      .description('Restore selected objects from a recovery point in the active region'),
-    cli,
-  )
-    .argument('<object...>', 'objects to restore, as Kind/namespace/name')
-    .action(async (scenario: string, objects: string[], options: StartOptions) => {
-      const request = { ...executionRequest(scenario, 'Restore', options), objects };
       ended(await startFor(request, options, cli));
     });
 };

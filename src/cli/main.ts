@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { open, rm, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { textAt } from '../api/fields.ts';
@@ -33,8 +33,23 @@ async function read(path: string, maxBytes?: number): Promise<string | undefined
   }
 }
 
-const createPrivateFile = (path: string, text: string): Promise<string | undefined> =>
-  writeFile(path, text, { flag: 'wx', mode: 0o600, flush: true }).then(() => undefined, describeError);
+async function createPrivateFile(
+  path: string,
+  content: string | AsyncIterable<Uint8Array>,
+): Promise<string | undefined> {
+  const file = await open(path, 'wx', 0o600).catch(describeError);
+  if (typeof file === 'string') return file;
+  try {
+    await writeFile(file, content);
+    await file.sync();
+    return undefined;
+  } catch (error) {
+    await rm(path, { force: true });
+    return describeError(error);
+  } finally {
+    await file.close();
+  }
+}
 
 // `antipode graph shop | head` closes the pipe early, which is not an error.
 process.stdout.on('error', (error) => {

@@ -2,8 +2,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { objectName } from '../api/v1alpha1/common.ts';
 import type { PointStatus } from '../api/v1alpha1/dr-scenario-points.ts';
+import { lastPointUpTo } from '../domain/execution/choose-point.ts';
 import { isIntact } from '../domain/protection/point-data.ts';
-import { newestFirst } from '../domain/protection/point-order.ts';
 import { fromRfc3339, type Instant, instant, parseDuration, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -58,13 +58,9 @@ export function pointAt(
   usable: readonly Pick<PointStatus, 'name' | 'sequence' | 'capturedAt'>[],
   { stderr }: Pick<CliContext, 'stderr'>,
 ): string | Outcome {
-  const points = newestFirst(usable);
-  const chosen = points.find(({ capturedAt }) => Date.parse(capturedAt) <= at);
-  if (chosen === undefined) {
-    const oldest = points.at(-1);
-    const hint = oldest === undefined ? '' : `: the oldest is ${oldest.name}, from ${oldest.capturedAt}`;
-    return problem(`there is no usable recovery point up to ${toRfc3339(at)}${hint}`);
-  }
+  const choice = lastPointUpTo(at, usable);
+  if (choice.kind === 'none') return problem(choice.message);
+  const chosen = choice.point;
   stderr(
     `${line(`The last recovery point up to ${toRfc3339(at)} is ${chosen.name}, from ${chosen.capturedAt}.`)}\n`,
   );

@@ -18,20 +18,22 @@ import {
   addCaptureCommand,
   addFailoverCommand,
   addMoveCommands,
-  addRestoreCommand,
   addTestCommand,
 } from './execution-commands.ts';
 import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
+import { addInspectCommands } from './inspect-commands.ts';
 import { addKeyCommand } from './key-command.ts';
 import { addNotifyCommand } from './notify-command.ts';
 import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
+import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
 import { addPointsCommand } from './points-command.ts';
 import { addRecoverCommand } from './recover-command.ts';
 import { addRegionCommand } from './region/region-command.ts';
 import { addReportCommand } from './report-command.ts';
 import { addResticCommand } from './restic-command.ts';
+import { addRestoreCommands } from './restore-commands.ts';
 import { restrictedClient } from './restricted-client.ts';
 import { readScenarioFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
@@ -47,12 +49,13 @@ import {
 const COMMANDS: readonly AddCommand[] = [
   addStatusCommand,
   addPointsCommand,
+  addInspectCommands,
   addCaptureCommand,
   addTestCommand,
   addFailoverCommand,
   addMoveCommands,
   addOpenCommand,
-  addRestoreCommand,
+  addRestoreCommands,
   addControlCommands,
   addReportCommand,
   addRecoverCommand,
@@ -71,9 +74,8 @@ const OK = 0;
 const PROBLEM = 1;
 const USAGE = 2;
 
-interface GraphOptions extends CommonOptions {
+interface GraphOptions extends CommonOptions, PointOptions {
   readonly output: GraphFormat;
-  readonly point?: string;
 }
 interface PlanOptions extends CommonOptions {
   readonly filename: string;
@@ -97,7 +99,7 @@ export async function runProgram(args: readonly string[], cli: CliContext): Prom
     add(program, cli, (ended) => {
       outcome = ended;
     });
-  addGraphCommand(program, async (scenario, options) => {
+  addGraphCommand(program, cli, async (scenario, options) => {
     outcome = await runGraph(scenario, options, cli);
   });
   addPlanCommand(program, async (options) => {
@@ -127,12 +129,12 @@ function report(outcome: Outcome, { stdout, stderr }: CliContext): number {
 
 function addGraphCommand(
   program: Command,
+  cli: CliContext,
   run: (scenario: string, options: GraphOptions) => Promise<void>,
 ): void {
   const format = new Option('-o, --output <format>', 'output format');
   withCommonOptions(
-    program
-      .command('graph')
+    withAtOption(program.command('graph'), cli)
       .description("Print a scenario's protected objects, their dependencies and the restore order")
       .argument('<scenario>', 'name of the DRScenario'),
   )
@@ -155,9 +157,11 @@ function addPlanCommand(program: Command, run: (options: PlanOptions) => Promise
 }
 
 function runGraph(name: string, options: GraphOptions, cli: CliContext): Promise<Outcome> {
-  const { output: format, point } = options;
-  return withObjective(options, cli, (objective, namespace) => {
+  const { output: format } = options;
+  return withObjective(options, cli, async (objective, namespace) => {
     const scenario = { namespace, name };
+    const point = await resolvePoint(options, scenario, objective, cli);
+    if (typeof point === 'object') return point;
     return showGraph({ scenario, format, point }, objective, styleOf(cli), cli.signal);
   });
 }

@@ -175,10 +175,12 @@ async function exportFrom(
 export const addUndeleteCommand: AddCommand = (program, cli, ended) => {
   const description =
     "Bring back a scenario's deleted or overwritten recovery points in a versioned S3 bucket";
-  withYesOption(scenarioCommand(program, 'undelete', description), 'undelete', cli).action(
+  withYesOption(withAtOption(scenarioCommand(program, 'undelete', description), cli), 'undelete', cli).action(
     async (text: string, options: ScenarioOptions & YesOption) => {
+      // A deleted point is not listed, so the time is compared with the versions instead.
+      const { at: _at, ...untimed } = options;
       ended(
-        await withScenario(text, options, cli, (scenario, { store }) =>
+        await withScenario(text, untimed, cli, (scenario, { store }) =>
           undelete(store, scenario, options, cli),
         ),
       );
@@ -197,7 +199,12 @@ async function undelete(
     return problem(
       `${location} is not an S3 bucket. Use the storage service's own tools to restore deleted files`,
     );
-  const rollback = await planRollback({ ...store, versions }, scenario, options.point, cli.signal);
+  const rollback = await planRollback(
+    { ...store, versions },
+    scenario,
+    options.point ?? options.at,
+    cli.signal,
+  );
   if (rollback === undefined)
     return problem(
       `${location} has no readable version of ${options.point ?? 'any recovery point of this scenario'}. Check --key, and that the bucket has versioning enabled`,

@@ -1,6 +1,7 @@
 /** Options and connection handling shared by commands that use the objective cluster. */
 import { type Command, Option } from 'commander';
 import type { Cluster } from '../kube/cluster.ts';
+import type { Connection } from '../kube/kubeconfig.ts';
 import type { CliContext } from './context.ts';
 import { type ClusterOptions, chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -66,7 +67,7 @@ export const withAnswerOptions = (command: Command): Command =>
 export async function withObjective(
   options: CommonOptions,
   cli: CliContext,
-  use: (objective: Cluster, namespace: string) => Promise<Outcome>,
+  use: (objective: Cluster, namespace: string, connection: Connection) => Promise<Outcome>,
   rights?: AllowedWrites,
 ): Promise<Outcome> {
   const { environment, read, clock, connect } = cli;
@@ -74,7 +75,7 @@ export async function withObjective(
   if (chosen.kind === 'problem') return problem(chosen.message);
   const objective = restrictedClient(connect(chosen.connection, 'objective'), rights);
   try {
-    return await use(objective, options.namespace ?? chosen.namespace);
+    return await use(objective, options.namespace ?? chosen.namespace, chosen.connection);
   } finally {
     await objective.close();
   }

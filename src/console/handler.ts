@@ -1,7 +1,9 @@
 /** The console's request handler: checks access, routes the request, then serves or forwards it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Clock } from '../domain/time.ts';
 import type { Transport } from '../kube/transport.ts';
 import type { Guard } from './guard.ts';
+import { sendInspection } from './inspect.ts';
 import type { ReadPage } from './pages.ts';
 import { createPassThrough, type PassThrough } from './pass-through.ts';
 import { sendReport } from './report.ts';
@@ -29,6 +31,7 @@ export interface ConsoleParts {
   /** Undefined if the cluster rejects the user's token. */
   readonly sessionOf: (request: IncomingMessage) => Promise<SessionFacts | undefined>;
   readonly readPage: ReadPage;
+  readonly clock: Clock;
   /** The limit of concurrent watches. @default 64, enough for several windows with one watch per kind */
   readonly maxWatches?: number;
 }
@@ -74,6 +77,8 @@ async function answer(
   const route = routeOf(request);
   if (route.kind === 'kube' && route.route.kind === 'allowed')
     return passThrough(route.route, parts.connectionOf(request), request, response);
+  if (route.kind === 'inspect')
+    return sendInspection(request, { transport: parts.connectionOf(request), clock: parts.clock }, response);
   if (route.kind === 'report') return sendReport(route, parts.connectionOf(request), response);
   return respondLocally(parts, route, request, response);
 }

@@ -9,6 +9,8 @@ export type Route =
   | { readonly kind: 'session' }
   /** An execution's verified report. */
   | { readonly kind: 'report'; readonly namespace: string; readonly name: string }
+  /** A diff, listing or file from a recovery point. */
+  | { readonly kind: 'inspect' }
   | { readonly kind: 'kube'; readonly route: KubeRoute }
   | { readonly kind: 'unknown' };
 
@@ -25,6 +27,7 @@ export function routeOf({ method = '', url = '', headers }: ConsoleRequest): Rou
     const request = { method, path: path.slice(KUBE.length), query, accept, contentType };
     return { kind: 'kube', route: kubeRouteOf(request) };
   }
+  if (method === 'POST' && path === '/api/inspect') return { kind: 'inspect' };
   if (method !== 'GET') return { kind: 'unknown' };
   if (path === '/api/session') return { kind: 'session' };
   const [, namespace, execution] = REPORT.exec(path) ?? [];

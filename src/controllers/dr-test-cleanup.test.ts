@@ -4,6 +4,7 @@ import { partialCluster } from '../../test/support/region.ts';
 import { silent } from '../../test/support/silent-log.ts';
 import type { KubeObject } from '../api/object.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
+import { systemClock } from '../clock.ts';
 import { drTestMetadata } from '../dr-test/ownership.ts';
 import { KubeError } from '../kube/errors.ts';
 import { drTestCleanupReconciler } from './dr-test-cleanup.ts';
@@ -55,10 +56,13 @@ function cleanUp() {
     objective: partialCluster('objective', { get: async () => execution() }),
     region: () => ({ kind: 'available', cluster: region }) as const,
   };
-  return drTestCleanupReconciler({ clusters, objectiveUid: 'here', log: silent })(
-    { name: 'eu-north' },
-    never,
-  );
+  return drTestCleanupReconciler({
+    clock: systemClock,
+    assertLeading: () => undefined,
+    clusters,
+    objectiveUid: 'here',
+    log: silent,
+  })({ name: 'eu-north' }, never);
 }
 
 it('a test that is running keeps its namespaces', async () => {

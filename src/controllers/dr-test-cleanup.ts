@@ -1,56 +1,120 @@
 /**
- * Deletes the leftovers of finished or deleted DR tests from a region. They remain if the region was unreachable when
- * the test ended, a failover interrupted the test, or its DRExecution was deleted.
+ * Deletes the leftovers of finished or deleted DR tests and PVC restores from a region. They remain if they were to be
+ * kept, the region was unreachable at the end, a failover interrupted the execution, or it was deleted.
  */
 import type { KubeObject } from '../api/object.ts';
+import { copyKeptUntil } from '../domain/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
-import { seconds } from '../domain/time.ts';
+import { type Clock, type Millis, millis, minutes, seconds } from '../domain/time.ts';
 import { drTestOwnerOf } from '../dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../dr-test/remove.ts';
-import type { Clusters } from '../kube/cluster.ts';
+import { releaseVolumes } from '../fencing/divergence/kept-volumes.ts';
+import type { Cluster, Clusters } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
 import { after, done, type Reconcile } from '../kube/reconciler.ts';
-import { findExecution } from './executions.ts';
+import { listRestoreRecords } from '../pvc-restore/record.ts';
+import { releasePvcs } from '../pvc-restore/swap.ts';
+import { removeOne } from '../replication/volumes/kinds.ts';
+import { executionsOf, findExecution, moveSince } from './executions.ts';
 
 export interface DrTestCleanupDeps {
   readonly clusters: Clusters;
   /** The UID of the objective cluster. Other installations may run tests in the same region. */
   readonly objectiveUid: string | undefined;
   readonly log: Log;
+  readonly clock: Clock;
+  readonly assertLeading: () => void;
 }
 
 /** The interval while a deletion is in progress. */
 const POLL_INTERVAL = seconds(5);
-/** The interval while the region is unreachable. */
+/** The interval while the region is unreachable, or has something that will expire. */
 const RETRY_DELAY = seconds(30);
 
 /** The reconciler's keys are region names. */
-export function drTestCleanupReconciler({ clusters, objectiveUid, log }: DrTestCleanupDeps): Reconcile {
-  const isLeftover = async (namespace: KubeObject, signal: AbortSignal): Promise<boolean> => {
-    const owner = drTestOwnerOf(namespace);
-    if (owner === undefined || owner.objective !== objectiveUid) return false;
-    const execution = await findExecution(owner, clusters.objective, signal);
-    return execution === undefined || execution.uid !== owner.uid || execution.isEnded;
-  };
+export function drTestCleanupReconciler(deps: DrTestCleanupDeps): Reconcile {
   return async ({ name: region }, signal) => {
-    const access = clusters.region(region);
+    const access = deps.clusters.region(region);
     if (access.kind === 'unavailable') return done;
-    const { cluster } = access;
-    try {
-      const leftovers = new Set<string>();
-      for (const namespace of await listDrTestNamespaces(cluster, undefined, signal))
-        if (await isLeftover(namespace, signal))
-          leftovers.add(namespace.metadata.labels?.[DR_TEST_LABEL] ?? '');
-      for (const id of leftovers) {
-        const deleting = await removeDrTest(cluster, id, signal);
-        log.info({ cluster: region, drill: id, going: deleting }, 'removing the leftovers of a DR test');
+    const delays: Millis[] = [];
+    for (const sweep of [sweepRestores, sweepTests]) {
+      try {
+        delays.push(...(await sweep(access.cluster, deps, signal)));
+      } catch (error) {
+        if (!(error instanceof KubeError)) throw error;
+        // Without these permissions, no such execution can have run in this region.
+        if (error.denial === 'rbac') continue;
+        deps.log.info({ cluster: region, error: error.message }, 'leftovers are removed later');
+        delays.push(RETRY_DELAY);
       }
-      return leftovers.size === 0 ? done : after(POLL_INTERVAL);
-    } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      // Without permission to list namespaces, no DR test can have run in this region.
-      return error.denial === 'rbac' ? done : after(RETRY_DELAY);
     }
+    return delays.length === 0 ? done : after(millis(Math.min(...delays)));
   };
+}
+
+/** @returns when to look again. @throws KubeError */
+async function sweepTests(
+  cluster: Cluster,
+  deps: DrTestCleanupDeps,
+  signal: AbortSignal,
+): Promise<readonly Millis[]> {
+  const tests = new Map<string, Fate>();
+  for (const namespace of await listDrTestNamespaces(cluster, undefined, signal))
+    tests.set(namespace.metadata.labels?.[DR_TEST_LABEL] ?? '', await fateOf(namespace, deps, signal));
+  for (const [id, fate] of tests) {
+    if (fate !== 'leftover') continue;
+    const deleting = await removeDrTest(cluster, id, signal);
+    deps.log.info(
+      { cluster: cluster.name, drill: id, going: deleting },
+      'removing the leftovers of a DR test',
+    );
+  }
+  return [...tests.values()].flatMap(
+    (fate) => ({ 'in-use': [], kept: [RETRY_DELAY], leftover: [POLL_INTERVAL] })[fate],
+  );
+}
+
+/** @returns when to look again. @throws KubeError */
+async function sweepRestores(
+  cluster: Cluster,
+  deps: DrTestCleanupDeps,
+  signal: AbortSignal,
+): Promise<readonly Millis[]> {
+  const delays: Millis[] = [];
+  for (const record of await listRestoreRecords(cluster, signal)) {
+    if ((await fateOf(record.object, deps, signal)) !== 'leftover') continue;
+    const place = { cluster, scenario: record.scenario, assertLeading: deps.assertLeading };
+    const waiting = await releasePvcs(place, record, deps.clock.now(), signal);
+    if (waiting === undefined) await removeOne(cluster, record.object, signal);
+    else {
+      deps.log.info({ cluster: cluster.name, waiting }, 'rolling back an interrupted restore of PVCs');
+      delays.push(seconds(1));
+    }
+  }
+  const kept = await releaseVolumes({ cluster }, deps.clock.now(), signal);
+  return kept === 0 ? delays : [...delays, minutes(60)];
+}
+
+type Fate = 'in-use' | 'kept' | 'leftover';
+
+async function fateOf(
+  object: KubeObject,
+  { clusters: { objective }, objectiveUid, clock }: DrTestCleanupDeps,
+  signal: AbortSignal,
+): Promise<Fate> {
+  const owner = drTestOwnerOf(object);
+  if (owner === undefined || owner.objective !== objectiveUid) return 'in-use';
+  const execution = await findExecution(owner, objective, signal);
+  if (execution?.uid !== owner.uid) return 'leftover';
+  if (execution.ended === undefined) return 'in-use';
+  const { spec, status } = execution.ended;
+  if ((copyKeptUntil(spec, status.steps) ?? 0) <= clock.now()) return 'leftover';
+  // The application needs the capacity that its copy takes.
+  const others = await executionsOf(
+    { namespace: owner.namespace ?? '', name: spec.scenario },
+    objective,
+    signal,
+  );
+  return moveSince(status, others) === undefined ? 'kept' : 'leftover';
 }

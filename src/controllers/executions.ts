@@ -10,7 +10,7 @@ import {
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
-import { isPlannedMove } from '../domain/execution/move-kinds.ts';
+import { isPlannedMove, moves } from '../domain/execution/move-kinds.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Key } from '../kube/reconciler.ts';
@@ -75,10 +75,10 @@ export async function findExecution(
   key: Key,
   objective: Cluster,
   signal: AbortSignal,
-): Promise<{ readonly uid: string | undefined; readonly isEnded: boolean } | undefined> {
+): Promise<{ readonly uid: string | undefined; readonly ended: ExecutionView | undefined } | undefined> {
   const object = await objective.get(resourceOf(drExecutionKind), key, signal);
   if (object === undefined) return undefined;
-  return { uid: object.metadata.uid, isEnded: executionView(object).some(hasEnded) };
+  return { uid: object.metadata.uid, ended: executionView(object).find(hasEnded) };
 }
 
 /** Determines which of the available points the unfinished executions need. */
@@ -94,3 +94,10 @@ export function pointsUsedBy(executions: readonly ExecutionView[], offered: read
   }
   return { inUse, offered: new Set(offered), undecided };
 }
+
+/** Finds a move that started after the execution with this status. */
+export const moveSince = (
+  { startedAt = '' }: DRExecutionStatus,
+  others: readonly ExecutionView[],
+): ExecutionView | undefined =>
+  others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= startedAt);

@@ -123,7 +123,8 @@ async function writeFence(
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
   if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined)
     await createIfAbsent(fenceBinding(scenario), cluster, signal);
-  if (await isEnforced(place, placement.epoch, side, signal)) return undefined;
+  if (await isEnforced(cluster, fenceName(scenario), epochMessage(placement.epoch), side, signal))
+    return undefined;
   return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the fence` };
 }
 
@@ -131,16 +132,20 @@ async function writeFence(
 const expressionsOf = (policy: KubeObject): readonly unknown[] =>
   arrayAt(policy, 'spec', 'validations').map((validation) => at(validation, 'expression'));
 
-/** API servers load a policy about a second late. If none of the namespaces exists, nothing can start anyway. */
-async function isEnforced(
-  { cluster, scenario }: FenceTarget,
-  epoch: number,
+/**
+ * Whether a policy denies a PodTemplate of this name with this message. API servers load a policy about a second late.
+ * If none of the namespaces exists, nothing can start anyway.
+ */
+export async function isEnforced(
+  cluster: Cluster,
+  name: string,
+  message: string,
   { namespaces }: Side,
   signal: AbortSignal,
 ): Promise<boolean> {
   const template = { spec: { containers: [{ name: 'none', image: 'none' }] } };
   for (const namespace of namespaces) {
-    const metadata = { namespace, name: fenceName(scenario) };
+    const metadata = { namespace, name };
     try {
       await cluster.create({ apiVersion: 'v1', kind: 'PodTemplate', metadata, template }, signal, {
         dryRun: true,
@@ -148,8 +153,7 @@ async function isEnforced(
       return false;
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
-      if (error.message.includes('ValidatingAdmissionPolicy'))
-        return error.message.includes(epochMessage(epoch));
+      if (error.message.includes('ValidatingAdmissionPolicy')) return error.message.includes(message);
       if (error.code !== 'NotFound' && !error.message.includes('being terminated')) throw error;
     }
   }

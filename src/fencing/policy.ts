@@ -33,7 +33,7 @@ const metadataOf = (scenario: ScenarioName) => ({
   labels: { [FENCE_LABEL]: scenarioLabel(scenario) },
 });
 
-const creating = (group: string, ...resources: string[]) => ({
+export const creating = (group: string, ...resources: string[]) => ({
   apiGroups: [group],
   apiVersions: ['v1'],
   resources,

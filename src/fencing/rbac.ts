@@ -25,11 +25,11 @@ export type FencePermissionCheck = (cluster: Cluster, signal: AbortSignal) => Pr
 export function createFencePermissionCheck(clock: Clock): FencePermissionCheck {
   const denied = new WeakSet<Cluster>();
   const check = sharedRead(clock, FENCE_READ_TIMEOUT, async (cluster, signal) => {
-    let missing = await missingIn(cluster, signal);
+    let missing = await missingFencePermission(cluster, signal);
     if (missing !== undefined && !denied.has(cluster)) {
       // A starting API server has not loaded its roles and denies everything. This throws until it is ready.
       await cluster.raw('/readyz', signal, { attempts: 1 });
-      missing = await missingIn(cluster, signal);
+      missing = await missingFencePermission(cluster, signal);
     }
     if (missing === undefined) denied.delete(cluster);
     else denied.add(cluster);
@@ -38,7 +38,11 @@ export function createFencePermissionCheck(clock: Clock): FencePermissionCheck {
   return (cluster, signal) => check(cluster, CACHE_TTL, signal);
 }
 
-async function missingIn(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
+/** @returns a message with the remedy if a permission is missing. @throws KubeError */
+export async function missingFencePermission(
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   for (const [verb, type] of REQUIRED_PERMISSIONS)
     if (!(await isAllowed(cluster, verb, type, signal)))
       return `Antipode's ServiceAccount in ${cluster.name} lacks the RBAC permissions for fencing: install the chart there with bothWays=true`;

@@ -115,7 +115,7 @@ export async function unpark(cluster: Cluster, object: KubeObject, signal: Abort
  */
 export async function wakePods(
   cluster: Cluster,
-  placement: Placement,
+  placement: Pick<Placement, 'active' | 'epoch'>,
   signal: AbortSignal,
 ): Promise<boolean> {
   const isOwn = belongsTo(placement.active);
@@ -144,7 +144,7 @@ export async function wakePods(
  */
 export async function nudgeControllers(
   cluster: Cluster,
-  { active, epoch }: Placement,
+  { active, epoch }: Pick<Placement, 'active' | 'epoch'>,
   signal: AbortSignal,
 ): Promise<void> {
   const patch = { metadata: { annotations: { [UNFENCED_ANNOTATION]: String(epoch) } } };

@@ -178,8 +178,8 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   };
 }
 
-function environmentOf(
-  { connection, memoryBytes }: MoverTask,
+export function environmentOf(
+  { connection, memoryBytes }: Pick<MoverTask, 'connection' | 'memoryBytes'>,
   scratch: string,
   inherited: NodeJS.ProcessEnv,
 ): NodeJS.ProcessEnv {
@@ -210,7 +210,10 @@ function environmentOf(
   };
 }
 
-function flagsOf({ connection, bytesPerSecond }: MoverTask, scratch: string): readonly string[] {
+export function flagsOf(
+  { connection, bytesPerSecond }: Pick<MoverTask, 'connection' | 'bytesPerSecond'>,
+  scratch: string,
+): readonly string[] {
   const { isPathStyle, caCertificate } = connection;
   const flags = isPathStyle === true ? ['--option=s3.bucket-lookup=path'] : [];
   if (caCertificate !== undefined) {

@@ -26,7 +26,8 @@ import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioNam
 import type { Removal, StandbyReport } from './standby-report.ts';
 import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
 import type { ComparisonRequest } from './volumes/mover/compare.ts';
-import type { StagingProgress } from './volumes/mover/staging.ts';
+import type { HandOverState } from './volumes/mover/hand-over.ts';
+import type { Staging, StagingProgress } from './volumes/mover/staging.ts';
 
 /** A manifest with the digest it was published under. */
 export interface PublishedPoint {
@@ -248,6 +249,15 @@ export interface Engine {
     recovery: Cluster,
     signal: AbortSignal,
   ): Promise<StagingProgress | undefined>;
+  /**
+   * Does the next step of filling a new volume with the mover's copy, and reserves it for a PVC that need not exist yet.
+   * @param owner labels the volume. @throws KubeError, StoreError
+   */
+  fillVolume?(
+    request: Pick<Staging, 'point' | 'claim' | 'restic' | 'volumes' | 'region'>,
+    owner: ScenarioIdentity,
+    signal: AbortSignal,
+  ): Promise<HandOverState>;
   /**
    * Exempts a point from retention, whichever operator prunes the store.
    * @param reason undefined releases the hold

@@ -9,7 +9,7 @@ export class DecryptionError extends Error {
   override readonly name = 'DecryptionError';
 }
 
-function encrypterFor({ id }: RecoveryKey): Encrypter {
+function encrypterFor({ id }: Pick<RecoveryKey, 'id'>): Encrypter {
   const encrypter = new Encrypter();
   encrypter.addRecipient(id);
   return encrypter;
@@ -19,7 +19,7 @@ export const encrypt = (plain: Uint8Array, key: RecoveryKey): Promise<Uint8Array
   encrypterFor(key).encrypt(plain);
 
 /** @throws whatever `plain` throws */
-export async function* encryptChunks(plain: Chunks, key: RecoveryKey): Chunks {
+export async function* encryptChunks(plain: Chunks, key: Pick<RecoveryKey, 'id'>): Chunks {
   yield* await encrypterFor(key).encrypt(streamOf(plain));
 }
 

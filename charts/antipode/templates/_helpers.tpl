@@ -110,3 +110,7 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- define "antipode.hasConsole" -}}
 {{- if and (eq .Values.part "operator") (.Values.console).enabled }}true{{ end -}}
 {{- end -}}
+
+{{- define "antipode.downloads" -}}
+{{ include "antipode.fullname" . | trunc 53 | trimSuffix "-" }}-downloads
+{{- end }}

@@ -54,6 +54,8 @@ spec:
             - --log-level={{ .Values.logLevel }}
             {{- if eq .Values.part "observer" }}
             - --observer
+            {{- else }}
+            - --download-service={{ include "antipode.downloads" . }}
             {{- end }}
             {{- if .Values.allowRecoveryRegion }}
             - --allow-recovery-region
@@ -86,6 +88,7 @@ spec:
             {{- end }}
           ports:
             - { name: http, containerPort: 8080, protocol: TCP }
+            - { name: downloads, containerPort: 8081, protocol: TCP }
           startupProbe:
             httpGet: { path: /healthz, port: http }
             periodSeconds: 2

@@ -19,6 +19,9 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    # The API server connects here, and no selector matches it.
+    - ports:
+        - { port: downloads, protocol: TCP }
   {{- with $policy.egress }}
   egress:
     # DNS to any address, because the operator also queries authoritative servers. OpenShift's DNS Pods use 5353.

@@ -43,7 +43,7 @@ metadata:
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
 rules:
-  # The operator reads specs and writes status. The only executions it deletes are old scheduled DR tests.
+  # The operator reads specs and writes status. It deletes only old scheduled DR tests and Inspect executions.
   # RecoveryPoint objects are created and deleted together with their recovery points.
   - apiGroups: [antipode.dev]
     resources: [regionhealths, drscenarios, recoverypoints, drexecutions]

@@ -6,9 +6,7 @@ import { locateReport } from '../../../src/domain/published-report.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { formatMessage } from '../../parts/names.ts';
-
-/** How long the browser has to start a download before its object URL is released. */
-const OBJECT_URL_LIFETIME = 60_000;
+import { saveFile } from '../../parts/save-file.ts';
 
 export function DownloadReport({ execution }: { execution: ExecutionObject }) {
   const { reportOf } = useLive();
@@ -43,13 +41,4 @@ export function DownloadReport({ execution }: { execution: ExecutionObject }) {
       )}
     </div>
   );
-}
-
-/** The opaque content type ensures that the browser saves the file, and never renders it in the console's origin. */
-function saveFile(name: string, text: string): void {
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
-  link.download = name;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), OBJECT_URL_LIFETIME);
 }

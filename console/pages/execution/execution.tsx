@@ -1,7 +1,7 @@
 /** The execution page: progress while the execution runs, and the report afterwards. */
 
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
-import { moves } from '../../../src/domain/execution/move-kinds.ts';
+import { hasSteps, moves } from '../../../src/domain/execution/move-kinds.ts';
 import { isRollingBack } from '../../../src/domain/execution/rollback-status.ts';
 import { fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
@@ -12,6 +12,7 @@ import { Section, Title } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
 import { scenarioHref } from '../../route.ts';
 import { Missing } from '../missing.tsx';
+import { UndoButton } from '../point/replace-dialog.tsx';
 import { Checks } from './checks.tsx';
 import { Controls } from './controls.tsx';
 import { Progress } from './progress.tsx';
@@ -47,15 +48,15 @@ export function Execution({ namespace, name }: { namespace: string; name: string
           </p>
         </Notice>
       )}
-      {phase === 'Running' && spec.kind === 'Capture' && (
+      {phase === 'Running' && !hasSteps(spec.kind) && (
         <Notice mark="wait">
           <p>
             <bdi>{formatMessage(status.message ?? '')}</bdi>
           </p>
         </Notice>
       )}
-      {!hasEnded(execution) && spec.kind !== 'Capture' && <Controls execution={execution} />}
-      {phase === 'Running' && spec.kind !== 'Capture' && (
+      {!hasEnded(execution) && hasSteps(spec.kind) && <Controls execution={execution} />}
+      {phase === 'Running' && hasSteps(spec.kind) && (
         <Progress
           status={status}
           predicted={spec.kind === 'Failover' ? scenario?.status.rto : undefined}
@@ -63,6 +64,7 @@ export function Execution({ namespace, name }: { namespace: string; name: string
         />
       )}
       {hasEnded(execution) && <Report execution={execution} />}
+      {hasEnded(execution) && scenario && <UndoButton key={name} execution={execution} scenario={scenario} />}
       {steps.some(({ kind }) => kind === 'Check') && (
         <Section id="checks" title="Checks">
           <Checks steps={steps} />

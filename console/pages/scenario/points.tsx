@@ -15,12 +15,14 @@ import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
+import { PointDialog } from '../point/point-dialog.tsx';
 import { CaptureButton } from './capture-button.tsx';
 import { PointLegend, PointLine } from './point-line.tsx';
 
 const INITIAL_ROWS = 6;
 
 export function Points({ scenario, world }: { scenario: ScenarioObject; world: World }) {
+  const [opened, setOpened] = useState<PointStatus>();
   const [isAll, setAll] = useState(false);
   /** The points of the marker that was selected last. */
   const [chosen, setChosen] = useState<readonly string[]>([]);
@@ -61,13 +63,18 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
             now={world.now}
             onChoose={setChosen}
           />
-          <Table label="Recovery points" class="compact" head={['Captured', 'State', 'Data', 'Size', 'Kept']}>
+          <Table
+            label="Recovery points"
+            class="compact"
+            head={['Captured', 'State', 'Data', 'Size', 'Kept', 'Actions']}
+          >
             <Body>
               {shown.map((point) => (
                 <Point
                   key={point.name}
                   point={point}
                   known={kept.get(point.name)}
+                  onOpen={() => setOpened(point)}
                   isChosen={chosen.includes(point.name)}
                   now={world.now}
                 />
@@ -90,6 +97,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
         </p>
       )}
       <CaptureButton scenario={scenario} />
+      {opened && <PointDialog scenario={scenario} point={opened} onLeave={() => setOpened(undefined)} />}
     </CollapsibleSection>
   );
 }
@@ -100,10 +108,11 @@ interface PointProps {
   readonly point: PointStatus;
   readonly known: ConsolePoint | undefined;
   readonly isChosen: boolean;
+  readonly onOpen: () => void;
   readonly now: Instant;
 }
 
-function Point({ point, known, isChosen, now }: PointProps) {
+function Point({ point, known, isChosen, onOpen, now }: PointProps) {
   const { name, capturedAt, claims = 0, claimsWithData = 0, bytes, objects } = point;
   return (
     <Row class={isChosen ? 'chosen' : ''}>
@@ -134,6 +143,11 @@ function Point({ point, known, isChosen, now }: PointProps) {
         ) : (
           <bdi>{formatTimestamps(known.keep)}</bdi>
         )}
+      </Cell>
+      <Cell>
+        <Button variant="plain" onClick={onOpen}>
+          Browse or restore…
+        </Button>
       </Cell>
     </Row>
   );

@@ -49,7 +49,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
   if (scenario === undefined) return <Missing what="DRScenario" namespace={namespace} name={name} />;
   const facts = gatherScenarioFacts(scenario, world);
   const line = lineOf(facts);
-  const executions = executionsOf(scenario, world.executions);
+  const executions = executionsOf(scenario, world.executions).filter(({ spec }) => spec.kind !== 'Inspect');
   return (
     <>
       <header class="page-head">

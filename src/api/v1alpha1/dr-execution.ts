@@ -1,8 +1,9 @@
 /** DRExecution: one operation on a scenario, with its plan, journal and report. Only `spec.control` is mutable. */
 import { z } from 'zod';
-import { conditions, messageText, objectName, timestamp } from './common.ts';
+import { conditions, duration, messageText, objectName, timestamp } from './common.ts';
 import { control } from './dr-execution-control.ts';
 import { evidence } from './dr-execution-evidence.ts';
+import { download, inspect } from './dr-execution-inspect.ts';
 import { plan } from './dr-execution-plan.ts';
 import { findings, report } from './dr-execution-report.ts';
 import { resources } from './dr-scenario-selection.ts';
@@ -10,8 +11,8 @@ import type { KindDefinition } from './kind-definition.ts';
 import { textMatching } from './text.ts';
 
 const pointName = textMatching(
-  /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/,
-  'must be `latest`, a recovery point name from status.recoveryPoints of the DRScenario, or a Velero backup name; a timestamp is not accepted',
+  /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))$/,
+  'must be `latest`, a recovery point name from status.recoveryPoints of the DRScenario, a Velero backup name, or a timestamp such as 2026-03-01T14:30:00Z',
   { max: 253 },
 );
 
@@ -20,7 +21,21 @@ const { exclude } = resources.shape;
 /** CEL rule that makes every field except `control` immutable. */
 const UNCHANGED = [
   ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
-  ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from', 'skipPreflight', 'keep'].map(
+  ...[
+    'leaveOut',
+    'objects',
+    'approval',
+    'requestedBy',
+    'from',
+    'skipPreflight',
+    'keep',
+    'keepFor',
+    'keepFailedFor',
+    'inPlace',
+    'undo',
+    'copyTo',
+    'inspect',
+  ].map(
     (field) =>
       `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   ),
@@ -30,9 +45,9 @@ export const drExecutionSpec = z
   .object({
     scenario: objectName.describe('Name of a DRScenario in the same namespace.'),
     kind: z
-      .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture'])
+      .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture', 'Inspect'])
       .describe(
-        'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now.',
+        'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.',
       ),
     from: objectName
       .optional()
@@ -42,13 +57,13 @@ export const drExecutionSpec = z
     recoveryPoint: pointName
       .default('latest')
       .describe(
-        'Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.',
+        'Name of a recovery point, a timestamp for the last verified point up to then, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.',
       ),
     leaveOut: exclude.describe(
       'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
     ),
     objects: exclude.describe(
-      "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces and PVCs are never changed.",
+      "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace`.",
     ),
     skipPreflight: z
       .boolean()
@@ -62,6 +77,27 @@ export const drExecutionSpec = z
       .describe(
         "For a Capture: exempts its recovery point from retention, with the execution's name as the reason.",
       ),
+    keepFor: duration
+      .optional()
+      .describe(
+        'For a Test: keeps the isolated copy for this long, or until the execution is deleted or the application moves.',
+      ),
+    keepFailedFor: duration.optional().describe('Like `keepFor`, but only if the test fails.'),
+    inPlace: z
+      .literal(true)
+      .optional()
+      .describe(
+        'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept for `failover.keepDivergence`.',
+      ),
+    undo: objectName
+      .optional()
+      .describe('With `inPlace`: swaps in the volumes that the DRExecution of this name replaced.'),
+    copyTo: objectName
+      .optional()
+      .describe(
+        'For a Restore of one PVC: restores its data into a new PVC of this name, in the same namespace.',
+      ),
+    inspect: inspect.optional().describe('For an Inspect: what to read.'),
     approval: z
       .literal('Required')
       .optional()
@@ -97,9 +133,30 @@ export const drExecutionSpec = z
         message: '`objects` is required for a Restore and not allowed for other kinds',
       },
       {
-        rule: "self.kind == 'Capture' || !has(self.keep)",
-        message: '`keep` is allowed only for a Capture',
+        rule: "(self.kind == 'Inspect') == has(self.inspect)",
+        message: '`inspect` is required for an Inspect and not allowed for other kinds',
       },
+      {
+        rule: "self.kind != 'Inspect' || !has(self.approval)",
+        message: 'an Inspect cannot wait for approval: remove `approval`',
+      },
+      {
+        rule: "self.kind == 'Test' || !(has(self.keepFor) || has(self.keepFailedFor))",
+        message: '`keepFor` and `keepFailedFor` are allowed only for a Test',
+      },
+      {
+        rule: "self.kind == 'Restore' || !(has(self.inPlace) || has(self.copyTo))",
+        message: '`inPlace` and `copyTo` are allowed only for a Restore',
+      },
+      {
+        rule: '!has(self.copyTo) || (!has(self.inPlace) && has(self.objects) && size(self.objects) == 1)',
+        message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`',
+      },
+      {
+        rule: "!has(self.undo) || (has(self.inPlace) && self.recoveryPoint == 'latest')",
+        message: '`undo` needs `inPlace`, and excludes `recoveryPoint`',
+      },
+      { rule: "self.kind == 'Capture' || !has(self.keep)", message: '`keep` is allowed only for a Capture' },
       {
         rule: "self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))",
         message:
@@ -137,6 +194,10 @@ const stepKind = z.enum([
   'Promote',
   'Revert',
   'Clone',
+  'Fill',
+  'Stop',
+  'Swap',
+  'Start',
 ]);
 
 const step = z.object({
@@ -145,7 +206,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`.',
     ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),
@@ -177,7 +238,9 @@ const step = z.object({
     .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
   token: messageText
     .optional()
-    .describe("For a replicator's steps: the proof of the demotion, which the promotion needs."),
+    .describe(
+      "For a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume.",
+    ),
   waived: messageText
     .optional()
     .describe("The user's reason for skipping the step. Its dependents continue without it."),
@@ -197,6 +260,7 @@ export const drExecutionStatus = z.object({
   startedAt: timestamp.optional().describe('When the execution was admitted.'),
   finishedAt: timestamp.optional().describe('When the execution finished.'),
   capturedPoint: objectName.optional().describe('For a Capture that has succeeded: its recovery point.'),
+  download: download.optional().describe('Internal: where the client of a running Inspect gets its result.'),
   plan: plan
     .optional()
     .describe('Inputs frozen at the start. A Switchover or Failback updates them after its final capture.'),

@@ -3,6 +3,7 @@
  * server carries the user's token, over connections that have no credentials of their own.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Clock } from '../../domain/time.ts';
 import type { Transport } from '../../kube/transport.ts';
 import { createHandler, type Handler, type SessionFacts, withErrorResponse } from '../handler.ts';
 import type { ReadPage } from '../pages.ts';
@@ -20,6 +21,7 @@ export interface ClusterConsoleParts {
   /** A transport without credentials. */
   readonly transport: Pick<Transport, 'relay' | 'pass'>;
   readonly readPage: ReadPage;
+  readonly clock: Clock;
   /** The version of Antipode. */
   readonly version: string;
 }
@@ -35,6 +37,7 @@ export function createClusterHandler(parts: ClusterConsoleParts): Handler {
     },
     sessionOf: (request) => sessionOf(request, parts),
     readPage,
+    clock: parts.clock,
     maxWatches: MAX_WATCHES,
   });
   return (request, response) => {

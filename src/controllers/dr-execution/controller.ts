@@ -20,6 +20,7 @@ import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-prog
 import { pvcDataStates } from '../../domain/execution/findings.ts';
 import { WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
 import { kindOf } from '../../domain/execution/plan-kind.ts';
+import { restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { runningSteps } from '../../domain/execution/reducer.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
@@ -53,6 +54,7 @@ import {
 } from './gather.ts';
 import { checkJournal } from './missed-moves.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
+import { expireInspection, offerInspection } from './offer-inspection.ts';
 import { openIfPrompt } from './open-point.ts';
 import { type Journal, runSteps } from './run-steps.ts';
 import { isPaused } from './running-status.ts';
@@ -75,6 +77,7 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
     if (cache !== undefined) await stopBackgroundWork(cache);
     caches.delete(keyText(key));
     deps.hooks.forget(key);
+    deps.inspection?.downloads.withdraw(keyText(key));
     deps.workloadThrottle?.leave(keyText(key));
     testSlots.end(keyText(key));
   };
@@ -92,6 +95,7 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
       case 'ended':
         await forget(key);
         if (world.owesEvidence) deps.evidence.add(keyText(key));
+        if (world.expiresFrom !== undefined) return expireInspection(key, world.expiresFrom, deps, signal);
         return world.held === undefined || (await removeMoveFinalizer(world.held, deps.objective, signal))
           ? done
           : REQUEUE_SOON;
@@ -106,6 +110,8 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
         cacheOf(key).principal = principal;
         const confined = depsFor(principal, deps);
         if (spec.kind === 'Capture') return awaitCapture(world.execution, confined, signal);
+        if (spec.inspect !== undefined)
+          return offerInspection(world.execution, spec.inspect, confined, signal);
         const waiting = testSlots.take(world.execution);
         if (waiting !== undefined) {
           await publish(
@@ -135,7 +141,10 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
 const principalOf = ({ namespace, spec, object }: Execution): Principal => ({
   namespace,
   name: spec.scenario,
-  execution: { drTestId: spec.kind === 'Test' ? drTestId(object.metadata.uid ?? '') : undefined },
+  // The volumes of a PVC restore are labelled like those of a test, to keep them apart from the pre-filled ones.
+  execution: {
+    drTestId: spec.kind === 'Test' || restoresPvcData(spec) ? drTestId(object.metadata.uid ?? '') : undefined,
+  },
 });
 
 async function stopBackgroundWork(cache: Cache): Promise<void> {

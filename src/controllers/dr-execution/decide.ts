@@ -10,9 +10,11 @@ import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts
 import { counted } from '../../domain/counted.ts';
 import { coverageGaps, describeCoverage } from '../../domain/databases/test-coverage.ts';
 import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
+import { copyKeptUntil, describeKeptCopy } from '../../domain/dr-test/kept-copy.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
 import { type ExecutionPlan, isMove, kindOf } from '../../domain/execution/plan-kind.ts';
+import { describePvcRestore, restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
 import { type ExecutionReport, type ReportFacts, reportOf } from '../../domain/execution/report.ts';
 import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
@@ -148,19 +150,24 @@ export function nextStatus(
   const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
   const volumes = scenario.kind === 'accepted' ? scenario.spec.replication.volumes : undefined;
   const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...observed });
+  const keptUntil = copyKeptUntil(execution.spec, steps);
+  const kept = keptUntil === undefined ? undefined : describeKeptCopy(plan, keptUntil);
+  const dataState = restoresPvcData(execution.spec) ? describePvcRestore(execution, plan, steps) : undefined;
   if (outcome.kind === 'cancelled') {
-    const message = `cancelled on request: ${kindOf(plan) === 'Test' ? "the DR test's resources are removed" : 'restored objects are kept'}`;
+    const message = `cancelled on request: ${kindOf(plan) === 'Test' ? "the DR test's resources are removed" : (dataState ?? 'restored objects are kept')}`;
     const update = condition('Complete', 'False', 'Cancelled', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
   if (outcome.kind === 'failed') {
     const served = serving?.status === 'True' ? `${serving.message}, but the recovery is incomplete: ` : '';
-    const message = truncate(`${served}${outcome.message}. ${adviceAfter(plan)}`, MAX_STATUS_MESSAGE);
+    const advice = dataState === undefined ? (kept ?? adviceAfter(plan)) : `Result: ${dataState}`;
+    const message = truncate(`${served}${outcome.message}. ${advice}`, MAX_STATUS_MESSAGE);
     const update = condition('Complete', 'False', 'StepsFailed', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
-  const update = condition('Complete', 'True', ...describeSuccess(plan, steps, report));
-  const { message } = update;
+  const [reason, success] = describeSuccess(plan, steps, report);
+  const message = dataState ?? (kept === undefined ? success : `${success}. ${kept}`);
+  const update = condition('Complete', 'True', reason, message);
   return { ...ended, phase: 'Succeeded', message, report, conditions: conditions(update) };
 }
 
@@ -211,7 +218,7 @@ function describeTest(
   if (gaps.length === 0)
     return [
       'Proven',
-      `${recoveryPoint} can be recovered in ${recoveryRegion}: ${describeCoverage(drTest)} (took ${took}). The DR test's resources were removed`,
+      `${recoveryPoint} can be recovered in ${recoveryRegion}: ${describeCoverage(drTest)} (took ${took})`,
     ];
   const message = `${recoveryPoint} was restored in ${recoveryRegion}, but this is not a passed DR test: ${firstFew(gaps, 3, '; ')}`;
   return ['DataNotVerified', truncate(message, MAX_STATUS_MESSAGE)];

@@ -14,6 +14,8 @@ import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../domain/time.ts';
+import type { Downloads } from '../../inspect/downloads.ts';
+import type { ChildProcesses } from '../../inspect/read-files.ts';
 import type { Cluster, Clusters, Principal } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
@@ -24,6 +26,7 @@ import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorServices } from '../../replicators/replicator.ts';
+import type { SecretReader } from '../../store/secrets.ts';
 import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
@@ -58,6 +61,8 @@ export interface ExecutionDeps {
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
+  /** Absent outside the operator. */
+  readonly inspection?: { readonly downloads: Downloads; readonly secrets: SecretReader } & ChildProcesses;
   /** Limits concurrent automatic failovers. Default: no limit. */
   readonly turns?: Omit<FailoverQueue, 'reconcile'>;
   /** The objective cluster, read through its watches. It always shows this process's writes. Default: `objective`. */

@@ -3,6 +3,7 @@
  * a partial failure, because the rest of the application is serving. Errors become warnings in the report and never
  * prevent the execution from ending.
  */
+import { restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { seconds } from '../../domain/time.ts';
 import { withinDeadline } from '../../kube/deadline.ts';
 import { describeError } from '../../kube/log.ts';
@@ -21,7 +22,8 @@ export async function handOverFields(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const access = deps.clusters.region(world.plan.recoveryRegion);
-  if (access.kind === 'unavailable' || point === undefined) return [];
+  if (access.kind === 'unavailable' || point === undefined || restoresPvcData(world.execution.spec))
+    return [];
   const engine = engineFor(world, deps);
   const problems = await withinDeadline(
     deps.clock,

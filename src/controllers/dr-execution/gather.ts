@@ -16,13 +16,12 @@ import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../ap
 import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
-import { moves } from '../../domain/execution/move-kinds.ts';
 import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import { type ExecutionView, executionsOf } from '../executions.ts';
+import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
 import { hasFinalizer, isGone } from '../fencing-finalizer.ts';
 import { resourceOf } from '../resources.ts';
 import { type FoundScenario, scenarioOf } from './scenario-of.ts';
@@ -66,11 +65,13 @@ export type World =
       readonly kind: 'ended';
       /** Whether the signed report still has to be written. */
       readonly owesEvidence: boolean;
+      /** Set for an Inspect, which is deleted some time after this. */
+      readonly expiresFrom?: string | undefined;
       /** The execution, while it still has its finalizer. */
       readonly held?: Execution;
     }
   | { readonly kind: 'invalid'; readonly object: KubeObject; readonly message: string }
-  /** Neither admitted nor refused yet, or a Capture, which never has a plan. */
+  /** Neither admitted nor refused yet, or of a kind that never has a plan. */
   | { readonly kind: 'new'; readonly execution: Execution }
   | RunningWorld;
 
@@ -99,6 +100,7 @@ export async function gather(
     spec,
     status,
   });
+  if (ended !== undefined && spec.kind === 'Inspect') return { ...ended, expiresFrom: status.finishedAt };
   if (ended !== undefined) return hasFinalizer(object) ? { ...ended, held: execution } : ended;
   if (status.phase !== 'Running' || status.plan === undefined || status.steps === undefined) {
     return { kind: 'new', execution };
@@ -156,9 +158,7 @@ async function concurrentMove(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const since = execution.status.startedAt ?? '';
-  const others = await otherExecutionsOf(execution, objective, signal);
-  return others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= since)?.name;
+  return moveSince(execution.status, await otherExecutionsOf(execution, objective, signal))?.name;
 }
 
 /** Lists the other executions of the same scenario. @throws KubeError */

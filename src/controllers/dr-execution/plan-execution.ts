@@ -17,6 +17,7 @@ import { namedIn, unmatchedNames } from '../../domain/execution/exclusions.ts';
 import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
 import { checkStep, planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
+import { pvcRestoreSteps, restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { ranBefore } from '../../domain/execution/ran-before.ts';
 import { pendingStep } from '../../domain/execution/step-kinds.ts';
 import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts';
@@ -31,7 +32,7 @@ import type { OpenPoint } from '../../replication/engine.ts';
 import { namespacesIn } from '../../replication/points/dr-test-point.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 import { recoveryNamespace } from '../../replication/points/transformed-point.ts';
-import { chosenPoint, renamedBy } from '../../replication/points/wanted-point.ts';
+import { chosenPoint, keysNamed, renamedBy } from '../../replication/points/wanted-point.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
 import { planMove } from './move/plan-move.ts';
 import { testedData } from './tested-data.ts';
@@ -67,6 +68,16 @@ export function planExecution(
   const leavingOut = { ...spec.resources, leaveOut, objects };
   const drTest = kind === 'Test' ? planDrTest(world, admitted, permitted, guard) : undefined;
   const wanted = pointToRestore(opened, leavingOut, transforms, drTest);
+  if (restoresPvcData(world.facts.spec)) {
+    const steps = pvcRestoreSteps(
+      world.facts.spec,
+      keysNamed(objects ?? [], opened, transforms),
+      wanted.manifest,
+    );
+    return typeof steps === 'string'
+      ? refuse('Unplannable', steps)
+      : { kind: 'planned', plan: freezePlan(world, admitted, store), steps, stuck: [] };
+  }
   const { units, edges } = wanted.manifest;
   const needs = dnsDependenciesOf(spec.dns.records, wanted, spec.dns.moment);
   // A planned move cannot roll back once a DNS record is switched, so every record waits for all units.

@@ -125,6 +125,7 @@ const SUCCESS_REASONS: Readonly<Record<Execution['spec']['kind'], DRExecutionRea
   Restore: 'Restored',
   Test: 'Proven',
   Capture: 'Captured',
+  Inspect: 'Inspected',
 };
 
 type Finished = StepStatus & { readonly phase: keyof typeof RESULTS };

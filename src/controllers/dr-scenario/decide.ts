@@ -7,6 +7,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../domain/access/spec.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
+import { isSwappingVolumes } from '../../domain/execution/pvc-restore.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
 import { nextCapture, repairCapture, soonestCapture } from '../../domain/protection/capture-schedule.ts';
@@ -177,8 +178,9 @@ function captureBlocker(
   away: readonly DivertedRecord[],
   running: ExecutionView | undefined,
 ): CaptureDecision | undefined {
-  if (running !== undefined) {
-    return { kind: 'held', reason: 'ExecutionRunning', message: `execution ${running.name} is running` };
+  const busy = running ?? inputs.executions.find(({ status }) => isSwappingVolumes(status));
+  if (busy !== undefined) {
+    return { kind: 'held', reason: 'ExecutionRunning', message: `execution ${busy.name} is running` };
   }
   const denied = accessDenial(inputs, spec);
   if (denied !== undefined) return { kind: 'held', reason: 'AccessDenied', message: denied };

@@ -1,5 +1,6 @@
 /** Derives the state of a scenario that metrics expose. */
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { hasSteps } from '../../domain/execution/move-kinds.ts';
 import { wasRolledBack } from '../../domain/execution/rollback-status.ts';
 import type { ScenarioState } from '../../metrics/state-metrics.ts';
 import type { ExecutionView } from '../executions.ts';
@@ -14,7 +15,7 @@ export function stateForMetrics(
     .filter(
       ({ spec, status }) =>
         spec.kind !== 'Test' &&
-        spec.kind !== 'Capture' &&
+        hasSteps(spec.kind) &&
         status.startedAt !== undefined &&
         !wasRolledBack(status),
     )

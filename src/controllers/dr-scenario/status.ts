@@ -11,6 +11,7 @@ import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
+import { hasSteps } from '../../domain/execution/move-kinds.ts';
 import { scenarioSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
@@ -338,7 +339,7 @@ const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): stri
 function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) {
   // A requested capture must not hide a move that is running or has failed.
   const ordered = inputs.executions
-    .filter(({ spec }) => spec.kind !== 'Capture')
+    .filter(({ spec }) => hasSteps(spec.kind))
     .toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
   const last = ordered.at(-1);
   // A failed execution also has a report, but it achieved no RPO or RTO.

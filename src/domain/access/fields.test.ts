@@ -125,11 +125,11 @@ const SCENARIO: Record<Governor, readonly string[]> = {
 
 const EXECUTION: Partial<typeof SCENARIO> = {
   // The scenario is in the execution's namespace.
-  scenariosIn: ['scenario', 'keep'],
+  scenariosIn: ['scenario', 'keep', 'keepFor', 'keepFailedFor'],
   namespaces: ['recoveryPoint'],
-  into: ['kind', 'objects'],
+  into: ['kind', 'objects', 'inPlace', 'undo', 'copyTo', ...below('inspect', 'action against pvc path')],
   harmless: [
-    ...'from leaveOut skipPreflight approval requestedBy reason'.split(' '),
+    ...'from leaveOut skipPreflight approval requestedBy reason inspect.recipient'.split(' '),
     ...below('control', 'paused cancelled approved moveNames retry skip.step skip.comment'),
   ],
 };

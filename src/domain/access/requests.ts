@@ -9,6 +9,7 @@ import {
   DESIRED_DIGEST_ANNOTATION,
   FENCE_LABEL,
   PARKED_ANNOTATION,
+  RESTORE_RECORD_PREFIX,
   SCENARIO_LABEL,
   SUSPENSION_LABEL_PREFIX,
 } from '../../api/ownership.ts';
@@ -72,6 +73,9 @@ const DATA_KINDS: ReadonlyMap<string, string> = new Map([
   ['VolumeGroupSnapshotContent.groupsnapshot.storage.k8s.io', 'volumeGroupSnapshotRef'],
 ]);
 
+const isRestoreRecord = (ref: ObjectRef): boolean =>
+  refKey(ref).startsWith(`ConfigMap/${MOVER_NAMESPACE}/${RESTORE_RECORD_PREFIX}`);
+
 /** Cluster-scoped objects can be read; objects.ts decides which are copied. @param ref has no name for a list */
 export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
   const { namespace, group } = ref;
@@ -82,6 +86,7 @@ export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
     (helpers !== undefined && kind !== 'Secret' && [...helpers, 'Event'].includes(kind)) ||
     refKey(ref) === `ConfigMap/${MOVER_NAMESPACE}/${MOVER_NAME}` ||
     refKey(ref).startsWith(`Secret/${MOVER_NAMESPACE}/${regionalCopyPrefix(grant.namespace)}`) ||
+    isRestoreRecord(ref) ||
     // A DR test admits the API servers, whose addresses are there.
     (namespace === 'default' && kind === 'EndpointSlice.discovery.k8s.io') ||
     (kind === 'Service' &&
@@ -159,7 +164,7 @@ function isHelperWrite(grant: Grant, owners: readonly string[], write: Write): b
   if (namespace === undefined) return false;
   if (allows(grant, toReplicate(namespace, 'namespaces'))) return true;
   if (!isUnclaimed(owners, write)) return false;
-  if (HELPER_KINDS.get(namespace)?.includes(kind) === true) return true;
+  if (HELPER_KINDS.get(namespace)?.includes(kind) === true || isRestoreRecord(ref)) return true;
   // VolSync's key is copied to the namespace of the PVC.
   if (kind === 'Secret')
     return (

@@ -6,8 +6,9 @@
  */
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { firstFew } from '../first-few.ts';
-import { isDataElsewhere, isVerified, isVerifiedFor } from '../protection/point-data.ts';
+import { isDataElsewhere, isIntact, isVerified, isVerifiedFor } from '../protection/point-data.ts';
 import { newestFirst } from '../protection/point-order.ts';
+import { instant, toRfc3339 } from '../time.ts';
 
 /** A recovery point as the scenario's status lists it. */
 export interface PointFacts {
@@ -77,6 +78,8 @@ export function choosePoint(
       return newerFound(wanted, newest, listed, found ?? []) ?? { kind: 'chosen', point: newest };
     return newestFound(wanted, found ?? []) ?? none(describeNoPoint(wanted, listed, found));
   }
+  // No name has a colon.
+  if (recoveryPoint.includes(':')) return lastPointUpTo(Date.parse(recoveryPoint), verified.filter(isIntact));
   const named = verified.find(({ name }) => name === recoveryPoint);
   if (named !== undefined) return { kind: 'chosen', point: named };
   const other = found?.find(({ name }) => name === recoveryPoint);
@@ -88,6 +91,24 @@ export function choosePoint(
       : whyNot(known, recoveryRegion);
   const choice = verified.length === 0 ? 'none' : namesOf(verified);
   return none(`recovery point ${recoveryPoint} of ${wanted.scenario} ${why}; verified points: ${choice}`);
+}
+
+/** @param at in epoch milliseconds; NaN for an impossible date */
+export function lastPointUpTo<Point extends Pick<PointFacts, 'name' | 'sequence' | 'capturedAt'>>(
+  at: number,
+  usable: readonly Point[],
+): { readonly kind: 'chosen'; readonly point: Point } | Extract<Choice, { kind: 'none' }> {
+  if (Number.isNaN(at))
+    return { kind: 'none', message: 'spec.recoveryPoint is not a valid time: correct it' };
+  const points = newestFirst(usable);
+  const point = points.find(({ capturedAt }) => Date.parse(capturedAt) <= at);
+  if (point !== undefined) return { kind: 'chosen', point };
+  const oldest = points.at(-1);
+  const hint = oldest === undefined ? '' : `: the oldest is ${oldest.name}, from ${oldest.capturedAt}`;
+  return {
+    kind: 'none',
+    message: `there is no usable recovery point up to ${toRfc3339(instant(at))}${hint}`,
+  };
 }
 
 const none = (message: string): Choice => ({ kind: 'none', message });

@@ -7,6 +7,9 @@ export const MOVES: readonly Kind[] = ['Failover', 'Switchover', 'Failback'];
 
 export const moves = (kind: Kind): boolean => MOVES.includes(kind);
 
+/** Whether executions of this kind have a plan and steps. The others change nothing in a region. */
+export const hasSteps = (kind: Kind): boolean => kind !== 'Capture' && kind !== 'Inspect';
+
 /** A planned move loses no data, because the source is fenced before a final capture. */
 export const isPlannedMove = (kind: Kind): boolean => kind === 'Switchover' || kind === 'Failback';
 
@@ -16,6 +19,7 @@ export const isPlannedMove = (kind: Kind): boolean => kind === 'Switchover' || k
  */
 const BLOCKED_BY: Readonly<Record<Kind, readonly Kind[]>> = {
   Capture: [],
+  Inspect: [],
   Failover: MOVES,
   Switchover: [...MOVES, 'Restore'],
   Failback: [...MOVES, 'Restore'],

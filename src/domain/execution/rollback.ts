@@ -37,8 +37,9 @@ const mayRollBack = (steps: Steps): boolean =>
 /** Whether a planned move still depends on its target region and can be rolled back. */
 export const canStillRollBack = (steps: Steps): boolean => !has(steps, 'Reopen') && mayRollBack(steps);
 
-/** Drops the parts of a request that could leave both regions fenced. */
+/** Drops the parts of a request that could leave both regions fenced, or swap volumes under running Pods. */
 export function effectiveRequest(steps: Steps, request: Request): Request {
+  if (hasBegun(steps, 'Start')) return { ...request, isRetry: false };
   if (!has(steps, 'Close')) return request;
   if (has(steps, 'Reopen'))
     return {

@@ -94,6 +94,16 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
           kind === 'Withdraw' || (kind === 'Revert' && (phase === 'Pending' || phase === 'Running')),
       ),
   },
+  Fill: { ...STEP_TIMEOUT, id: 'fill/', doing: 'preparing a volume for', needs: after('Prepare') },
+  Stop: { ...STEP_TIMEOUT, id: 'stop', doing: 'stopping the Pods', needs: after('Fill') },
+  Swap: { ...STEP_TIMEOUT, id: 'swap', doing: 'swapping the volumes', needs: after('Stop') },
+  Start: {
+    ...STEP_TIMEOUT,
+    id: 'start',
+    doing: 'starting the Pods',
+    needs: after('Prepare', 'Fill', 'Stop', 'Swap'),
+    isInevitable: true,
+  },
   Restore: { ...STEP_TIMEOUT, id: 'restore/', doing: 'restoring', needs: listedNeeds },
   DNS: {
     id: 'dns/',

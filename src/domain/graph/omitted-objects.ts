@@ -5,7 +5,7 @@
 
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
-import { FENCE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
+import { COPY_LABEL, FENCE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { isImportHelper, isRevisionInUse } from '../kubevirt/generated-objects.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
@@ -79,6 +79,7 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
     groupOf(object.apiVersion) === GROUP ||
     isOwnVolSyncObject(object) ||
     isInMoverNamespace(object) ||
+    (kind === 'PersistentVolumeClaim' && object.metadata.labels?.[COPY_LABEL] !== undefined) ||
     isFence
   )
     return 'Bookkeeping';

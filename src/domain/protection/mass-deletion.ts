@@ -61,6 +61,13 @@ export function outlineOf({ name, objects, leftOut, volumes = [] }: PointManifes
   };
 }
 
+/** Exempts PVCs from every comparison with this point. */
+export const withoutPvcs = (outline: PointOutline, keys: readonly string[]): PointOutline => ({
+  ...outline,
+  volumes: new Map([...outline.volumes].filter(([key]) => !keys.includes(key))),
+  contents: new Map([...outline.contents].filter(([key]) => !keys.includes(key))),
+});
+
 interface Comparable {
   readonly name: string;
   readonly sequence?: number | undefined;

@@ -344,3 +344,19 @@ describe('for any points and policy', () => {
     );
   });
 });
+
+test('by default, files can be restored from every ten minutes of the last hour', () => {
+  const points = ['13:25', '13:21', '13:15', '13:11', '13:05', '13:01'].map((time) => ({
+    ...point(`2026-11-23T${time}:00Z`),
+    isDeduplicated: true,
+    fileBytes: 1,
+  }));
+
+  expect(keptOf(points, { deduplicated: { hour: 24 } }).map((name) => name.slice(11, 16))).toEqual([
+    '13:25',
+    '13:21',
+    '13:11',
+    '13:01',
+  ]);
+  expect(keptOf(points, { hourly: 24 })).toHaveLength(1);
+});

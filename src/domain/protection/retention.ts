@@ -66,6 +66,7 @@ export type KeptBecause =
   /** The files of the best point are less than half as large. That may be intended, so nobody is notified. */
   | { readonly kind: 'before-shrinking' }
   | { readonly kind: 'proven' }
+  | { readonly kind: 'recent' }
   /** `bucket` as 2026-11-23T14, 2026-11-23, 2026-11-23 (a Monday), 2026-11. */
   | { readonly kind: 'period'; readonly period: Period; readonly bucket: string };
 
@@ -181,7 +182,21 @@ function wantedBy(
       ...representatives(cheap, period).slice(0, deduplicated[period] ?? 0),
     ])
       want(point, { kind: 'period', period, bucket });
+  if (deduplicated.hour !== undefined)
+    for (const point of recentCopies(cheap)) want(point, { kind: 'recent' });
   return wanted;
+}
+
+/**
+ * The first point with files in each of the last six periods of ten minutes. Files give a new point with every capture,
+ * so a mistake would otherwise cost everything since the previous full hour.
+ */
+function recentCopies(newestFirst: readonly RetainedPoint[]): readonly RetainedPoint[] {
+  const copies = newestFirst.filter(({ verified, fileBytes = 0 }) => verified && fileBytes > 0);
+  return [...new Map(copies.map((point) => [Math.floor(point.capturedAt / 600_000), point])).values()].slice(
+    0,
+    6,
+  );
 }
 
 function lastBeforeShrinking(newestFirst: readonly RetainedPoint[], now: Instant): RetainedPoint | undefined {
@@ -236,6 +251,8 @@ export function describeKept(because: KeptBecause): string {
       return 'the one with the most objects in the last day';
     case 'before-shrinking':
       return 'the last one before the volume data shrank by half';
+    case 'recent':
+      return 'the first of a recent period of ten minutes';
     case 'proven':
       return 'the last one that passed a DR test';
     case 'period':

@@ -5,15 +5,18 @@
 
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { scenarioLabel } from '../../api/ownership.ts';
+import { boundedName, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
 import { removeExactly } from '../requests.ts';
 
 const KEPT_LABEL = 'antipode.dev/kept-for';
+/** Names the DRExecution that restored other data in this volume's place. */
+const REPLACED_LABEL = 'antipode.dev/replaced-by';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';
 const POLICY_ANNOTATION = 'antipode.dev/reclaim-policy';
 
@@ -27,6 +30,7 @@ export async function retirePvc(
   pvc: KubeObject,
   until: string,
   signal: AbortSignal,
+  replacedBy?: string,
 ): Promise<void> {
   const volumeName = textAt(pvc, 'spec', 'volumeName');
   const volume =
@@ -37,7 +41,10 @@ export async function retirePvc(
   if (volume !== undefined && textAt(pvc, 'status', 'phase') !== 'Lost') {
     const before = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? policyOf(volume);
     const metadata = {
-      labels: { [KEPT_LABEL]: scenarioLabel(scenario) },
+      labels: {
+        [KEPT_LABEL]: scenarioLabel(scenario),
+        ...(replacedBy !== undefined && { [REPLACED_LABEL]: boundedName(replacedBy, 63) }),
+      },
       annotations: { [UNTIL_ANNOTATION]: until, [POLICY_ANNOTATION]: before },
     };
     const kept = await cluster.mergePatch(
@@ -74,29 +81,64 @@ export async function freePvc(
   return running;
 }
 
-/** Restores the original reclaim policy of expired volumes, unless they are in use. @throws KubeError */
-export async function releaseVolumes(
+/** Finds the retained volume that a PVC had before an execution replaced it. @throws KubeError */
+export async function replacedVolume(
   { cluster, scenario }: FenceTarget,
-  now: Instant,
+  pvc: KubeObject,
+  execution: string,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const labelSelector = `${KEPT_LABEL}=${scenarioLabel(scenario)},${REPLACED_LABEL}=${boundedName(execution, 63)}`;
+  const { items } = await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal);
+  return items.find(
+    (volume) =>
+      volume.metadata.deletionTimestamp === undefined &&
+      textAt(volume, 'status', 'phase') !== 'Bound' &&
+      namesPvc(volume, pvc),
+  );
+}
+
+export const namesPvc = (volume: KubeObject, { metadata }: KubeObject): boolean =>
+  textAt(volume, 'spec', 'claimRef', 'namespace') === metadata.namespace &&
+  textAt(volume, 'spec', 'claimRef', 'name') === metadata.name;
+
+/** Gives a retained volume its original reclaim policy back. @throws KubeError */
+export async function endRetention(
+  cluster: Cluster,
+  { metadata }: KubeObject,
   signal: AbortSignal,
 ): Promise<void> {
-  const { items } = await cluster.list(
-    PERSISTENT_VOLUMES,
-    { labelSelector: `${KEPT_LABEL}=${scenarioLabel(scenario)}` },
-    signal,
-  );
+  const { labels = {}, annotations = {}, resourceVersion } = metadata;
+  if (labels[KEPT_LABEL] === undefined) return;
+  const patch = {
+    metadata: {
+      resourceVersion,
+      labels: { [KEPT_LABEL]: null, [REPLACED_LABEL]: null },
+      annotations: { [POLICY_ANNOTATION]: null },
+    },
+    spec: { persistentVolumeReclaimPolicy: annotations[POLICY_ANNOTATION] },
+  };
+  await cluster.mergePatch(PERSISTENT_VOLUMES, metadata, patch, signal);
+}
+
+/**
+ * Ends the retention of expired volumes, unless they are in use. Without a scenario, it covers all that restores replaced.
+ * @returns how many were retained before. @throws KubeError
+ */
+export async function releaseVolumes(
+  { cluster, scenario }: Pick<FenceTarget, 'cluster'> & Partial<FenceTarget>,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<number> {
+  const labelSelector = scenario === undefined ? REPLACED_LABEL : `${KEPT_LABEL}=${scenarioLabel(scenario)}`;
+  const { items } = await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal);
   for (const volume of items) {
-    const { annotations = {}, resourceVersion } = volume.metadata;
+    const { annotations = {} } = volume.metadata;
     const until = fromRfc3339(annotations[UNTIL_ANNOTATION] ?? '');
     if (until === undefined || until > now || textAt(volume, 'status', 'phase') !== 'Released') continue;
-    const spec = { persistentVolumeReclaimPolicy: annotations[POLICY_ANNOTATION] };
-    await cluster.mergePatch(
-      PERSISTENT_VOLUMES,
-      volume.metadata,
-      { metadata: { resourceVersion, labels: { [KEPT_LABEL]: null } }, spec },
-      signal,
-    );
+    await endRetention(cluster, volume, signal);
   }
+  return items.length;
 }
 
 const policyOf = (volume: KubeObject) => textAt(volume, 'spec', 'persistentVolumeReclaimPolicy');

@@ -1,5 +1,6 @@
 /** Rolls a scenario's files in a versioned bucket back to the moment when one of its points was published. */
 import { textAt } from '../../api/fields.ts';
+import type { Instant } from '../../domain/time.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { Store, Version, Versions } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
@@ -32,7 +33,7 @@ const isOf = (value: unknown, { namespace, name }: ScenarioName): boolean =>
 export async function planRollback(
   store: VersionedStore,
   scenario: ScenarioName,
-  name: string | undefined,
+  wantedPoint: string | Instant | undefined,
   signal: AbortSignal,
 ): Promise<Rollback | undefined> {
   const { points, volumes } = await listVersions(store.versions, scenario, signal);
@@ -40,7 +41,9 @@ export async function planRollback(
   const found = await findPoint(
     store,
     scenario,
-    manifests.filter(({ key }) => name === undefined || nameOfKey(key) === name),
+    manifests.filter(({ key, at }) =>
+      typeof wantedPoint === 'string' ? nameOfKey(key) === wantedPoint : at <= (wantedPoint ?? at),
+    ),
     signal,
   );
   if (found === undefined) return undefined;

@@ -252,6 +252,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   startedAt: time,
   finishedAt: time,
   retries: 1,
+  download: { service: { namespace: 'antipode-system', name: 'antipode-downloads' }, port: 8081 },
   capturedPoint: point.name,
   plan: {
     replicators: [{ name: 'orders', method: 'Bucket', safeAsOf: time, estimated: true }],

@@ -1,6 +1,7 @@
 /** Runs the CLI as a user at a terminal would, against in-memory clusters with the scenario dr/shop. */
 
 import { randomBytes } from 'node:crypto';
+import { text as readText } from 'node:stream/consumers';
 import { dump } from 'js-yaml';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { graphConfigMapName } from '../../../src/api/v1alpha1/graph-config-map.ts';
@@ -139,7 +140,7 @@ export async function run(args: readonly string[], world: World = {}) {
     read: async (path) => files[path],
     createPrivateFile: async (path, text) => {
       if (path in files) return 'EEXIST: file already exists';
-      files[path] = text;
+      files[path] = typeof text === 'string' ? text : await readText(text);
       return undefined;
     },
     connect: (_, name) => (name === 'objective' ? objective.cluster : source.cluster),

@@ -2,6 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '../../../src/clock.ts';
 import { createClusterHandler } from '../../../src/console/cluster/handler.ts';
 import type { ReadPage } from '../../../src/console/pages.ts';
 import { serveConsole } from '../../../src/console/serve.ts';
@@ -33,7 +34,7 @@ export async function startClusterConsole({ answer, readPage, clock }: Around) {
       observer: unobservedClient,
     },
   );
-  const handler = createClusterHandler({ transport, readPage, version: '1.2.3' });
+  const handler = createClusterHandler({ clock: systemClock, transport, readPage, version: '1.2.3' });
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, () => handler);
   return {
     port: running.port,

@@ -1,6 +1,7 @@
 /** Starts a local console in front of a fake API server that the test controls, with a client for it. */
 import { randomBytes } from 'node:crypto';
 import { type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
+import { systemClock } from '../../../src/clock.ts';
 import { loopbackGuard } from '../../../src/console/guard.ts';
 import { createHandler } from '../../../src/console/handler.ts';
 import { serveConsole } from '../../../src/console/serve.ts';
@@ -56,6 +57,7 @@ export async function startConsole(
   const session = createSession(randomBytes);
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, (taken) =>
     createHandler({
+      clock: systemClock,
       guard: loopbackGuard(taken, session),
       connectionOf: () => transport,
       sessionOf: async () => ({

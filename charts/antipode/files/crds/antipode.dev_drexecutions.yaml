@@ -75,10 +75,22 @@ spec:
             spec:
               description: Desired state.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
                   message: '`objects` is required for a Restore and not allowed for other kinds'
+                - rule: (self.kind == 'Inspect') == has(self.inspect)
+                  message: '`inspect` is required for an Inspect and not allowed for other kinds'
+                - rule: self.kind != 'Inspect' || !has(self.approval)
+                  message: 'an Inspect cannot wait for approval: remove `approval`'
+                - rule: self.kind == 'Test' || !(has(self.keepFor) || has(self.keepFailedFor))
+                  message: '`keepFor` and `keepFailedFor` are allowed only for a Test'
+                - rule: self.kind == 'Restore' || !(has(self.inPlace) || has(self.copyTo))
+                  message: '`inPlace` and `copyTo` are allowed only for a Restore'
+                - rule: '!has(self.copyTo) || (!has(self.inPlace) && has(self.objects) && size(self.objects) == 1)'
+                  message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`'
+                - rule: '!has(self.undo) || (has(self.inPlace) && self.recoveryPoint == ''latest'')'
+                  message: '`undo` needs `inPlace`, and excludes `recoveryPoint`'
                 - rule: self.kind == 'Capture' || !has(self.keep)
                   message: '`keep` is allowed only for a Capture'
                 - rule: self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))
@@ -96,7 +108,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 kind:
-                  description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now.'
+                  description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.'
                   type: string
                   enum:
                     - Failover
@@ -105,6 +117,7 @@ spec:
                     - Restore
                     - Test
                     - Capture
+                    - Inspect
                 from:
                   description: The region that the application is expected to leave. The execution is refused if it is not active there. Required for a Failover back to the primary region, unless the recovery region is Failed.
                   x-kubernetes-validations:
@@ -114,11 +127,11 @@ spec:
                   minLength: 1
                   maxLength: 253
                 recoveryPoint:
-                  description: Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.
+                  description: Name of a recovery point, a timestamp for the last verified point up to then, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.
                   default: latest
                   x-kubernetes-validations:
-                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: must be `latest`, a recovery point name from status.recoveryPoints of the DRScenario, or a Velero backup name; a timestamp is not accepted
+                    - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))$')
+                      message: must be `latest`, a recovery point name from status.recoveryPoints of the DRScenario, a Velero backup name, or a timestamp such as 2026-03-01T14:30:00Z
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -136,7 +149,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 objects:
-                  description: 'For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload''s whole unit, or a namespace''s contents. Existing objects are updated only if listed here; existing namespaces and PVCs are never changed.'
+                  description: 'For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload''s whole unit, or a namespace''s contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace`.'
                   type: array
                   items:
                     description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
@@ -154,6 +167,91 @@ spec:
                 keep:
                   description: 'For a Capture: exempts its recovery point from retention, with the execution''s name as the reason.'
                   type: boolean
+                keepFor:
+                  description: 'For a Test: keeps the isolated copy for this long, or until the execution is deleted or the application moves.'
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                      message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                  type: string
+                  minLength: 2
+                  maxLength: 16
+                keepFailedFor:
+                  description: Like `keepFor`, but only if the test fails.
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                      message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                  type: string
+                  minLength: 2
+                  maxLength: 16
+                inPlace:
+                  description: 'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept for `failover.keepDivergence`.'
+                  type: boolean
+                undo:
+                  description: 'With `inPlace`: swaps in the volumes that the DRExecution of this name replaced.'
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                copyTo:
+                  description: 'For a Restore of one PVC: restores its data into a new PVC of this name, in the same namespace.'
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                inspect:
+                  description: 'For an Inspect: what to read.'
+                  x-kubernetes-validations:
+                    - rule: (self.action == 'Diff') != has(self.pvc)
+                      message: '`pvc` is required for List and Download, and not allowed for Diff'
+                  type: object
+                  properties:
+                    action:
+                      description: Compare objects, list a folder, or download a file or folder.
+                      type: string
+                      enum:
+                        - Diff
+                        - List
+                        - Download
+                    against:
+                      description: 'For Diff: the other recovery point. Default: the active region.'
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    pvc:
+                      description: 'For List and Download: the PVC, as `namespace/name`.'
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[-a-z0-9]+/[-.a-z0-9]+$')
+                          message: must be `namespace/name`
+                      type: string
+                      minLength: 1
+                      maxLength: 317
+                    path:
+                      description: The path within the volume.
+                      default: /
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^/[\s\S]*$')
+                          message: must start with a slash
+                      type: string
+                      minLength: 1
+                      maxLength: 4096
+                    recipient:
+                      description: The age public key for which the result is encrypted.
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^age1[a-z0-9]{58}$')
+                          message: must be an age public key
+                      type: string
+                      minLength: 1
+                      maxLength: 62
+                  required:
+                    - action
+                    - recipient
                 approval:
                   description: 'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.'
                   type: string
@@ -258,6 +356,35 @@ spec:
                   minLength: 1
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                download:
+                  description: 'Internal: where the client of a running Inspect gets its result.'
+                  type: object
+                  properties:
+                    service:
+                      description: The operator's Service. Absent if the operator runs outside a cluster, on the loopback address.
+                      type: object
+                      properties:
+                        namespace:
+                          description: Its namespace.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        name:
+                          description: Its name.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      required:
+                        - namespace
+                        - name
+                    port:
+                      description: The port.
+                      type: integer
+                      format: int64
+                  required:
+                    - port
                 plan:
                   description: Inputs frozen at the start. A Switchover or Failback updates them after its final capture.
                   type: object
@@ -1973,7 +2100,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -2001,6 +2128,10 @@ spec:
                           - Promote
                           - Revert
                           - Clone
+                          - Fill
+                          - Stop
+                          - Swap
+                          - Start
                       phase:
                         description: Step phase.
                         type: string
@@ -2056,7 +2187,7 @@ spec:
                           - DependencyNotMet
                           - Cancelled
                       token:
-                        description: 'For a replicator''s steps: the proof of the demotion, which the promotion needs.'
+                        description: 'For a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume.'
                         type: string
                         maxLength: 4096
                       waived:

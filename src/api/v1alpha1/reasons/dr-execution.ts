@@ -63,6 +63,8 @@ export const drExecutionReasons = {
     'The Switchover or Failback was rolled back before DNS was switched. The message gives the cause and the active region.',
   Captured: 'A verified recovery point has the state of the application at the time of the request.',
   NotCaptured: 'The requested capture failed, lacks the data of a PVC, or could not start.',
+  Inspected: 'The requested diff, listing or file was delivered.',
+  NotInspected: 'The requested diff, listing or file could not be read, or no client fetched it.',
   Restored: 'The requested objects were restored.',
   FailoverBegan:
     'A failover started, which ended this execution. Objects from a Restore stay; a Test is cleaned up.',

@@ -1,6 +1,8 @@
-/** The cleanup step of a DR test. It removes the test's resources from the recovery region, whatever the result. */
+/** The cleanup step of a DR test. It removes the test's resources from the recovery region, unless they are kept. */
+import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
 
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { toRfc3339 } from '../../../domain/time.ts';
 import { removeDrTest } from '../../../dr-test/remove.ts';
 import { takeFinalMeasurements } from './final-measurements.ts';
 import type { StepActions, StepContext } from './step.ts';
@@ -17,6 +19,11 @@ async function remove(context: StepContext, signal: AbortSignal): Promise<Observ
   if (drill === undefined) return { kind: 'done', message: 'nothing to clean up' };
   const access = deps.clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const until = copyKeptUntil(world.execution.spec, world.steps);
+  if (until !== undefined) {
+    await takeFinalMeasurements(context, access.cluster, signal);
+    return { kind: 'done', message: `postponed until ${toRfc3339(until)}` };
+  }
   // A step without a message is on its first attempt, so nothing has been removed yet.
   if (step.message === undefined) {
     await takeFinalMeasurements(context, access.cluster, signal);

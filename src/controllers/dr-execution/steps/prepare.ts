@@ -10,6 +10,7 @@ import {
   type PermanentConflict,
 } from '../../../domain/execution/conflicts.ts';
 import { isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
+import { restoresPvcData } from '../../../domain/execution/pvc-restore.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { minutes, toRfc3339 } from '../../../domain/time.ts';
@@ -18,6 +19,7 @@ import { settleLeftRegion } from '../../settle-left-region.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkMovePreflight } from './move-preflight.ts';
 import { prepareDrTest } from './prepare-dr-test.ts';
+import { preparePvcRestore } from './pvc-restore.ts';
 import { recordOverwritten } from './record-overwritten.ts';
 import type { StepActions } from './step.ts';
 import { stopEarlierCopies } from './stop-earlier-copies.ts';
@@ -38,6 +40,7 @@ export const prepare: StepActions = {
 
 /** @throws KubeError, StoreError, PointDamagedError */
 async function prepareRegion(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  if (restoresPvcData(context.world.execution.spec)) return preparePvcRestore(context, signal);
   const notes = await settleTarget(context, signal);
   const result = await detectConflicts(context, signal);
   if (result.kind !== 'done') return result;

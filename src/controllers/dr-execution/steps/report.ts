@@ -89,9 +89,13 @@ async function reportUnchangedPvcs(
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   const { kept, recreated } = await unchangedPvcs({ plan, point, target: access.cluster }, signal);
   if (kept.length > 0)
-    record({ notes: [`Existing PVCs keep their current data: ${firstFew(kept, MAX_LISTED_PVCS)}.`] });
+    record({
+      notes: [
+        `Existing PVCs keep their current data: ${firstFew(kept, MAX_LISTED_PVCS)}. To replace it, restore them with --in-place.`,
+      ],
+    });
   if (recreated.length === 0) return { kind: 'done', message: 'written' };
-  const message = `the data of ${firstFew(recreated, MAX_LISTED_PVCS)} was not restored: the PVC was recreated with another volume since ${plan.recoveryPoint}, and a Restore never overwrites a PVC. Suspend whatever recreates it, delete the PVC and its workload, then restore them again`;
+  const message = `the data of ${firstFew(recreated, MAX_LISTED_PVCS)} was not restored: the PVC was recreated with another volume since ${plan.recoveryPoint}, and was not overwritten. Restore it with --in-place if the mover copies it. Otherwise suspend whatever recreates it, delete the PVC and its workload, then restore them again`;
   return { kind: 'failed', message };
 }
 

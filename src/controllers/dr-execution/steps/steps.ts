@@ -8,6 +8,7 @@ import { resume, suspend } from './deployers.ts';
 import { dns } from './dns.ts';
 import { close, open, reopen, withdraw } from './fencing.ts';
 import { prepare } from './prepare.ts';
+import { fill, start, stop, swap } from './pvc-restore.ts';
 import { clone, demote, prepareDemotion, promote, revert, startPromotion } from './replicators.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';
@@ -29,6 +30,10 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Promote: promote,
   Revert: revert,
   Clone: clone,
+  Fill: fill,
+  Stop: stop,
+  Swap: swap,
+  Start: start,
   Restore: restore,
   DNS: dns,
   Check: check,

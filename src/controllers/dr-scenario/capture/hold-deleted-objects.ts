@@ -1,6 +1,7 @@
 /** Detects a mass deletion by comparing a new recovery point with earlier ones, and keeps the point from before it. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { pvcsReplacedSince } from '../../../domain/execution/pvc-restore.ts';
 import {
   comparedWith,
   detectDestroyedVolumes,
@@ -11,6 +12,7 @@ import {
   outlineOf,
   type PointOutline,
   volumesComparedWith,
+  withoutPvcs,
 } from '../../../domain/protection/mass-deletion.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import type { Instant } from '../../../domain/time.ts';
@@ -57,7 +59,15 @@ export async function holdOnMassDeletion(
         known.find((candidate) => candidate.name === wanted) ?? (await readOutline(wanted, engine, signal));
       if (found !== undefined) compared.set(wanted, found);
     }
-    return names.flatMap((one) => compared.get(one) ?? []);
+    return names
+      .flatMap((one) => compared.get(one) ?? [])
+      .map((found) => {
+        const capturedAt = earlier.find((point) => point.name === found.name)?.capturedAt;
+        return withoutPvcs(
+          found,
+          capturedAt === undefined ? [] : pvcsReplacedSince(capturedAt, inputs.executions),
+        );
+      });
   };
   let vanished = detectRebuiltSource(earlier, accepted, sourceCluster);
   try {

@@ -126,7 +126,8 @@ export async function connector(
   });
 }
 
-async function recoveryKeys(secrets: SecretReader, signal: AbortSignal): Promise<Keyring | string> {
+/** @returns the keys, or why there are none */
+export async function recoveryKeys(secrets: SecretReader, signal: AbortSignal): Promise<Keyring | string> {
   const data = await secrets(KEY_SECRET.name, signal);
   return data === undefined
     ? 'there is no recovery key: run kubectl dr key create, or kubectl dr key install if you have one'

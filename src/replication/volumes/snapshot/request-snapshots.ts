@@ -5,7 +5,7 @@
  */
 import { type Clock, type Millis, millis, seconds, type Tick } from '../../../domain/time.ts';
 import type { Log } from '../../../kube/log.ts';
-import { DatabaseCapture } from '../../databases/database-capture.ts';
+import type { DatabaseCapture } from '../../databases/database-capture.ts';
 import type { Regions } from '../../engine.ts';
 import { removeGroups } from '../clean/remove-snapshots.ts';
 import type { PointOwner } from '../kinds.ts';

@@ -1,0 +1,110 @@
+/** The changes since a recovery point, and a browser for the files of its PVCs. */
+import { useState } from 'preact/hooks';
+import { type FileEntry, parseFileList } from '../../../src/domain/mover/file-list.ts';
+import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { messageOf } from '../../live/requests.ts';
+import { useLive } from '../../live/use-live.ts';
+import { Button } from '../../parts/button.tsx';
+import { Problem } from '../../parts/field.tsx';
+import { size } from '../../parts/names.ts';
+import { saveFile } from '../../parts/save-file.ts';
+import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { formatTimestamps } from '../../parts/timestamp.ts';
+
+const MAX_ROWS = 500;
+
+interface Folder {
+  readonly pvc: string;
+  readonly path: string;
+  readonly files: readonly FileEntry[];
+}
+
+const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+
+export function Contents({
+  scenario,
+  point,
+  pvcs,
+}: {
+  scenario: ScenarioObject;
+  point: string;
+  pvcs: readonly string[];
+}) {
+  const { inspect } = useLive();
+  const [shown, setShown] = useState<Folder | string>();
+  const [isReading, setReading] = useState(false);
+  const [problem, setProblem] = useState<string>();
+  const reading = (work: () => Promise<void>) => (): void => {
+    if (isReading) return;
+    setReading(true);
+    setProblem(undefined);
+    void work()
+      .catch((error: unknown) => setProblem(messageOf(error)))
+      .finally(() => setReading(false));
+  };
+  const compare = reading(async () =>
+    setShown(await (await inspect(scenario, point, { action: 'Diff' })).text()),
+  );
+  const list = (pvc: string, path: string) =>
+    reading(async () =>
+      setShown({
+        pvc,
+        path,
+        files: parseFileList(await (await inspect(scenario, point, { action: 'List', pvc, path })).text()),
+      }),
+    );
+  const download = (pvc: string, path: string) =>
+    reading(async () =>
+      saveFile(nameOf(path), await inspect(scenario, point, { action: 'Download', pvc, path })),
+    );
+  return (
+    <>
+      <div class="buttons">
+        <Button onClick={compare}>Show changes since then</Button>
+        {pvcs.map((pvc) => (
+          <Button key={pvc} onClick={list(pvc, '/')}>{`Browse ${pvc}`}</Button>
+        ))}
+        <span class="why" role="status">
+          {isReading && 'Reading…'}
+        </span>
+      </div>
+      <Problem id="contents" text={problem} />
+      {typeof shown === 'string' && <pre class="object-diff">{shown || 'No object has changed.'}</pre>}
+      {typeof shown === 'object' && (
+        <>
+          <div class="buttons">
+            <bdi>{`${shown.pvc}: ${shown.path}`}</bdi>
+            {shown.path !== '/' && (
+              <Button
+                variant="plain"
+                onClick={list(shown.pvc, shown.path.slice(0, shown.path.lastIndexOf('/')) || '/')}
+              >
+                Parent folder
+              </Button>
+            )}
+          </div>
+          <Table label="Files" class="compact" head={['Name', 'Size', 'Modified']}>
+            <Body>
+              {shown.files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime }) => (
+                <Row key={path}>
+                  <RowName>
+                    <Button variant="plain" onClick={(type === 'dir' ? list : download)(shown.pvc, path)}>
+                      <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}`}</bdi>
+                    </Button>
+                  </RowName>
+                  <Cell label="Size">{type === 'file' ? size(bytes) : '–'}</Cell>
+                  <Cell label="Modified">{formatTimestamps(mtime)}</Cell>
+                </Row>
+              ))}
+            </Body>
+          </Table>
+          {shown.files.length > MAX_ROWS && (
+            <p class="quiet">
+              Showing {MAX_ROWS} of {shown.files.length}. <code>kubectl dr files</code> lists all.
+            </p>
+          )}
+        </>
+      )}
+    </>
+  );
+}

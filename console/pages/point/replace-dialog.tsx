@@ -1,0 +1,79 @@
+/** Confirms an in-place restore, or the undoing of one. */
+import { useState } from 'preact/hooks';
+import { inPlaceConsequences, undoRequest } from '../../../src/domain/execution/pvc-restore.ts';
+import type { ExecutionObject, ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { pvcNameFromKey } from '../../../src/domain/volumes/unprotected.ts';
+import { useLive } from '../../live/use-live.ts';
+import { useStart } from '../../live/use-start.ts';
+import type { NewExecution } from '../../live/world.ts';
+import { Button } from '../../parts/button.tsx';
+import { Confirmation, missing } from '../../parts/confirmation.tsx';
+import { Dialog } from '../../parts/dialog.tsx';
+import { Problem } from '../../parts/field.tsx';
+import { formatMessage } from '../../parts/names.ts';
+
+interface Props {
+  readonly title: string;
+  readonly scenario: ScenarioObject;
+  readonly request: NewExecution;
+  readonly onLeave: () => void;
+}
+
+export function ReplaceDialog({ title, scenario, request, onLeave }: Props) {
+  const { whyDisabled } = useLive();
+  const { start, isStarting, refusal } = useStart(scenario.namespace);
+  const [typed, setTyped] = useState('');
+  const [reason, setReason] = useState('');
+  const disabledReason =
+    whyDisabled(scenario.namespace) ?? (isStarting ? 'Starting…' : missing(scenario.name, typed, reason));
+  const confirm = (): void => {
+    if (disabledReason === undefined) start({ ...request, reason: reason.trim() });
+  };
+  return (
+    <Dialog title={title} onLeave={onLeave} onConfirm={confirm}>
+      <ul>
+        {inPlaceConsequences((request.objects ?? []).map(pvcNameFromKey), scenario).map((text) => (
+          <li key={text}>{formatMessage(text)}</li>
+        ))}
+      </ul>
+      <Confirmation
+        reason={reason}
+        onReason={setReason}
+        ask={`Type ${scenario.name} to confirm`}
+        typed={typed}
+        onTyped={setTyped}
+      />
+      <Problem id="replace" text={refusal} />
+      <footer>
+        <Button type="submit" variant="danger" disabledReason={disabledReason}>
+          Replace the data
+        </Button>
+        <Button onClick={onLeave}>Cancel</Button>
+      </footer>
+    </Dialog>
+  );
+}
+
+export function UndoButton({
+  execution,
+  scenario,
+}: {
+  execution: ExecutionObject;
+  scenario: ScenarioObject;
+}) {
+  const [isOpen, setOpen] = useState(false);
+  const request = undoRequest(execution);
+  return request === undefined ? null : (
+    <div class="buttons">
+      <Button onClick={() => setOpen(true)}>Undo this restore…</Button>
+      {isOpen && (
+        <ReplaceDialog
+          title={`Undo ${execution.name}`}
+          scenario={scenario}
+          request={request}
+          onLeave={() => setOpen(false)}
+        />
+      )}
+    </div>
+  );
+}

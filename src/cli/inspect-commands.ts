@@ -1,0 +1,146 @@
+/** `antipode diff`, `files` and `download`: read from a recovery point through the operator. */
+import { posix } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { type Command, Option } from 'commander';
+import type { InspectRequest } from '../api/v1alpha1/dr-execution-inspect.ts';
+import { type FileEntry, parseFileList } from '../domain/mover/file-list.ts';
+import { formatBytes } from '../domain/mover/progress.ts';
+import type { Instant } from '../domain/time.ts';
+import { inspection, readInspection } from '../inspect/client.ts';
+import { InspectError } from '../inspect/error.ts';
+import { visible } from '../report/text.ts';
+import type { CliContext } from './context.ts';
+import { type Outcome, problem } from './outcome.ts';
+import { type PointOptions, parseTime, resolvePoint, withAtOption } from './point-options.ts';
+import { table } from './table.ts';
+import { json, line } from './terminal-escape.ts';
+import {
+  type AddCommand,
+  type AnswerOptions,
+  type CommonOptions,
+  outputOption,
+  withCommonOptions,
+  withObjective,
+} from './with-objective.ts';
+
+type Options = CommonOptions & PointOptions;
+
+export const addInspectCommands: AddCommand = (program, cli, ended) => {
+  const add = (name: string, description: string): Command =>
+    withAtOption(withCommonOptions(program.command(name).description(description)), cli)
+      .argument('<scenario>', 'name of the DRScenario')
+      .option('--point <name>', 'recovery point or named capture (default: the newest verified point)');
+  add('diff', 'Show how the objects have changed since a recovery point; Secret values are hidden')
+    .option('--to-point <name>', 'compare with this point or named capture instead of the active region')
+    .addOption(
+      new Option('--to-time <time>', 'compare with the last point up to this time')
+        .conflicts('toPoint')
+        .argParser((time) => parseTime(time, cli.clock.now())),
+    )
+    .action(
+      async (
+        scenario: string,
+        options: Options & { readonly toPoint?: string; readonly toTime?: Instant },
+      ) => {
+        const against = {
+          ...(options.toPoint !== undefined && { point: options.toPoint }),
+          ...(options.toTime !== undefined && { at: options.toTime }),
+        };
+        ended(
+          await read(scenario, { action: 'Diff', against }, options, cli, async (result) =>
+            printed(
+              visible(await text(result)) || 'No object has changed. Files in volumes are not compared.\n',
+            ),
+          ),
+        );
+      },
+    );
+  add('files', 'List a folder of a PVC in a recovery point')
+    .argument('<pvc>', 'the PVC, as namespace/name')
+    .argument('[path]', 'folder within the volume', '/')
+    .addOption(outputOption())
+    .action(async (scenario: string, pvc: string, path: string, options: Options & AnswerOptions) => {
+      ended(
+        await read(scenario, { action: 'List', ...placeOf(pvc, path) }, options, cli, async (result) => {
+          const files = parseFileList(await text(result));
+          return printed(options.output === 'json' ? json({ files }) : listing(files));
+        }),
+      );
+    });
+  add('download', 'Download a file of a PVC from a recovery point, or a folder as a tar archive')
+    .argument('<pvc>', 'the PVC, as namespace/name')
+    .argument('<path>', 'file within the volume, or a folder with a final slash')
+    .option('--to <file>', 'the file to create (default: the same name, in the current directory)')
+    .action(
+      async (scenario: string, pvc: string, path: string, options: Options & { readonly to?: string }) => {
+        const { to = `${posix.basename(path) || 'volume'}${path.endsWith('/') ? '.tar' : ''}` } = options;
+        ended(
+          await read(
+            scenario,
+            { action: 'Download', ...placeOf(pvc, path) },
+            options,
+            cli,
+            async (result) => {
+              const failure = await cli.createPrivateFile(to, result);
+              return failure === undefined
+                ? printed(`Saved ${line(to)}\n`)
+                : problem(`${to} was not saved: ${failure}`);
+            },
+          ),
+        );
+      },
+    );
+};
+
+const printed = (output: string): Outcome => ({ kind: 'done', text: output, notes: [] });
+
+const placeOf = (pvc: string, path: string): Pick<InspectRequest, 'pvc' | 'path'> => ({
+  pvc: pvc.split('/').slice(-2).join('/'),
+  path: posix.resolve('/', path),
+});
+
+function listing(files: readonly FileEntry[]): string {
+  const rows = files.map(({ path, type, size, mtime }) => [
+    mtime.replace(/\.\d+/, ''),
+    type === 'file' ? formatBytes(size) : type,
+    line(type === 'dir' ? `${path}/` : path),
+  ]);
+  return files.length === 0
+    ? 'The folder is empty.\n'
+    : `${table([['MODIFIED', 'SIZE', 'PATH'], ...rows]).join('\n')}\n`;
+}
+
+function read(
+  scenario: string,
+  wanted: Partial<Omit<InspectRequest, 'against'>> & { readonly against?: PointOptions },
+  options: Options,
+  cli: CliContext,
+  use: (result: AsyncIterable<Uint8Array>) => Promise<Outcome>,
+): Promise<Outcome> {
+  return withObjective(options, cli, async (objective, namespace, connection) => {
+    const key = { namespace, name: scenario };
+    const recoveryPoint = await resolvePoint(options, key, objective, cli);
+    if (typeof recoveryPoint === 'object') return recoveryPoint;
+    const against = await resolvePoint(wanted.against ?? {}, key, objective, cli);
+    if (typeof against === 'object') return against;
+    const request = inspection.safeParse({
+      namespace,
+      scenario,
+      recoveryPoint,
+      inspect: { ...wanted, against },
+    });
+    if (!request.success)
+      return problem(
+        request.error.issues.map(({ path, message }) => `${String(path.at(-1))}: ${message}`).join('; '),
+      );
+    const transport = cli.console.openTransport(connection);
+    try {
+      return await use(readInspection(request.data, { ...cli, transport }));
+    } catch (error) {
+      if (!(error instanceof InspectError)) throw error;
+      return problem(error.message);
+    } finally {
+      await transport.close();
+    }
+  });
+}

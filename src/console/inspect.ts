@@ -1,0 +1,34 @@
+/** Serves a diff, listing or file from a recovery point, which it requests with the user's credentials. */
+import { once } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { parseJson } from '../api/fields.ts';
+import type { Clock } from '../domain/time.ts';
+import { inspection, readInspection } from '../inspect/client.ts';
+import { InspectError } from '../inspect/error.ts';
+import { KubeError } from '../kube/errors.ts';
+import type { Transport } from '../kube/transport.ts';
+import { readBody } from './read-body.ts';
+import { sendJson } from './responses.ts';
+
+export async function sendInspection(
+  request: IncomingMessage,
+  client: { readonly transport: Pick<Transport, 'relay'>; readonly clock: Clock },
+  response: ServerResponse,
+): Promise<void> {
+  const { data } = inspection.safeParse(parseJson((await readBody(request)) ?? ''));
+  if (data === undefined)
+    return sendJson(response, 400, { message: 'the request is not a valid inspection' });
+  const closed = new AbortController();
+  const { signal } = closed;
+  response.once('close', () => closed.abort());
+  // A browser must never render a user's file in the console's origin.
+  response.setHeader('content-type', 'application/octet-stream');
+  try {
+    for await (const chunk of readInspection(data, { ...client, signal }))
+      if (!response.write(chunk)) await once(response, 'drain', { signal });
+    response.end();
+  } catch (error) {
+    if (response.headersSent || !(error instanceof InspectError || error instanceof KubeError)) throw error;
+    sendJson(response, 502, { message: error.message });
+  }
+}

@@ -1,0 +1,179 @@
+/** Produces the diff, listing or file of an Inspect. It shows only what the scenario may restore in its active region. */
+import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { counted } from '../../domain/counted.ts';
+import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admit.ts';
+import { type Choice, choosePoint, type PointFacts } from '../../domain/execution/choose-point.ts';
+import { whyNoFiles } from '../../domain/execution/pvc-restore.ts';
+import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import type { PointManifest } from '../../domain/protection/point.ts';
+import { inStoreOf } from '../../domain/protection/point-store.ts';
+import type { Offer } from '../../inspect/downloads.ts';
+import { InspectError } from '../../inspect/error.ts';
+import { objectDiff } from '../../inspect/object-diff.ts';
+import { listFolder, readFile } from '../../inspect/read-files.ts';
+import type { OpenPoint } from '../../replication/engine.ts';
+import { permittedPoint } from '../../replication/points/permitted-point.ts';
+import type { ScenarioIdentity } from '../../replication/scenario.ts';
+import { getOne } from '../../replication/volumes/kinds.ts';
+import { connector, recoveryKeys } from '../../replication/volumes/mover/access.ts';
+
+import type { ExecutionDeps } from './deps.ts';
+import { type Execution, scenarioIdentity } from './gather.ts';
+import type { FoundScenario } from './scenario-of.ts';
+
+type Deps = ExecutionDeps & Required<Pick<ExecutionDeps, 'inspection'>>;
+
+interface Reading {
+  readonly identity: ScenarioIdentity;
+  readonly spec: DRScenarioSpec;
+  readonly deps: Deps;
+}
+
+export function inspectionOffer(
+  execution: Execution,
+  request: InspectRequest,
+  scenario: FoundScenario | undefined,
+  deps: Deps,
+): Offer | Refusal {
+  const { scenario: name, recoveryPoint } = execution.spec;
+  if (scenario === undefined) return scenarioNotFound(name);
+  const { acceptedSpec, placement, recoveryPoints = [] } = scenario.status;
+  if (acceptedSpec === undefined)
+    return refuse(
+      'ScenarioNotAccepted',
+      `DRScenario ${name} has not been accepted: check its Accepted condition`,
+    );
+  const spec = oriented(acceptedSpec, placement);
+  const choose = (wanted: string): Choice =>
+    choosePoint(
+      {
+        scenario: name,
+        recoveryPoint: wanted,
+        sourceRegion: spec.source.region,
+        recoveryRegion: spec.recovery.region,
+      },
+      recoveryPoints,
+      undefined,
+    );
+  const { action, against, pvc, path, recipient } = request;
+  const [chosen, other] = [choose(recoveryPoint), against === undefined ? undefined : choose(against)];
+  if (chosen.kind === 'none') return refuse('NoVerifiedRecoveryPoint', chosen.message);
+  if (other?.kind === 'none') return refuse('NoVerifiedRecoveryPoint', other.message);
+  const { point } = chosen;
+  const reading = { identity: scenarioIdentity(execution, { scenarioUid: scenario.uid }), spec, deps };
+  const offer = { uid: execution.object.metadata.uid ?? '', recipient };
+  return action === 'Diff'
+    ? {
+        ...offer,
+        what: `the changes from ${point.name} to ${other?.point.name ?? spec.source.region}`,
+        read: (signal) => diff(point, other?.point, reading, signal),
+      }
+    : {
+        ...offer,
+        what: `${action === 'List' ? 'the listing of ' : ''}${path} of PVC ${pvc} in ${point.name}`,
+        read: (signal) => files(point, request, reading, signal),
+      };
+}
+
+async function open(
+  { name, digest, store }: PointFacts,
+  { spec, deps }: Reading,
+  signal: AbortSignal,
+): Promise<OpenPoint> {
+  const point = await deps.engine(inStoreOf(spec, store)).open(name, signal);
+  if (point.digest !== digest)
+    throw new InspectError(`recovery point ${name} was changed after it was verified: choose another one`);
+  return permittedPoint(
+    { ...point, access: point.access && { ...point.access, target: spec.source.region } },
+    new Map(),
+  );
+}
+
+const denialOf = ({ manifest: { leftOut, lacks = [] } }: OpenPoint, key: string): string | undefined =>
+  leftOut.some((left) => left.key === key && left.reason === 'AccessDenied')
+    ? lacks.filter(({ object }) => object === key).map(describeMissingDependency)[0]
+    : undefined;
+
+async function* files(
+  chosen: PointFacts,
+  { action, pvc, path }: InspectRequest,
+  reading: Reading,
+  signal: AbortSignal,
+): AsyncIterable<Uint8Array> {
+  const { spec, deps } = reading;
+  const { secrets, environment, freeMemory } = deps.inspection;
+  const key = `PersistentVolumeClaim/${pvc}`;
+  const point = await open(chosen, reading, signal);
+  const restic = point.object(key) && point.manifest.volumes?.find(({ claim }) => claim === key)?.restic;
+  if (restic === undefined) throw new InspectError(denialOf(point, key) ?? whyNoFiles(key, point.manifest));
+  const keyring = await recoveryKeys(secrets, signal);
+  const connect =
+    typeof keyring === 'string'
+      ? keyring
+      : await connector(
+          deps.storePlace(inStoreOf(spec, chosen.store)),
+          keyring,
+          { secrets, name: undefined },
+          signal,
+        );
+  if (typeof connect === 'string') throw new InspectError(connect);
+  const source = {
+    connection: connect(restic.repository),
+    snapshot: restic.snapshot,
+    environment,
+    memoryBytes: freeMemory() * 0.7,
+  };
+  yield* (action === 'List' ? listFolder : readFile)(source, path, signal);
+}
+
+interface State {
+  readonly manifest: Pick<PointManifest, 'objects' | 'leftOut'>;
+  readonly object: (key: string) => Promise<KubeObject | undefined> | KubeObject | undefined;
+}
+
+async function* diff(
+  from: PointFacts,
+  to: PointFacts | undefined,
+  reading: Reading,
+  signal: AbortSignal,
+): AsyncIterable<Uint8Array> {
+  const before = await open(from, reading, signal);
+  const after: State = to === undefined ? await liveState(reading, signal) : await open(to, reading, signal);
+  const digestsOf = ({ manifest }: State): ReadonlyMap<string, string> =>
+    new Map(manifest.objects.map(({ key, digest }) => [key, digest]));
+  const [left, right] = [digestsOf(before), digestsOf(after)];
+  const denied = new Set(
+    [before, after].flatMap(({ manifest }) =>
+      manifest.leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? [key] : [])),
+    ),
+  );
+  for (const key of [...new Set([...left.keys(), ...right.keys()])].toSorted())
+    if (left.get(key) !== right.get(key) && !denied.has(key))
+      yield Buffer.from(objectDiff(key, before.object(key), await after.object(key)));
+  if (denied.size > 0)
+    yield Buffer.from(
+      `not compared: ${counted(denied.size, 'object')} that the access rules do not allow you to restore\n`,
+    );
+}
+
+async function liveState({ identity, spec, deps }: Reading, signal: AbortSignal): Promise<State> {
+  const access = deps.clusters.region(spec.source.region);
+  if (access.kind === 'unavailable') throw new InspectError(access.message);
+  const seen = await deps
+    .engine(spec)
+    .preview(identity, spec, { source: access.cluster, recovery: undefined }, signal);
+  if (seen.kind === 'unorderable')
+    throw new InspectError(
+      'the current objects have no restore order: check the Accepted condition, or compare two recovery points',
+    );
+  return {
+    manifest: seen.kind === 'seen' ? seen.draft : { objects: [], leftOut: [] },
+    object: (key) => {
+      const ref = parseRefKey(key);
+      return ref && getOne(access.cluster, ref, ref, signal);
+    },
+  };
+}

@@ -1,0 +1,282 @@
+/**
+ * The steps that restore the data of existing PVCs. A copy beside the original ends after `fill`.
+ *
+ *   prepare ─► fill/<PVC> … ─► stop ─► swap ─► start (always runs, and rolls back an incomplete swap)
+ */
+import { textAt } from '../../../api/fields.ts';
+import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
+import { COPY_LABEL } from '../../../api/ownership.ts';
+import { counted } from '../../../domain/counted.ts';
+import { drTestId, drTestIdentity } from '../../../domain/dr-test/namespace-names.ts';
+import { hasSucceeded, restoredPvcKeys } from '../../../domain/execution/pvc-restore.ts';
+import type { Observation } from '../../../domain/execution/reducer.ts';
+import { hasBegun } from '../../../domain/execution/rollback.ts';
+import { subjectOf } from '../../../domain/execution/step-kinds.ts';
+import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { conditionOf } from '../../../domain/graph/readiness/verdict.ts';
+import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
+import { MOVER_NAMESPACE, notEnabledIn } from '../../../domain/mover/settings.ts';
+import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
+import { keptUntil, replacedVolume } from '../../../fencing/divergence/kept-volumes.ts';
+import type { FenceTarget } from '../../../fencing/fence.ts';
+import { missingFencePermission } from '../../../fencing/rbac.ts';
+import { listIn } from '../../../fencing/requests.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import { PERSISTENT_VOLUMES, PVCS, STATEFUL_SETS } from '../../../kube/resource-types.ts';
+import { holdPvcs, memberOf, podsOf, stoppedSide } from '../../../pvc-restore/hold.ts';
+import {
+  createRestoreRecord,
+  type RestoreRecord,
+  readRestoreRecord,
+  recordName,
+  updateRestoreRecord,
+} from '../../../pvc-restore/record.ts';
+import { bindPvc, releasePvcs, stagingOf, unbound } from '../../../pvc-restore/swap.ts';
+import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
+import { hasVolume, patchOne } from '../../../replication/volumes/kinds.ts';
+import { settingsIn } from '../../../replication/volumes/mover/access.ts';
+import { type HandOverState, removeStaging } from '../../../replication/volumes/mover/hand-over.ts';
+import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/mover/marks.ts';
+import { boundTo } from '../../../replication/volumes/place/pre-bind.ts';
+import { inRegion, type RestoreContext } from './in-region.ts';
+import type { StepActions, StepContext } from './step.ts';
+
+const idOf = ({ world }: StepContext): string => drTestId(world.execution.object.metadata.uid ?? '');
+const failed = (message: string): Observation => ({ kind: 'failed', message });
+const waiting = (message: string): Observation => ({ kind: 'waiting', message });
+
+const placeIn = (cluster: Cluster, { world: { execution }, deps }: StepContext): FenceTarget => ({
+  cluster,
+  scenario: { namespace: execution.namespace, name: execution.spec.scenario },
+  assertLeading: deps.assertLeading,
+});
+
+/** @returns the PVCs as they are now, or why one cannot be replaced. @throws KubeError */
+async function livePvcs(
+  { world }: StepContext,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<KubeObject[] | string> {
+  const pvcs: KubeObject[] = [];
+  for (const ref of restoredPvcKeys(world.steps).flatMap((key) => parseRefKey(key) ?? [])) {
+    const pvc = await cluster.get(PVCS, ref, signal);
+    if (pvc === undefined)
+      return `PVC ${keyText(ref)} does not exist in ${cluster.name}: restore it without --in-place`;
+    if (textAt(pvc, 'status', 'phase') !== 'Bound' || pvc.metadata.deletionTimestamp !== undefined)
+      return `PVC ${keyText(ref)} has no volume or is being deleted: once it is deleted, restore it without --in-place`;
+    pvcs.push(pvc);
+  }
+  return pvcs;
+}
+
+/** @throws KubeError */
+export async function preparePvcRestore(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  const { target, world, deps } = context;
+  const { namespace, name, spec, object } = world.execution;
+  const unable =
+    (await settingsIn(target, signal)) === undefined
+      ? notEnabledIn(target.name)
+      : await missingFencePermission(target, signal);
+  const pvcs = unable ?? (spec.inPlace === true ? await livePvcs(context, target, signal) : []);
+  if (typeof pvcs === 'string') return failed(pvcs);
+  const [place, id] = [placeIn(target, context), idOf(context)];
+  const owner = { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid };
+  const until = keptUntil(world.acceptedSpec, deps.clock.now());
+  await createRestoreRecord(
+    target,
+    { id, execution: name, scenario: place.scenario, keptUntil: until, state: 'Filling', pvcs, members: [] },
+    owner,
+    signal,
+  );
+  return (await readRestoreRecord(place, signal))?.id === id
+    ? { kind: 'done', message: `the restore is recorded in ${target.name}` }
+    : waiting(
+        `waiting for the cleanup of an earlier restore, which ConfigMap ${MOVER_NAMESPACE}/${recordName(place.scenario)} records`,
+      );
+}
+
+type Work = (
+  place: FenceTarget,
+  record: RestoreRecord,
+  context: StepContext,
+  signal: AbortSignal,
+) => Promise<Observation>;
+
+/** Only `fill` needs the store, so an outage of it cannot keep the Pods down. */
+const recordedStep = (work: Work): StepActions => ({
+  where: ({ recoveryRegion }) => recoveryRegion,
+  act: async (context, signal) => {
+    const { step, world, deps } = context;
+    // The region's cleanup removes what was filled.
+    if (step.kind === 'Start' && !hasBegun(world.steps, 'Stop'))
+      return { kind: 'done', message: 'no Pod was stopped' };
+    const access = deps.clusters.region(world.plan.recoveryRegion);
+    if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+    const place = placeIn(access.cluster, context);
+    const record = await readRestoreRecord(place, signal);
+    if (record?.id === idOf(context)) return work(place, record, context, signal);
+    const name = recordName(place.scenario);
+    return failed(
+      `ConfigMap ${MOVER_NAMESPACE}/${name} is missing or damaged. No volume was deleted. Check that the PVCs are bound, then run: kubectl -n ${MOVER_NAMESPACE} delete --ignore-not-found configmap,validatingadmissionpolicy,validatingadmissionpolicybinding ${name}`,
+    );
+  },
+});
+
+export const fill = recordedStep(async (place, record, context, signal) => {
+  const key = subjectOf(context.step);
+  const { undo, copyTo = '' } = context.world.execution.spec;
+  const pvc = record.pvcs.find((one) => objectKey(one) === key);
+  if (pvc === undefined)
+    return inRegion(context, signal, (restoring) => copyPvc(copyTo, record, restoring, signal));
+  if (undo !== undefined) {
+    const kept = await replacedVolume(place, pvc, undo, signal);
+    return kept === undefined
+      ? failed(
+          `${place.cluster.name} has no volume that ${undo} replaced: it was undone already, has expired, or is in another region. Restore a recovery point instead`,
+        )
+      : {
+          kind: 'done',
+          message: `PersistentVolume ${kept.metadata.name} is retained`,
+          token: kept.metadata.name,
+        };
+  }
+  return inRegion(context, signal, async (restoring) => {
+    const state = await fillVolume(unbound(pvc), restoring, signal);
+    if (state.kind !== 'reserved') return state;
+    const { name, annotations } = state.volume.metadata;
+    return {
+      kind: 'done',
+      message: `PersistentVolume ${name} is filled`,
+      token: name,
+      notes: handOverWarnings(annotations),
+    };
+  });
+});
+
+async function fillVolume(
+  claim: KubeObject,
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | Extract<HandOverState, { kind: 'reserved' }>> {
+  const { step, engine, point, target, options } = context;
+  const restic = point.manifest.volumes?.find((volume) => volume.claim === subjectOf(step))?.restic;
+  const state =
+    restic &&
+    (await engine.fillVolume?.(
+      { point, claim, restic, region: target, volumes: options.volumes },
+      drTestIdentity(idOf(context)),
+      signal,
+    ));
+  if (state === undefined) return failed('the access rules or the store no longer allow restoring this PVC');
+  return state.kind === 'failed' && state.isDamaged !== true
+    ? { kind: 'blocked', message: state.message }
+    : state;
+}
+
+async function copyPvc(
+  name: string,
+  record: RestoreRecord,
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const { step, point, target } = context;
+  const original = point.object(subjectOf(step));
+  if (original === undefined) return failed('the access rules no longer allow restoring this PVC');
+  // With the original's labels or owners, a deployer or an operator would prune or use the copy.
+  const metadata = {
+    namespace: original.metadata.namespace ?? '',
+    name,
+    labels: { [COPY_LABEL]: record.id },
+  };
+  const live = await target.get(PVCS, metadata, signal);
+  if (live !== undefined && live.metadata.labels?.[COPY_LABEL] !== record.id)
+    return failed(`PVC ${keyText(metadata)} already exists: choose another name`);
+  if (textAt(live, 'status', 'phase') === 'Bound') {
+    await removeStaging(target, stagingOf(record), signal);
+    return { kind: 'done', message: `PVC ${keyText(metadata)} has the data` };
+  }
+  if (live === undefined) {
+    const copy = { ...unbound(original), metadata };
+    const state = await fillVolume(copy, context, signal);
+    if (state.kind !== 'reserved') return state;
+    // If the copy is protected later, it gets a repository of its own.
+    await patchOne(
+      target,
+      state.volume,
+      { metadata: { annotations: { [REPOSITORY_ANNOTATION]: null } } },
+      signal,
+    );
+    await target.create(boundTo(copy, state.volume), signal);
+  }
+  return waiting(`waiting for PVC ${keyText(metadata)} to be bound`);
+}
+
+export const stop = recordedStep(async (place, record, context, signal) => {
+  const held = await holdPvcs(place, record, signal);
+  if (held !== undefined) return waiting(held);
+  // Filling can take hours, in which the PVCs may have been edited.
+  const pvcs = await livePvcs(context, place.cluster, signal);
+  if (typeof pvcs === 'string') return failed(pvcs);
+  await updateRestoreRecord(place, record, { state: 'Stopped', pvcs }, signal);
+  return {
+    kind: 'done',
+    message: `stopped ${firstFew(record.members, 5) || 'nothing, because no Pod uses the PVCs'}`,
+  };
+});
+
+export const swap = recordedStep(async (place, record, { world }, signal) => {
+  const result = {
+    kind: 'done',
+    message: `the replaced volumes are kept until ${record.keptUntil.slice(0, 10)}`,
+  } as const;
+  if (record.state !== 'Stopped') return result;
+  const held = await holdPvcs(place, record, signal);
+  if (held !== undefined) return waiting(held);
+  const open: string[] = [];
+  for (const pvc of record.pvcs) {
+    const name = world.steps.find(
+      (step) => step.kind === 'Fill' && subjectOf(step) === objectKey(pvc),
+    )?.token;
+    const volume =
+      name === undefined ? undefined : await place.cluster.get(PERSISTENT_VOLUMES, { name }, signal);
+    if (volume === undefined || volume.metadata.deletionTimestamp !== undefined)
+      return failed(`PersistentVolume ${name} was deleted: restore again`);
+    const awaited = await bindPvc(place, record, pvc, volume, signal);
+    if (awaited !== undefined) open.push(awaited);
+  }
+  return open.length === 0 ? result : waiting(firstFew(open, 3, '; '));
+});
+
+export const start = recordedStep(async (place, found, { world, deps }, signal) => {
+  const { cluster } = place;
+  // The journal decides, so that a cancelled swap is rolled back even if it was complete.
+  const isSwapped = found.state === 'Stopped' && hasSucceeded(world.steps, 'Swap');
+  const record = isSwapped ? await updateRestoreRecord(place, found, { state: 'Settled' }, signal) : found;
+  const releasing = await releasePvcs(place, record, deps.clock.now(), signal);
+  if (releasing !== undefined) return waiting(releasing);
+  const side = stoppedSide(record, cluster);
+  const sets = (await listIn(cluster, STATEFUL_SETS, side, signal)).filter(belongsTo(side));
+  for (const set of sets)
+    await startMembersTogether(
+      set,
+      { hasData: hasVolume, spec: world.acceptedSpec, now: deps.clock.now() },
+      cluster,
+      signal,
+    );
+  if (world.execution.spec.control?.cancelled === true && !sets.some(holdsBackPods))
+    return { kind: 'done', message: 'the Pods can start again' };
+  const pods = (await podsOf(cluster, record, signal)).filter((pod) => controllerOf(pod)?.kind !== 'Job');
+  const unready = pods.filter((pod) => conditionOf(pod, 'Ready')?.status !== 'True').map(objectKey);
+  // A rollout may have replaced a ReplicaSet, so the controllers are only counted.
+  const expected = new Set(
+    record.members
+      .filter((member) => !/^(Job|Pod)\//.test(member))
+      .map((member) => member.replace(/^(ReplicaSet\/.*)-[^-]+$/, '$1')),
+  );
+  if (unready.length > 0) return waiting(`waiting for ${firstFew(unready, 3)} to be ready`);
+  return new Set(pods.map(memberOf)).size < expected.size || sets.some(holdsBackPods)
+    ? waiting(`waiting for ${firstFew(record.members, 3)} to create Pods`)
+    : { kind: 'done', message: `${counted(pods.length, 'Pod')} ready` };
+});

@@ -1,0 +1,138 @@
+/** Plans and describes a Restore that replaces the data of existing PVCs, or copies one. Pure. */
+import { parseRefKey } from '../../api/object.ts';
+import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { firstFew } from '../first-few.ts';
+import type { ExecutionObject, ScenarioObject } from '../overview/facts.ts';
+import type { PointManifest } from '../protection/point.ts';
+import { isCopied } from '../volumes/shared-storage.ts';
+import { pvcNameFromKey } from '../volumes/unprotected.ts';
+import type { ExecutionPlan } from './plan-kind.ts';
+import { hasBegun } from './rollback.ts';
+import { pendingStep, type StepKind, subjectOf } from './step-kinds.ts';
+
+type PvcRequest = Pick<DRExecutionSpec, 'inPlace' | 'copyTo' | 'undo'>;
+
+export const restoresPvcData = ({ inPlace, copyTo }: PvcRequest): boolean =>
+  inPlace === true || copyTo !== undefined;
+
+/** Its record in the region must fit into one ConfigMap. */
+const MAX_PVCS = 64;
+
+/** @returns why the files of an object cannot be read from the point, with the alternative */
+export function whyNoFiles(key: string, { name, volumes = [] }: PointManifest): string | undefined {
+  if (parseRefKey(key)?.kind !== 'PersistentVolumeClaim') return `${key} is not a PVC: restore it separately`;
+  const volume = volumes.find(({ claim }) => claim === key);
+  if (volume?.restic !== undefined) return undefined;
+  return volume !== undefined && isCopied(volume)
+    ? `${key} is replicated with ${volume.strategy}, and only the mover supports this. Read its data in a copy of the application instead: kubectl dr test --point ${name} --keep-for 4h`
+    : `recovery point ${name} has no data of ${key}. PVCs with data: ${
+        firstFew(
+          volumes.filter(isCopied).map(({ claim }) => pvcNameFromKey(claim)),
+          10,
+        ) || 'none'
+      }`;
+}
+
+/** @returns the steps, or why there are none */
+export function pvcRestoreSteps(
+  { inPlace, undo }: PvcRequest,
+  keys: readonly string[],
+  manifest: PointManifest,
+): readonly StepStatus[] | string {
+  if (keys.length > MAX_PVCS)
+    return `spec.objects has more than ${MAX_PVCS} PVCs: restore them in several executions`;
+  const [problem] = keys.flatMap((key) =>
+    undo !== undefined && key.startsWith('PersistentVolumeClaim/') ? [] : (whyNoFiles(key, manifest) ?? []),
+  );
+  const swapping: readonly StepKind[] = inPlace === true ? ['Stop', 'Swap', 'Start'] : [];
+  return (
+    problem ?? [
+      pendingStep('Prepare'),
+      ...[...new Set(keys)].map((key) => pendingStep('Fill', key)),
+      ...swapping.map((kind) => pendingStep(kind)),
+    ]
+  );
+}
+
+export const restoredPvcKeys = (steps: readonly StepStatus[] = []): readonly string[] =>
+  steps.filter(({ kind }) => kind === 'Fill').map(subjectOf);
+
+export const hasSucceeded = (steps: readonly StepStatus[], kind: StepKind): boolean =>
+  steps.some((step) => step.kind === kind && step.phase === 'Succeeded');
+
+/** Whether a PVC may be missing right now, so that a capture would be incomplete. */
+export const isSwappingVolumes = ({ phase, steps = [] }: DRExecutionStatus): boolean =>
+  phase === 'Running' && hasBegun(steps, 'Stop') && !hasSucceeded(steps, 'Swap');
+
+/** The PVCs whose volume was replaced on request since a time, which is therefore no sign of a mistake. */
+export const pvcsReplacedSince = (
+  time: string,
+  executions: readonly { readonly status: DRExecutionStatus }[],
+): readonly string[] =>
+  executions.flatMap(({ status: { steps = [] } }) =>
+    steps.some(
+      ({ kind, phase, finishedAt = '' }) =>
+        kind === 'Swap' && (phase === 'Running' || (phase === 'Succeeded' && finishedAt >= time)),
+    )
+      ? restoredPvcKeys(steps)
+      : [],
+  );
+
+/** Says which data the PVCs have after the execution has ended. */
+export function describePvcRestore(
+  { namespace, name, spec }: { readonly namespace: string; readonly name: string; readonly spec: PvcRequest },
+  plan: ExecutionPlan,
+  steps: readonly StepStatus[],
+): string {
+  const pvcs = firstFew(restoredPvcKeys(steps).map(pvcNameFromKey), 5);
+  const data =
+    spec.undo === undefined ? `the data of ${plan.recoveryPoint}` : `the data that ${spec.undo} replaced`;
+  if (spec.copyTo !== undefined)
+    return hasSucceeded(steps, 'Fill')
+      ? `restored ${data} as PVC ${spec.copyTo}, beside ${pvcs} in ${plan.recoveryRegion}. The copy is not protected; delete it when you are done`
+      : `${pvcs} is unchanged`;
+  if (hasSucceeded(steps, 'Swap'))
+    return `restored ${data} into ${pvcs}. To get the replaced data back: kubectl dr undo ${name} -n ${namespace}`;
+  return hasSucceeded(steps, 'Start') || !hasBegun(steps, 'Stop')
+    ? `the data of ${pvcs} is unchanged`
+    : `the data of ${pvcs} is retained, but the Pods may still be stopped. Antipode keeps trying to start them on the original volumes`;
+}
+
+/** What a user confirms before an in-place restore. @param pvcs as `namespace/name` */
+export function inPlaceConsequences(
+  pvcs: readonly string[],
+  { spec, status }: Pick<ScenarioObject, 'spec' | 'status'>,
+): readonly string[] {
+  const stem = (pvc: string): string => pvc.replace(/-\d+$/, '-');
+  const others = (status.volumes ?? [])
+    .map(({ claim }) => pvcNameFromKey(claim))
+    .filter((pvc) => !pvcs.includes(pvc));
+  const peers = others.filter((other) => pvcs.some((pvc) => stem(pvc) === stem(other)));
+  return [
+    `the Pods that use ${firstFew(pvcs, 10)} keep running until the data is ready, and are down while the volumes are swapped`,
+    `the current data is kept for ${spec.failover.keepDivergence ?? '30d'}, so that this can be undone`,
+    ...(peers.length === 0
+      ? []
+      : [
+          `warning: ${firstFew(peers, 10)} is not restored. Members of a database cluster must be restored together`,
+        ]),
+  ];
+}
+
+/** @returns the request that undoes an in-place restore, or undefined if it has replaced no volume */
+export const undoRequest = ({
+  name,
+  spec,
+  status: { steps = [] },
+}: Pick<ExecutionObject, 'name' | 'spec' | 'status'>):
+  | Pick<DRExecutionSpec, 'scenario' | 'kind' | 'objects' | 'inPlace' | 'undo'>
+  | undefined =>
+  hasSucceeded(steps, 'Swap')
+    ? {
+        scenario: spec.scenario,
+        kind: 'Restore',
+        objects: [...restoredPvcKeys(steps)],
+        inPlace: true,
+        undo: name,
+      }
+    : undefined;

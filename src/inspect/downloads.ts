@@ -1,0 +1,92 @@
+/**
+ * Serves the results of Inspect executions. The server has no authentication: it serves only what an execution has
+ * requested, once, and encrypted for the key in that execution. Nothing passes through etcd.
+ */
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { numberAt } from '../api/fields.ts';
+import type { DownloadAddress } from '../api/v1alpha1/dr-execution-inspect.ts';
+import { minutes } from '../domain/time.ts';
+import { encryptChunks } from '../store/age.ts';
+
+export interface Offer {
+  /** Of the execution. It is the path of the download. */
+  readonly uid: string;
+  readonly recipient: string;
+  /** For messages. */
+  readonly what: string;
+  readonly read: (signal: AbortSignal) => AsyncIterable<Uint8Array>;
+}
+
+export interface Delivery extends Offer {
+  readonly state: 'offered' | 'sending' | 'sent' | 'failed';
+  readonly problem?: string;
+}
+
+/** The keys are `namespace/name` of the executions. */
+export interface Downloads {
+  readonly address: DownloadAddress;
+  get(key: string): Delivery | undefined;
+  offer(key: string, offer: Offer): Delivery;
+  /** Also stops a transfer. */
+  withdraw(key: string): void;
+}
+
+const SERVICE_PORT = 8081;
+const IDLE_TIMEOUT = minutes(2);
+
+/** Serves until `lifetime` aborts. @throws the system error if the port cannot be bound */
+export async function serveDownloads(
+  service: DownloadAddress['service'],
+  lifetime: AbortSignal,
+): Promise<Downloads> {
+  const deliveries = new Map<string, Delivery>();
+  /** One at a time, which bounds the operator's memory. Clients retry. */
+  let sending: { readonly key: string; readonly response: ServerResponse } | undefined;
+  const server = createServer(({ url }, response) => {
+    const [key = '', delivery] =
+      [...deliveries].find(([, { uid, state }]) => url === `/${uid}` && state === 'offered') ?? [];
+    if (delivery === undefined) return void response.writeHead(404).end('there is no such download');
+    if (sending !== undefined) return void response.writeHead(429).end('another download is running');
+    sending = { key, response };
+    deliveries.set(key, { ...delivery, state: 'sending' });
+    void send(delivery, response).then((result) => {
+      sending = undefined;
+      return deliveries.get(key)?.uid === delivery.uid && deliveries.set(key, result);
+    });
+  });
+  server.setTimeout(IDLE_TIMEOUT);
+  server.listen({
+    ...(service === undefined ? { host: '127.0.0.1', port: 0 } : { port: SERVICE_PORT }),
+    signal: lifetime,
+  });
+  lifetime.addEventListener('abort', () => server.closeAllConnections());
+  await once(server, 'listening', { signal: lifetime });
+  return {
+    address: { ...(service && { service }), port: numberAt(server.address(), 'port') ?? SERVICE_PORT },
+    get: (key) => deliveries.get(key),
+    offer: (key, offer) => {
+      const delivery = { ...offer, state: 'offered' } as const;
+      deliveries.set(key, delivery);
+      return delivery;
+    },
+    withdraw: (key) => {
+      deliveries.delete(key);
+      if (sending?.key === key) sending.response.destroy();
+    },
+  };
+}
+
+/** After an error the stream lacks its last block, so a client cannot take a part for the whole. */
+async function send(offer: Offer, response: ServerResponse): Promise<Delivery> {
+  const closed = new AbortController();
+  response.once('close', () => closed.abort());
+  response.writeHead(200, { 'content-type': 'application/octet-stream' }).flushHeaders();
+  try {
+    await pipeline(encryptChunks(offer.read(closed.signal), { id: offer.recipient }), response);
+    return { ...offer, state: 'sent' };
+  } catch (error) {
+    return { ...offer, state: 'failed', problem: error instanceof Error ? error.message : String(error) };
+  }
+}

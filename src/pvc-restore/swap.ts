@@ -1,0 +1,161 @@
+/**
+ * Binds a PVC to another volume, which needs a new PVC of the same name. The volume that it had is retained first. The
+ * swap, its rollback and a later undo are all this one operation. Each call does the next step, so it resumes anywhere.
+ */
+import { at, fieldsAt, textAt } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+import { SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
+import { drTestIdentity } from '../domain/dr-test/namespace-names.ts';
+import { parseQuantity } from '../domain/quantity.ts';
+import type { Instant } from '../domain/time.ts';
+import { DATA_ANNOTATION } from '../domain/volumes/pvc-data-state.ts';
+import { endRetention, freePvc, namesPvc, retirePvc } from '../fencing/divergence/kept-volumes.ts';
+import type { FenceTarget } from '../fencing/fence.ts';
+import { listIn } from '../fencing/requests.ts';
+import { describeTerminating } from '../fencing/stop-pods.ts';
+import { keyText } from '../kube/reconciler.ts';
+import { NAMESPACES, PODS, PVCS } from '../kube/resource-types.ts';
+import { omit } from '../replication/objects/editing.ts';
+import { normalize } from '../replication/objects/normalize.ts';
+import { patchOne, selectorOf, volumeNameOf } from '../replication/volumes/kinds.ts';
+import { handOversIn, removeStaging } from '../replication/volumes/mover/hand-over.ts';
+import { setReclaimPolicy, volumeOfClaim } from '../replication/volumes/mover/remove.ts';
+import { boundTo } from '../replication/volumes/place/pre-bind.ts';
+import { liftHold, passOf, stoppedSide } from './hold.ts';
+import { type RestoreRecord, updateRestoreRecord } from './record.ts';
+
+export const stagingOf = ({ id }: RestoreRecord): string =>
+  selectorOf({ owner: drTestIdentity(id) }, 'staging');
+
+/** The PVC without its binding and its data source. */
+export function unbound(pvc: KubeObject): KubeObject {
+  const normal = normalize(pvc);
+  return {
+    ...normal,
+    spec: omit(fieldsAt(normal, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']),
+  };
+}
+
+function recreated(pvc: KubeObject, volume: KubeObject, record: RestoreRecord): KubeObject {
+  const { labels, ownerReferences = [] } = pvc.metadata;
+  const fresh = boundTo(unbound(pvc), volume);
+  const metadata = {
+    ...fresh.metadata,
+    ownerReferences,
+    // A fence admits the PVC only with this label, and a failover may come before the rollback.
+    labels: { [SCENARIO_LABEL]: scenarioLabel(record.scenario), ...labels },
+    annotations: { ...fresh.metadata.annotations, [DATA_ANNOTATION]: passOf(record) },
+  };
+  // A PVC does not bind to a smaller volume, which it gets if it was expanded in between.
+  const sizes = [
+    textAt(pvc, 'spec', 'resources', 'requests', 'storage'),
+    textAt(volume, 'spec', 'capacity', 'storage'),
+  ];
+  const [storage] = sizes.toSorted((a, b) => (parseQuantity(a) ?? 0) - (parseQuantity(b) ?? 0));
+  return {
+    ...fresh,
+    metadata,
+    spec: {
+      ...fieldsAt(fresh, 'spec'),
+      resources: { ...fieldsAt(fresh, 'spec', 'resources'), requests: { storage } },
+    },
+  };
+}
+
+/**
+ * @param pvc as it was before the swap
+ * @returns what it waits for, or undefined once the PVC is bound to the volume. @throws KubeError
+ */
+export async function bindPvc(
+  place: FenceTarget,
+  record: RestoreRecord,
+  pvc: KubeObject,
+  volume: KubeObject,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { cluster } = place;
+  const name = `PVC ${keyText(pvc.metadata)}`;
+  const live = await cluster.get(PVCS, pvc.metadata, signal);
+  place.assertLeading();
+  if (live === undefined) {
+    if (!namesPvc(volume, pvc))
+      return `PersistentVolume ${volume.metadata.name} is no longer reserved for ${name}: correct its spec.claimRef`;
+    const phase = textAt(volume, 'status', 'phase');
+    if (phase === 'Available') await cluster.create(recreated(pvc, volume, record), signal);
+    else if (phase === 'Released')
+      await patchOne(cluster, volume, { spec: { claimRef: { uid: null, resourceVersion: null } } }, signal);
+    return `recreating ${name}`;
+  }
+  const { deletionTimestamp, finalizers = [], uid } = live.metadata;
+  if (deletionTimestamp !== undefined || volumeNameOf(live) !== volume.metadata.name) {
+    const user = await freePvc(
+      place,
+      live,
+      await listIn(cluster, PODS, stoppedSide(record, cluster), signal),
+      signal,
+    );
+    if (user !== undefined) return describeTerminating([user]);
+    const isOriginal = volumeNameOf(live) === volumeNameOf(pvc);
+    await retirePvc(place, live, record.keptUntil, signal, isOriginal ? record.execution : undefined);
+    return `waiting for the deletion of the old ${name}, which has the finalizers ${finalizers.join(', ')}`;
+  }
+  if (textAt(live, 'status', 'phase') !== 'Bound') return `waiting for ${name} to be bound`;
+  // The deployer keeps owning its fields.
+  if (uid !== pvc.metadata.uid)
+    await cluster.mergePatch(
+      PVCS,
+      live.metadata,
+      { metadata: { managedFields: at(pvc, 'metadata', 'managedFields') } },
+      signal,
+    );
+  return undefined;
+}
+
+/**
+ * Ends a restore in any state: puts the original volumes back unless the swap is complete, deletes the unused new ones,
+ * and lets the Pods start.
+ * @returns what it waits for, or undefined when it is done. @throws KubeError
+ */
+export async function releasePvcs(
+  place: FenceTarget,
+  found: RestoreRecord,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { cluster } = place;
+  if (found.state === 'Released') return undefined;
+  const rollingBack = found.state === 'Stopped' ? await putBack(place, found, signal) : undefined;
+  if (rollingBack !== undefined) return `rolling back: ${rollingBack}`;
+  const record = await updateRestoreRecord(place, found, { state: 'Settled' }, signal);
+  // No Pod has used a new volume that a rollback has released.
+  for (const volume of await handOversIn(cluster, stagingOf(record), signal))
+    if (textAt(volume, 'status', 'phase') === 'Released')
+      await setReclaimPolicy(volume, 'Delete', cluster, signal);
+  await removeStaging(cluster, stagingOf(record), signal);
+  for (const { metadata } of record.pvcs) {
+    const live = await cluster.get(PVCS, metadata, signal);
+    const volume = live && (await volumeOfClaim(live, cluster, signal));
+    if (volume !== undefined && live?.metadata.deletionTimestamp === undefined)
+      await endRetention(cluster, volume, signal);
+  }
+  const waiting = await liftHold(place, record, now, signal);
+  if (waiting === undefined) await updateRestoreRecord(place, record, { state: 'Released' }, signal);
+  return waiting;
+}
+
+async function putBack(
+  place: FenceTarget,
+  record: RestoreRecord,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { cluster } = place;
+  for (const pvc of record.pvcs) {
+    if ((await cluster.get(NAMESPACES, { name: pvc.metadata.namespace ?? '' }, signal)) === undefined)
+      continue;
+    const volume = await volumeOfClaim(pvc, cluster, signal);
+    if (volume === undefined) return `PersistentVolume ${volumeNameOf(pvc)} was deleted: recreate it`;
+    const waiting = await bindPvc(place, record, pvc, volume, signal);
+    if (waiting !== undefined) return waiting;
+  }
+  return undefined;
+}
