@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -52,7 +52,7 @@ test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1 VOLUMES=Mover; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts
-	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo
+	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo e2e/region
 
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)
 	@npx vitest run --project kind
@@ -62,6 +62,9 @@ bench: node_modules/.installed ## Measure the performance figures in the README
 
 bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)
 	@node --import tsx test/bench/timing.ts $(ARGS)
+
+bench-cluster: node_modules/.installed ## Protect, test, fail over and fail back 150 namespaces by one policy (ARGS="scan" scans 500)
+	@node --import tsx test/bench/cluster.ts $(ARGS)
 
 bench-data: node_modules/.installed ## Compare the mover with VolSync and Velero, on kind (ARGS="live peers" selects parts)
 	@node --import tsx test/bench/data.ts $(ARGS)

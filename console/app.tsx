@@ -7,6 +7,7 @@ import { useWorld } from './live/use-live.ts';
 import type { World } from './live/world.ts';
 import { Execution } from './pages/execution/execution.tsx';
 import { Overview } from './pages/overview/overview.tsx';
+import { Region } from './pages/region/region.tsx';
 import { Scenario } from './pages/scenario/scenario.tsx';
 import { Change } from './pages/wizard/change.tsx';
 import { Wizard } from './pages/wizard/wizard.tsx';
@@ -53,13 +54,17 @@ export function App() {
       </header>
       <main id="main">
         <Notices world={world} />
-        {world.isListed ? <Page route={route} /> : <Title>Reading the cluster…</Title>}
+        {world.isListed ? (
+          <Page route={route} lost={failedRegions[0]} />
+        ) : (
+          <Title>Reading the cluster…</Title>
+        )}
       </main>
     </>
   );
 }
 
-function Page({ route }: { route: Route }): ComponentChildren {
+function Page({ route, lost }: { route: Route; lost: string | undefined }): ComponentChildren {
   switch (route.page) {
     case 'scenario':
     case 'failover':
@@ -76,15 +81,17 @@ function Page({ route }: { route: Route }): ComponentChildren {
       return <Wizard key="new" />;
     case 'change':
       return <Change key={`${route.namespace}/${route.name}`} {...route} />;
-    case 'overview':
+    case 'region':
+      return <Region key={route.name} name={route.name} />;
     case 'failovers':
-      return <Overview isDialogOpen={route.page === 'failovers'} />;
+      return lost === undefined ? <Overview /> : <Region key={lost} name={lost} />;
+    case 'overview':
+      return <Overview />;
   }
 }
 
 /** The address of the page itself, without any dialog that is open on it. */
-const pageAddress = (hash: string): string =>
-  (hash || '#/').replace('/failover/', '/scenario/').replace('/failovers', '/');
+const pageAddress = (hash: string): string => (hash || '#/').replace('/failover/', '/scenario/');
 
 /** The URL hash is the only navigation state. */
 function useRoute(): Route {

@@ -1,7 +1,7 @@
 /**
  * Maps the URL hash to a page: `#/`, `#/scenario/<namespace>/<name>` and `#/execution/<namespace>/<name>`. `#/new` and
  * `#/change/…` open the wizard. `#/failover/…` is the scenario page with the failover dialog open, and `#/failovers`
- * is the overview with the bulk failover dialog open. Pure.
+ * is the page of the region that is down, like `#/region/<name>`. Pure.
  */
 
 interface Named {
@@ -9,11 +9,15 @@ interface Named {
   readonly name: string;
 }
 type Page = 'scenario' | 'failover' | 'execution' | 'change';
-export type Route = { readonly page: 'overview' | 'failovers' | 'new' } | ({ readonly page: Page } & Named);
+export type Route =
+  | { readonly page: 'overview' | 'failovers' | 'new' }
+  | { readonly page: 'region'; readonly name: string }
+  | ({ readonly page: Page } & Named);
 
 export function routeOf(hash: string): Route {
   const [page, namespace, name] = hash.replace(/^#\/?/, '').split('/').map(decoded);
   if (page === 'failovers' || page === 'new') return { page };
+  if (page === 'region' && namespace) return { page, name: namespace };
   return isPage(page) && namespace && name ? { page, namespace, name } : { page: 'overview' };
 }
 
@@ -29,7 +33,7 @@ function decoded(part: string): string {
   }
 }
 
-export const FAILOVERS = '#/failovers';
+export const regionHref = (name: string): string => `#/region/${encodeURIComponent(name)}`;
 const href =
   (page: Page) =>
   ({ namespace, name }: Named): string =>

@@ -28,7 +28,7 @@ import { runObserver } from './observer.ts';
 import type { Options } from './options.ts';
 import { createReconcilers } from './reconcilers.ts';
 import { serve } from './server/http.ts';
-import { startTriggers } from './triggers.ts';
+import { startTriggers, triggerPolicies } from './triggers.ts';
 
 export interface Ambient {
   readonly clock: Clock;
@@ -124,10 +124,13 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     hooks: queue('hooks'),
     evidence: queue('evidence'),
     turns: queue('turns'),
+    policies: queue('policies'),
+    capacity: queue('capacity'),
     news: queue('news'),
     deliveries: queue('deliveries', DELIVERY_BACKOFF),
   };
   const triggers = startTriggers(running.objective, queues, signal);
+  triggerPolicies(running.objective, queues.policies, signal);
   const clusters = startRegionClusters(
     { ...running, namespace: options.namespace, onChange: (region) => triggers.regionChanged(region) },
     signal,
@@ -162,6 +165,8 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
   addLoop('hooks', 8, HOOKS_DEADLINE);
   addLoop('evidence', 2);
   addLoop('turns', 1);
+  addLoop('policies', 1);
+  addLoop('capacity', 2);
   addLoop('news', 1);
   addLoop('deliveries', 4);
   await Promise.all(

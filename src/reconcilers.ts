@@ -7,6 +7,7 @@ import { createHookRuns } from './controllers/dr-execution/hook-runs.ts';
 import { createReadinessWatches } from './controllers/dr-execution/readiness-watches.ts';
 import { createWorkloadThrottle } from './controllers/dr-execution/workload-throttle.ts';
 import { evidenceReconciler } from './controllers/dr-execution/write-signed-report.ts';
+import { drPolicyReconciler } from './controllers/dr-policy/controller.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
 import { drTestCleanupReconciler } from './controllers/dr-test-cleanup.ts';
@@ -17,6 +18,7 @@ import { objectiveRegionReader } from './controllers/objective-region.ts';
 import { recoveryPointReconciler } from './controllers/recovery-point/controller.ts';
 import { regionHealthReconciler } from './controllers/region-health/controller.ts';
 import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
+import { createRegionOrder } from './controllers/region-order.ts';
 import { createScenarioAccess } from './controllers/scenario-access.ts';
 import { authority, DNS_QUERY_TIMEOUT } from './dns/authoritative.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
@@ -50,7 +52,8 @@ import type { Queues } from './triggers.ts';
 import { ANTIPODE_VERSION } from './version.ts';
 
 /** Adds the queues that controllers fill to those that watches fill. The jobs of a scenario declare their own. */
-export type AllQueues = Queues & Readonly<Record<'hooks' | 'turns' | 'evidence' | 'deliveries', WorkQueue>>;
+export type AllQueues = Queues &
+  Readonly<Record<'hooks' | 'turns' | 'evidence' | 'deliveries' | 'policies' | 'capacity', WorkQueue>>;
 
 export interface ReconcilerDeps {
   readonly clock: Clock;
@@ -143,7 +146,9 @@ export function createReconcilers(
   const jobs = createScenarioJobs({ ...common, ...dns, scenarios: queues.scenarios }, deps.declareJob);
   const hooks = createHookRuns({ ...queues, clock });
   const workloadThrottle = createWorkloadThrottle(clock);
+  const regionOrder = createRegionOrder({ watched, clusters, clock, queue: queues.capacity });
   const turns = createFailoverQueue({
+    order: regionOrder.order,
     ...queues,
     clock,
     watched,
@@ -173,11 +178,14 @@ export function createReconcilers(
       observerLinks: deps.observerLinks,
       lifetime: leadership.signal,
     }),
-    scenarios: drScenarioReconciler({ ...common, metrics, jobs, keyring }),
+    scenarios: drScenarioReconciler({ ...common, metrics, jobs, keyring, regionOrder }),
+    policies: drPolicyReconciler({ ...common, metrics }),
+    capacity: regionOrder.reconcile,
     points: recoveryPointReconciler(common),
     drills: drTestCleanupReconciler({ ...common, clusters, objectiveUid }),
     executions: drExecutionReconciler({
       mayMissMoves: true,
+      region: { order: regionOrder.order, watched, operatorNamespace: namespace },
       inspection: { ...deps.children, downloads: deps.downloads, secrets },
       ...common,
       ...dns,

@@ -5,6 +5,7 @@
  */
 import type { KubeObject } from './api/object.ts';
 import { drExecutionKind } from './api/v1alpha1/dr-execution.ts';
+import { drPolicyKind } from './api/v1alpha1/dr-policy.ts';
 import { drScenarioKind } from './api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from './api/v1alpha1/kind-definition.ts';
 import { TEST_ANNOTATION } from './api/v1alpha1/notification-test.ts';
@@ -121,6 +122,10 @@ export function startTriggers(
     },
   };
 }
+
+/** Nothing waits for this informer, because the CRD may not be installed. */
+export const triggerPolicies = (objective: Cluster, policies: WorkQueue, signal: AbortSignal): Informer =>
+  watch(objective, drPolicyKind, signal, [{ of: generation, act: (key) => policies.add(keyText(key)) }]);
 
 /** The only trigger in observer mode. */
 export const triggerRegions = (objective: Cluster, regions: WorkQueue, signal: AbortSignal): Informer =>

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { answered, type Fetch, messageOf, RefusedError } from './requests.ts';
 import type { WatchTiming } from './watch-timing.ts';
 
-const item = z.object({
+export const item = z.object({
   apiVersion: z.string().default(''),
   kind: z.string().default(''),
   metadata: z.object({

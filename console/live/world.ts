@@ -17,16 +17,17 @@ import type {
   ScenarioObject,
 } from '../../src/domain/overview/facts.ts';
 import type { ReportFile } from '../../src/domain/published-report.ts';
+import { type PolicyObject, parsedPolicies } from '../../src/domain/region/plan.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/time.ts';
 import { collection } from './collection.ts';
 import { monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';
 import { type GraphAnswer, graphOf } from './graph-record.ts';
-import { type FollowDeps, follow, type Item } from './list-watch.ts';
+import { type FollowDeps, follow, type Item, item } from './list-watch.ts';
 import { pace } from './pace.ts';
 import { type Permission, permissionChecker } from './permissions.ts';
 import { fetchReport } from './report.ts';
-import { answered, post, RefusedError, send, write } from './requests.ts';
+import { answered, post, send, write } from './requests.ts';
 import { type Scenarios, scenarios } from './scenarios.ts';
 import { whoAmI } from './who-am-i.ts';
 
@@ -64,10 +65,9 @@ export interface Live {
   /** Patches `spec.control` of an execution that has not ended. @throws RefusedError */
   readonly steer: (namespace: string, name: string, control: Control) => Promise<unknown>;
   /**
-   * @param suffix of the execution's name; repeating a request with the same suffix is idempotent. Default: generated
    * @returns the name of the execution @throws RefusedError with the API server's message
    */
-  readonly start: (namespace: string, execution: NewExecution, suffix?: string) => Promise<string>;
+  readonly start: (namespace: string, execution: NewExecution) => Promise<string>;
   /** Reads the last published dependency graph of a scenario. */
   readonly graphOf: (scenario: { readonly namespace: string; readonly name: string }) => Promise<GraphAnswer>;
   /** Reads a diff, listing or file from a recovery point. @throws RefusedError */
@@ -76,6 +76,8 @@ export interface Live {
     recoveryPoint: string,
     inspect: Partial<InspectRequest>,
   ) => Promise<Blob>;
+  /** Lists the policies that the user may see. A browser has no connection left to watch them. @throws RefusedError */
+  readonly policies: () => Promise<readonly PolicyObject[]>;
   /** Reads one file of an execution's signed report. */
   readonly reportOf: (execution: ExecutionObject, format: ReportFormat) => Promise<ReportFile>;
 }
@@ -128,9 +130,9 @@ function collections(onChange: () => void) {
     ),
     drexecutions: collection(
       { spec: drExecutionSpec, status: drExecutionStatus },
-      (item, spec, status): ConsoleExecution => {
-        const { namespace, name } = item.metadata;
-        return { namespace, name, createdAt: createdAt(item), spec, status };
+      (one, spec, status): ConsoleExecution => {
+        const { namespace, name } = one.metadata;
+        return { namespace, name, createdAt: createdAt(one), spec, status };
       },
       onChange,
     ),
@@ -196,12 +198,18 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
       write(deps.fetch, 'PATCH', `${API}/namespaces/${namespace}/drexecutions/${name}`, {
         spec: { control },
       }),
-    start: (namespace, spec, suffix) => start(deps, namespace, spec, suffix),
+    start: (namespace, spec) => start(deps, namespace, spec),
     graphOf: (scenario) => graphOf(deps.fetch, scenario),
     inspect: async ({ namespace, name: scenario }, recoveryPoint, inspect) =>
       (
         await send(deps.fetch, 'POST', '/api/inspect', { namespace, scenario, recoveryPoint, inspect })
       ).blob(),
+    policies: async () => {
+      const response = await answered(
+        await deps.fetch(`${API}${only === undefined ? '' : `/namespaces/${only}`}/drpolicies`),
+      );
+      return parsedPolicies(z.object({ items: z.array(item) }).parse(await response.json()).items);
+    },
     reportOf: (execution, format) => fetchReport(deps.fetch, execution, format),
   };
 }
@@ -248,25 +256,15 @@ async function readSession({ fetch }: LiveDeps): Promise<Session | undefined> {
 
 const created = z.object({ metadata: z.object({ name: z.string() }) });
 
-async function start(
-  { fetch }: LiveDeps,
-  namespace: string,
-  spec: NewExecution,
-  suffix: string | undefined,
-): Promise<string> {
-  const prefix = `${spec.scenario}-${NAME_INFIXES[spec.kind]}-`;
-  const name = suffix && `${prefix}${suffix}`;
+async function start({ fetch }: LiveDeps, namespace: string, spec: NewExecution): Promise<string> {
+  const prefix = `${spec.group?.region ?? spec.scenario}-${NAME_INFIXES[spec.kind]}-`;
+
   const requestedBy = await whoAmI(fetch);
-  try {
-    const answer = await post(fetch, `${API}/namespaces/${namespace}/drexecutions`, {
-      apiVersion: API_VERSION,
-      kind: drExecutionKind.kind,
-      metadata: name === undefined ? { generateName: prefix, namespace } : { name, namespace },
-      spec: { ...spec, ...(requestedBy === undefined ? {} : { requestedBy }) },
-    });
-    return created.parse(answer).metadata.name;
-  } catch (error) {
-    if (name && error instanceof RefusedError && error.reason === 'AlreadyExists') return name;
-    throw error;
-  }
+  const answer = await post(fetch, `${API}/namespaces/${namespace}/drexecutions`, {
+    apiVersion: API_VERSION,
+    kind: drExecutionKind.kind,
+    metadata: { generateName: prefix, namespace },
+    spec: { ...spec, ...(requestedBy === undefined ? {} : { requestedBy }) },
+  });
+  return created.parse(answer).metadata.name;
 }

@@ -8,9 +8,11 @@ import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import type { StepStatus } from '../../src/api/v1alpha1/dr-execution.ts';
 import { askAuthority } from '../harness/dns.ts';
 import { untilExecuted } from '../harness/executions.ts';
+import { runCli } from '../harness/mover.ts';
 import { waitFor } from '../harness/wait.ts';
 import type { Clusters } from '../lab/types.ts';
 import { choose } from './choose.ts';
+import { OTHER_APPLICATIONS, protectOtherApplications } from './other-applications.ts';
 import type { Place } from './place.ts';
 import { createStages, StageError, type Stages } from './stages.ts';
 
@@ -18,9 +20,37 @@ const HOSTNAME = 'shop.dr.test';
 const SCENARIO = { namespace: 'dr', scenario: 'shop' };
 
 async function demo(place: Place, stages: Stages): Promise<void> {
+  const { clusters, seconds } = place;
+  const { stage, say, show } = stages;
+  await stage('Deploying two more applications, and protecting them with a DRPolicy', () =>
+    protectOtherApplications(clusters),
+  );
   await showProtection(place, stages);
   await runDrTest(place, stages);
+  await stage(`Predicting what happens if ${clusters.source.name} fails`, async () => {
+    await clusters.objective.kubectl([
+      '-n',
+      'dr',
+      'wait',
+      'drs/reviews',
+      '--for=jsonpath={.status.calls}',
+      '--timeout=120s',
+    ]);
+    show(await runCli(clusters, 'region', 'status', clusters.source.name, '-n', 'dr'));
+  });
   await loseRegion(place, stages);
+  await stage('Waiting for the other applications, each after its dependencies', async () => {
+    for (const scenario of Object.keys(OTHER_APPLICATIONS)) {
+      const { name, status } = await untilExecuted(
+        clusters.objective,
+        { ...SCENARIO, scenario },
+        seconds.failover,
+        () => undefined,
+      );
+      say(`${name}, started at ${status.startedAt}: ${status.message}`);
+      if (status.phase !== 'Succeeded') throw new Error(`${name} ended in phase ${status.phase}`);
+    }
+  });
   await showNumbers(place, stages);
   nextSteps(place, stages);
 }

@@ -65,7 +65,9 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
       `${labCommand} start ${source.name}    # restart the killed region; Antipode then fences it`,
       // The lab's Velero servers replicate in one direction only.
       ...(engine === 'native'
-        ? ['node dist/cli/main.js failback shop -n dr    # fail back, once the scenario is Protected again']
+        ? [
+            `node dist/cli/main.js region failback ${source.name} -n dr    # once the scenarios are Protected again`,
+          ]
         : []),
     ],
   };

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
-import type { Lab } from '../lab/types.ts';
+import type { Clusters, Lab } from '../lab/types.ts';
 import { applyTo } from './csi-claims.ts';
 import { OPERATOR_NAMESPACE } from './install.ts';
 import { ensureS3, type LabS3 } from './s3.ts';
@@ -20,7 +20,7 @@ export interface LabBucket {
 }
 
 /** Runs the bundled CLI against the objective cluster. @returns its standard output */
-export async function runCli(lab: Lab, ...args: string[]): Promise<string> {
+export async function runCli(lab: Pick<Clusters, 'objective'>, ...args: string[]): Promise<string> {
   const words = [CLI, ...args, '--kubeconfig', lab.objective.kubeconfig];
   return (await promisify(execFile)(process.execPath, words)).stdout;
 }

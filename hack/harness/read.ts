@@ -38,7 +38,7 @@ export async function readPath({ kubeconfig }: Pick<Cluster, 'kubeconfig'>, path
 /** Returns the JSON of one of Antipode's objects or, without a name, of their list. */
 export const readOwn = (
   objective: Pick<Cluster, 'kubeconfig'>,
-  plural: 'drscenarios' | 'drexecutions',
+  plural: 'drscenarios' | 'drexecutions' | 'drpolicies',
   namespace: string,
   name?: string,
 ): Promise<string> =>

@@ -58,6 +58,7 @@ export const AREAS = [
   'platforms',
   'points',
   'readiness',
+  'region',
   'replicators',
   'standby',
   'store',

@@ -6,6 +6,7 @@ import { expectedRefusal } from '../domain/overview/admission-preview.ts';
 import { type ScenarioFacts } from '../domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../domain/overview/failover-preview.ts';
 import { unverifiedData } from '../domain/overview/volume-lines.ts';
+import { dependencyWarnings } from '../domain/region/order.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { span } from './durations.ts';
@@ -29,6 +30,7 @@ export async function confirmFailover(
     ...describeLoss(preview),
     ...(unverified === undefined ? [] : [unverified]),
     `source: ${preview.closes === true && source !== 'Left' ? describeFencing(preview) : SOURCE_STATES[source](from)}`,
+    ...dependencyWarnings(facts.scenario),
     // The cause may be gone by the time the user confirms, so the operator decides.
     ...(refusal === undefined ? [] : [`expected to be refused: ${refusal.message}`]),
   ];

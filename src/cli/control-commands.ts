@@ -92,7 +92,7 @@ export const addControlCommands: AddCommand = (program, cli, ended) => {
 };
 
 const onExecution = (command: Command): Command =>
-  withCommonOptions(command.argument('<scenario>', 'name of the DRScenario, or of its DRExecution'));
+  withCommonOptions(command.argument('<scenario>', 'name of the DRScenario, the region or the DRExecution'));
 
 const skipping =
   (id: string, comment: string): Change =>
@@ -141,7 +141,9 @@ async function findRunning(
 ): Promise<Found> {
   const { items } = await objective.list(EXECUTIONS, { namespace }, signal);
   const all = items.flatMap((object) => executionOf(object) ?? []);
-  const matching = all.filter(({ name, spec }) => name === target || spec.scenario === target);
+  const matching = all.filter(
+    ({ name, spec }) => name === target || (spec.group?.region ?? spec.scenario) === target,
+  );
   const running = matching.filter((one) => !hasEnded(one));
   // If a failover has interrupted a DR test, the user means the failover.
   const [execution] = running.toSorted(

@@ -68,32 +68,29 @@ export const startFor = (
     executionsOnly,
   );
 
+export const withKeepOptions = (command: Command): Command =>
+  command
+    .option('--keep-for <duration>', 'keep the isolated copy for this long, e.g. 4h')
+    .option('--keep-failed-for <duration>', 'keep it only if the test fails');
+
 export const addTestCommand: AddCommand = (program, cli, ended) => {
   withStartOptions(
-    program
-      .command('test')
-      .description(
-        'Run a DR test: restore into isolated namespaces, run the configured checks, then clean up',
-      ),
+    withKeepOptions(program.command('test')).description(
+      'Run a DR test: restore into isolated namespaces, run the configured checks, then clean up',
+    ),
     cli,
-  )
-    .option('--keep-for <duration>', 'keep the isolated copy for this long, e.g. 4h')
-    .option('--keep-failed-for <duration>', 'keep it only if the test fails')
-    .action(
-      async (
-        scenario: string,
-        options: StartOptions & Pick<ExecutionRequest, 'keepFor' | 'keepFailedFor'>,
-      ) => {
-        const { keepFor, keepFailedFor } = options;
-        ended(
-          await startFor(
-            { ...executionRequest(scenario, 'Test', options), keepFor, keepFailedFor },
-            options,
-            cli,
-          ),
-        );
-      },
-    );
+  ).action(
+    async (scenario: string, options: StartOptions & Pick<ExecutionRequest, 'keepFor' | 'keepFailedFor'>) => {
+      const { keepFor, keepFailedFor } = options;
+      ended(
+        await startFor(
+          { ...executionRequest(scenario, 'Test', options), keepFor, keepFailedFor },
+          options,
+          cli,
+        ),
+      );
+    },
+  );
 };
 
 export const addCaptureCommand: AddCommand = (program, cli, ended) => {
@@ -118,7 +115,7 @@ export const addFailoverCommand: AddCommand = (program, cli, ended) => {
     .option('--leave-out <object...>', 'objects to exclude, as Kind/namespace/name')
     .option(
       '--skip-preflight',
-      'with an older --point: accept that replicators are promoted with their newest data',
+      'do not wait for other scenarios; with an older --point, accept that replicators are promoted with their newest data',
     )
     .action(async (scenario: string, options: FailoverOptions) => {
       const { leaveOut } = options;

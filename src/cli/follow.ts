@@ -4,6 +4,7 @@ import type { StepStatus } from '../api/v1alpha1/dr-execution.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { describeStep } from '../domain/execution/step-kinds.ts';
 import { spanOf } from '../domain/execution/step-span.ts';
+import { isQueuedMember } from '../domain/region/group.ts';
 import { elapsed, seconds, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -81,7 +82,7 @@ function createWaitingLines(clock: CliContext['clock']): (steps: readonly StepSt
   const known = new Map<string, { readonly printAt: number; readonly message?: string }>();
   return (steps) =>
     steps.flatMap((step) => {
-      if (step.phase !== 'Running') return [];
+      if (step.phase !== 'Running' || isQueuedMember(step)) return [];
       const now = clock.tick();
       const last = known.get(step.id) ?? { printAt: now + WAITING_AFTER };
       known.set(step.id, last);

@@ -18,15 +18,15 @@ export interface PointOptions {
   readonly at?: Instant;
 }
 
-export const withAtOption = (command: Command, { clock }: CliContext): Command =>
-  command.addOption(
-    new Option(
-      '--at <time>',
-      'use the last recovery point up to this time, e.g. "2h ago" or "2026-03-01 14:30"',
-    )
-      .conflicts('point')
-      .argParser((text) => parseTime(text, clock.now())),
-  );
+export const withAtOption = (command: Command, cli: CliContext): Command => command.addOption(atOption(cli));
+
+export const atOption = ({ clock }: CliContext): Option =>
+  new Option(
+    '--at <time>',
+    'use the last recovery point up to this time, e.g. "2h ago" or "2026-03-01 14:30"',
+  )
+    .conflicts('point')
+    .argParser((text) => parseTime(text, clock.now()));
 
 const UNIT_WORD = /(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?/g;
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[t ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(z|utc|[+-]\d\d:?\d\d)?$/;

@@ -35,6 +35,7 @@ import { addReportCommand } from './report-command.ts';
 import { addResticCommand } from './restic-command.ts';
 import { addRestoreCommands } from './restore-commands.ts';
 import { restrictedClient } from './restricted-client.ts';
+import { addScanCommand } from './scan-command.ts';
 import { readScenarioFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
 import { addExportCommand, addUndeleteCommand } from './store-commands.ts';
@@ -47,6 +48,7 @@ import {
 } from './with-objective.ts';
 
 const COMMANDS: readonly AddCommand[] = [
+  addScanCommand,
   addStatusCommand,
   addPointsCommand,
   addInspectCommands,

@@ -102,6 +102,7 @@ const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>
   namespace: object.metadata.namespace ?? '',
   name: object.metadata.name,
   uid: object.metadata.uid,
+  labels: object.metadata.labels,
 });
 
 /** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */

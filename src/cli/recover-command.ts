@@ -1,4 +1,5 @@
 /** `antipode recover`: fails a scenario over with only its store, the recovery key and one cluster. */
+import { type Command, Option } from 'commander';
 
 import { drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
@@ -16,6 +17,8 @@ import { runExecution } from '../emergency/run-execution.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
+import { keyText } from '../kube/reconciler.ts';
+import type { ScenarioName } from '../replication/scenario.ts';
 import { announcement, promptForName, withYesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { describeEnd } from './execution-report.ts';
@@ -31,8 +34,11 @@ import {
   type Recovery,
   signedWebhooks,
 } from './recover-plan.ts';
+import { type RegionRecoverOptions, recoverRegion } from './recover-region.ts';
+import { withScenarioPatterns } from './region/operations.ts';
 import { executionName } from './start-execution.ts';
 import { scenarioCommand, withScenario } from './store-commands.ts';
+import type { OpenStore } from './store-options.ts';
 import { line } from './terminal-escape.ts';
 import { whoAmI } from './who-am-i.ts';
 import { type AddCommand, withImpersonationOptions } from './with-objective.ts';
@@ -40,7 +46,9 @@ import { type AddCommand, withImpersonationOptions } from './with-objective.ts';
 export const addRecoverCommand: AddCommand = (program, cli, ended) => {
   const description = 'Fail over without the operator, from the store into a cluster';
   withYesOption(
-    withImpersonationOptions(withAtOption(scenarioCommand(program, 'recover', description), cli)),
+    withImpersonationOptions(
+      withAtOption(withScenarioPatterns(scenarioCommand(program, 'recover', description)), cli),
+    ),
     'recover',
     cli,
   )
@@ -57,29 +65,49 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
       "namespace in that cluster for the recovery's journal",
       'antipode-system',
     )
-    .action(async (text: string, given: RecoverOptions) => {
+    .addOption(
+      new Option(
+        '--all',
+        'recover all scenarios of a region in order; the argument is then that region',
+      ).conflicts(['point', 'filename']),
+    )
+    .action(async (text: string, given: RegionRecoverOptions & { readonly all?: true }, command: Command) => {
+      if (!given.all && (given.only ?? given.except) !== undefined)
+        command.error('error: --only and --except need --all');
       ended(
-        await withScenario(text, given, cli, async (scenario, opened, options) => {
-          const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
-          if (chosen.kind === 'problem') return problem(chosen.message);
-          const cluster = cli.connect(chosen.connection, chosen.context);
-          try {
-            const recovery = await prepareRecovery({ scenario, opened, cluster }, options, cli);
-            return typeof recovery === 'string' ? problem(recovery) : await recover(recovery, options, cli);
-          } catch (error) {
-            if (error instanceof KubeError && (error.code === 'Conflict' || error.code === 'AlreadyExists'))
-              return problem(
-                `another process is recovering ${text} in this cluster. If it has stopped, run this command again (${error.message})`,
-              );
-            if (!cli.signal.aborted) throw error;
-            return problem('the recovery was interrupted: run the same command again to continue it');
-          } finally {
-            await cluster.close();
-          }
-        }),
+        await (given.all
+          ? recoverRegion(text, given, cli, recoverScenario)
+          : withScenario(text, given, cli, (scenario, opened, options) =>
+              recoverScenario(scenario, opened, options, cli),
+            )),
       );
     });
 };
+
+/** @throws KubeError, StoreError */
+async function recoverScenario(
+  scenario: ScenarioName,
+  opened: OpenStore,
+  options: RecoverOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
+  if (chosen.kind === 'problem') return problem(chosen.message);
+  const cluster = cli.connect(chosen.connection, chosen.context);
+  try {
+    const recovery = await prepareRecovery({ scenario, opened, cluster }, options, cli);
+    return typeof recovery === 'string' ? problem(recovery) : await recover(recovery, options, cli);
+  } catch (error) {
+    if (error instanceof KubeError && (error.code === 'Conflict' || error.code === 'AlreadyExists'))
+      return problem(
+        `another process is recovering ${keyText(scenario)} in this cluster. If it has stopped, run this command again (${error.message})`,
+      );
+    if (!cli.signal.aborted) throw error;
+    return problem('the recovery was interrupted: run the same command again to continue it');
+  } finally {
+    await cluster.close();
+  }
+}
 
 /** @throws KubeError, StoreError, or the signal's reason */
 async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {

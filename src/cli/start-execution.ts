@@ -3,6 +3,7 @@ import type { z } from 'zod';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
+import { MAX_SCENARIO_NAME } from '../api/v1alpha1/dr-scenario.ts';
 import { wasRolledBack } from '../domain/execution/rollback-status.ts';
 import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -65,7 +66,11 @@ export async function start(
   const spec = drExecutionSpec.safeParse(request);
   if (!spec.success)
     return problem(spec.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
-  const key = { namespace, name: name ?? executionName(request.scenario, cli.clock.now()) };
+  const subject = request.group?.region ?? request.scenario;
+  const key = {
+    namespace,
+    name: name ?? executionName(subject.slice(0, MAX_SCENARIO_NAME), cli.clock.now()),
+  };
   const requestedBy = await whoAmI(objective, cli.signal);
   const execution: KubeObject = {
     apiVersion: API_VERSION,
@@ -81,7 +86,7 @@ export async function start(
       output === 'json' ? json({ execution: key }) : `Started ${key.name}. See the result with: ${report}\n`;
     return { kind: 'done', text, notes: [] };
   }
-  print(`Started ${request.kind} ${key.name} of ${request.scenario}\n`);
+  print(`Started ${request.kind} ${key.name} of ${subject}\n`);
   return outcomeOf(await follow(objective, key, cli, print), key, output, report);
 }
 

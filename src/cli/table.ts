@@ -1,4 +1,5 @@
 /** Aligned columns of text. */
+import { line } from './terminal-escape.ts';
 
 /**
  * One line a row, columns two blanks apart, the last one ragged; no line ends in
@@ -14,3 +15,12 @@ export function table(rows: readonly (readonly string[])[], indent = ''): readon
     return `${indent}${cells.join('  ')}`.trimEnd();
   });
 }
+
+/** A titled table of escaped cells, or nothing without rows. */
+export const section = (title: string, rows: readonly (readonly string[])[]): string =>
+  rows.length === 0
+    ? ''
+    : `\n${title}\n${table(
+        rows.map((row) => row.map(line)),
+        '  ',
+      ).join('\n')}\n`;

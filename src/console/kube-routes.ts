@@ -31,7 +31,7 @@ const ALLOWED: readonly Allowed[] = [
   allow('GET', '/version'),
   allow('GET', `${ANTIPODE}/regionhealths`),
   allow('GET', `${ANTIPODE}/regionhealths/*`),
-  ...['drscenarios', 'recoverypoints', 'drexecutions'].flatMap((resource) => [
+  ...['drpolicies', 'drscenarios', 'recoverypoints', 'drexecutions'].flatMap((resource) => [
     allow('GET', `${ANTIPODE}/${resource}`),
     allow('GET', `${ANTIPODE}/namespaces/*/${resource}`),
     allow('GET', `${ANTIPODE}/namespaces/*/${resource}/*`),

@@ -23,6 +23,8 @@ export interface DrTestSandbox {
   /** By namespace name. */
   readonly namespaces: ReadonlyMap<string, NamespaceMetadata>;
   readonly owner: DrTestOwner;
+  /** Other applications share its helper. */
+  readonly isJoint?: boolean;
   /** Maps the names that the application may use for its namespaces to those of the test. */
   readonly aliases: ReadonlyMap<string, string>;
   readonly egress: readonly EgressEntry[];
@@ -51,7 +53,13 @@ export async function isolate(
   for (const name of namespaces.keys())
     await createIfAbsent(isolationPolicy(name, id, callers), target, signal);
   const aliases = dnsAliases(helperNamespace(id), sandbox.aliases);
-  const verification = { id, namespaces: [...namespaces.keys()], aliases, hosts: hostsOf(egress) };
+  const verification = {
+    id,
+    namespaces: [...namespaces.keys()],
+    aliases,
+    hosts: hostsOf(egress),
+    ...(sandbox.isJoint === true && { resolveIn: first }),
+  };
   const verified = probe && (await verifyIsolation({ ...verification, probe }, target, signal));
   if (verified !== undefined && verified.kind !== 'closed') return verified;
   const opening = {

@@ -52,6 +52,8 @@ interface Verification {
   readonly aliases: DnsAliases;
   /** The outside hosts to resolve. */
   readonly hosts: readonly string[];
+  /** The namespace of the Job that resolves them. Default: the helper's. */
+  readonly resolveIn?: string;
 }
 
 const OPENSHIFT_CONSTRAINTS = { group: 'security.openshift.io', kind: 'SecurityContextConstraints' };
@@ -59,7 +61,14 @@ const OVERRIDE_HINT = "set the DRScenario's spec.verification.withoutIsolation t
 
 /** @throws KubeError */
 export async function verifyIsolation(
-  { id, namespaces, aliases, hosts, probe: { pullSecret, withoutIsolation, ...probe } }: Verification,
+  {
+    id,
+    namespaces,
+    aliases,
+    hosts,
+    resolveIn,
+    probe: { pullSecret, withoutIsolation, ...probe },
+  }: Verification,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<NotReady | { readonly kind: 'closed'; readonly hosts: HostAddresses }> {
@@ -89,7 +98,7 @@ export async function verifyIsolation(
   const lookup =
     hosts.length === 0
       ? undefined
-      : await runProbe(hostsJob(namespace, hosts, settings), 'hosts', target, signal);
+      : await runProbe(hostsJob(resolveIn ?? namespace, hosts, settings), 'hosts', target, signal);
   const obstacle = lookup && obstacleIn(lookup);
   if (obstacle !== undefined) return obstacle;
   const addresses = hostAddressesIn(lookup?.output ?? '', hosts);

@@ -10,7 +10,11 @@ export interface ConditionState {
 }
 
 /** @param label the label that holds the object's name */
-export function conditionMetrics(registry: Registry, metric: string, label: 'scenario' | 'region') {
+export function conditionMetrics(
+  registry: Registry,
+  metric: string,
+  label: 'scenario' | 'region' | 'policy',
+) {
   const known = new Map<string, readonly ConditionState[]>();
   const help = `1 for the current status of each ${label} condition.`;
   collectedGauges(registry)(metric, help, [label, 'condition', 'status'], (set) => {

@@ -3,12 +3,14 @@
  * through the small functions of {@link Metrics} and never see prom-client.
  */
 import { collectDefaultMetrics, Registry } from 'prom-client';
+import type { DRPolicyStatus } from '../api/v1alpha1/dr-policy.ts';
 import type { Verdict, ZoneState } from '../api/v1alpha1/region-health.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
 import { type MachineryMetrics, machineryMetrics } from './controller-metrics.ts';
 import { type DrTestFacts, drTestMetrics } from './dr-test-metrics.ts';
 import { executionMetrics, regionMetrics } from './operation-metrics.ts';
+import { policyMetrics } from './policy-metrics.ts';
 import { type ScenarioFacts, scenarioMetrics } from './scenario-metrics.ts';
 import { type ScenarioState, stateMetrics } from './state-metrics.ts';
 
@@ -26,6 +28,8 @@ export interface Metrics extends MachineryMetrics {
   regionConditions(region: string, conditions: readonly ConditionState[]): void;
   zone(region: string, zone: string, state: ZoneState): void;
   forgetRegion(region: string): void;
+  /** Without a status, removes the policy's metrics. */
+  policy(policy: string, status: DRPolicyStatus | undefined): void;
   executionStep(
     scenario: string,
     kind: string,
@@ -61,6 +65,7 @@ export function createMetrics(clock: Clock): Metrics {
       regions.forgetRegion(region);
       regionConditions.forget(region);
     },
+    policy: policyMetrics(registry),
     ...executionMetrics(registry),
     ...machineryMetrics(registry),
   };

@@ -73,12 +73,12 @@ function measuredOf({
 
 function requestOf(
   { namespace = '', name, uid = '' }: ObjectMeta,
-  { scenario, kind, recoveryPoint, objects, leaveOut, reason, from }: DRExecutionSpec,
+  { scenario, kind, recoveryPoint, objects, leaveOut, reason, from, group }: DRExecutionSpec,
 ): ExecutionRecord['execution'] {
   const request = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
   return {
     ...request,
-    ...present({ from }),
+    ...present({ from, region: group?.region }),
     ...(objects === undefined ? {} : { objects }),
     ...(leaveOut === undefined ? {} : { leaveOut }),
   };

@@ -64,6 +64,7 @@ const execution = z.object({
   scenario: text.describe('Name of the DRScenario.'),
   kind: text.describe('The operation: `Failover`, `Switchover`, `Failback`, `Restore`, …'),
   recoveryPoint: text.describe('The requested recovery point: a name, or `latest`.'),
+  region: text.optional().describe('For many scenarios, where `scenario` is `*`: their region.'),
   from: text.optional().describe('The region that the application was requested to leave.'),
   objects: z.array(text).optional().describe('Objects requested for a Restore.'),
   leaveOut: z.array(text).optional().describe('Objects excluded on request.'),

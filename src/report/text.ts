@@ -15,7 +15,7 @@ export function headline({ execution, outcome }: ExecutionRecord): string {
       ? 'was rolled back: the application stays in its original region'
       : (OUTCOMES[outcome.phase] ?? outcome.phase);
   const isServed = outcome.phase === 'Failed' && outcome.serving !== undefined;
-  return `${execution.kind} of ${execution.scenario} ${ended}${isServed ? ' in part: users are served' : ''}`;
+  return `${execution.kind} of ${execution.region ?? execution.scenario} ${ended}${isServed ? ' in part: users are served' : ''}`;
 }
 
 /** Describes who requested the execution. */

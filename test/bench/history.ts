@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { bundle } from '../../hack/bundle.ts';
 import { aClaim } from '../../hack/harness/csi-claims.ts';
 import { runCli } from '../../hack/harness/mover.ts';
 import { pathWithRestic } from '../../hack/harness/mover-process.ts';
@@ -41,6 +42,7 @@ const compared = (
 ];
 
 process.env['PATH'] = `${await pathWithRestic()}:${process.env['PATH']}`;
+await bundle();
 const lab = await startLab({ progress: (line) => console.log(line) });
 try {
   const world = await moverWorld(lab, APP, ['bothWays=true']);

@@ -1,8 +1,7 @@
-/** Tests the bulk failover dialog during a region outage. */
-import type { Page } from 'playwright-core';
+/** Tests the page of a region during its outage. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { KubeObject } from '../../src/api/object.ts';
-import { openPage, picture, problemsOf, SIZES, THEMES } from './browser.ts';
+import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
+import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { ago, HOSTILE_TEXT } from './sample-object.ts';
 import { lostRegion, region, scenario } from './samples.ts';
@@ -20,11 +19,18 @@ const thumbnails = {
   strategy: 'Exclude' as const,
   reason: 'its storage class has no snapshots',
 };
+const counts = { protected: 5, ignored: 0, unprotected: 1 };
 const night = {
   regionhealths: [lostRegion('eu-west'), region('eu-north')],
   drscenarios: [
-    scenario('shop'),
-    scenario('search', { status: { rto: { predictedP95Millis: 400_000 } } }),
+    scenario('shop', {
+      spec: { priority: 1 },
+      status: { calls: [{ namespace: 'search', evidence: 'env' }] },
+    }),
+    scenario('search', {
+      spec: { resources: { namespaces: ['search'] } },
+      status: { rto: { predictedP95Millis: 400_000 } },
+    }),
     scenario('media', { status: { volumes: [thumbnails] } }),
     scenario('billing', { conditions: [held] }),
     scenario('loyalty', { status: { recoveryPoint: undefined, recoveryPoints: [] } }),
@@ -32,6 +38,25 @@ const night = {
       spec: { source: { region: 'eu-north' }, recovery: { region: 'eu-west' } },
       status: { activeRegion: 'eu-north' },
     }),
+  ],
+  drpolicies: [
+    {
+      apiVersion: API_VERSION,
+      kind: 'DRPolicy',
+      metadata: { namespace: 'dr', name: 'cluster' },
+      spec: {
+        source: { region: 'eu-west' },
+        recovery: { region: 'eu-north' },
+        tiers: [{ name: 'all', objectives: { rpo: '5m', rto: '10m' } }],
+      },
+      status: {
+        coverage: {
+          namespaces: counts,
+          pvcs: counts,
+          entries: [{ name: 'forgotten', state: 'Unprotected', message: HOSTILE_TEXT }],
+        },
+      },
+    },
   ],
   drexecutions: [],
   recoverypoints: [],
@@ -45,89 +70,37 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-/** Creates executions under the requested names, as an API server does, except for the scenarios in `refused`. */
-async function admitting(page: Page, refused: ReadonlySet<string>): Promise<readonly KubeObject[]> {
-  const made: KubeObject[] = [];
-  await page.route('**/drexecutions', async (route) => {
-    if (route.request().method() !== 'POST') return route.fallback();
-    const object = route.request().postDataJSON() as KubeObject & { readonly spec: { scenario: string } };
-    const say = (status: number, json: object) => route.fulfill({ status, json });
-    if (refused.has(object.spec.scenario))
-      return say(403, { message: `no ${object.spec.scenario} at night` });
-    if (made.some(({ metadata }) => metadata.name === object.metadata.name))
-      return say(409, { reason: 'AlreadyExists', message: 'it exists' });
-    made.push(object);
-    cluster.put('drexecutions', object);
-    return say(201, object);
-  });
-  return made;
-}
-
-it('fails over several scenarios in one dialog, by keyboard, the most urgent first', async () => {
+it('fails over the chosen scenarios with one execution, dependencies first, by keyboard', async () => {
   const { page } = await openPage(shown.browser, cluster.url, { ...SIZES[1], theme: 'light' });
-  const refused = new Set(['shop']);
-  const made = await admitting(page, refused);
-  await page.getByRole('link', { name: 'Fail over 5 scenarios…' }).focus();
+  await page.getByRole('link', { name: 'Fail over eu-west…' }).press('Enter');
+  await page.getByRole('button', { name: 'Fail over…' }).press('Enter');
+  await page.getByRole('checkbox', { name: 'media' }).press('Space');
+  await page.getByLabel('Reason').fill('fire');
   await page.keyboard.press('Enter');
-  await page.waitForSelector('dialog[open] h2:text("Fail over 3 scenarios")');
-  await page.getByRole('checkbox', { name: 'media' }).focus();
-  await page.keyboard.press('Space');
-  await page.getByLabel('Type 2, the number of scenarios').focus();
-  await page.keyboard.type('3');
-  await page.keyboard.press('Enter');
-  await page.waitForSelector('text=Type 2 first.');
-  expect(made).toEqual([]);
-  await page.keyboard.press('Backspace');
-  await page.keyboard.type('2');
-  await page.keyboard.press('Enter');
-  await page.waitForSelector('text=1 started. 1 refused');
-  await page.waitForSelector('text=no shop at night.');
-  await picture(page, 'failovers-refused');
-  expect(await problemsOf(page)).toEqual([]);
-  refused.clear();
-  await page.getByRole('button', { name: 'Try again: shop' }).focus();
-  await page.keyboard.press('Enter');
-  await page.waitForSelector('text=2 started.');
+  await page.waitForSelector('text=Type eu-west first.');
+  await page.getByLabel('Type eu-west').fill('eu-west');
+  await page.getByRole('button', { name: 'Fail over 4 scenarios', disabled: false }).press('Enter');
+  await page.getByRole('heading', { name: 'Failover of eu-west' }).waitFor();
 
-  expect(made.map(({ spec }) => spec)).toEqual(
-    ['search', 'shop'].map((name) => ({
-      scenario: name,
-      kind: 'Failover',
-      reason: expect.stringMatching(/^eu-west has been down since \d\d:\d\d:\d\d UTC$/) as unknown,
-      requestedBy: 'ada',
-    })),
-  );
+  const group = { region: 'eu-west', only: ['dr/search', 'dr/shop', 'dr/billing', 'dr/loyalty'] };
+  expect(cluster.created.map(({ object }) => object['spec'])).toEqual([
+    { scenario: '*', kind: 'Failover', group, reason: 'fire', requestedBy: 'ada' },
+  ]);
 });
 
-it('closes the dialog on Escape without starting anything, and restores the focus', async () => {
-  const { page } = await openPage(shown.browser, cluster.url, { ...SIZES[0], theme: 'light' });
-  await page.getByRole('link', { name: 'Fail over 5 scenarios…' }).press('Enter');
-  await page.waitForSelector('dialog[open]');
-  await page.keyboard.press('Escape');
-  await page.waitForURL('**/#/');
-  await page.waitForSelector('a:focus:text("Fail over 5 scenarios…")');
-
-  expect(await page.locator('dialog').count()).toBe(0);
-  expect(cluster.created.filter(({ path }) => path.endsWith('drexecutions'))).toEqual([]);
-});
-
-it('reports that no failover is needed any more', async () => {
-  cluster.put('regionhealths', region('eu-west'));
-  const { page } = await openPage(shown.browser, `${cluster.url}#/failovers`, {
+it('shows the plan and the coverage on all screens, and Escape starts nothing', async () => {
+  const { page, browserErrors } = await openPage(shown.browser, `${cluster.url}#/failovers`, {
     ...SIZES[0],
     theme: 'light',
   });
+  await page.getByRole('rowheader', { name: 'forgotten' }).waitFor();
+  const problems = await problemsOnAllScreens(page, 'region');
+  await page.getByRole('button', { name: 'Fail over…' }).click();
 
-  expect(await page.locator('dialog[open] h2').textContent()).toBe('No scenario needs a failover');
-});
-
-const looks = SIZES.flatMap((size) => THEMES.map((theme) => ({ ...size, theme })));
-it.each(looks)('the dialog has no axe violations at $width pixels, $theme', async (look) => {
-  const { page, browserErrors } = await openPage(shown.browser, `${cluster.url}#/failovers`, look);
-  await page.waitForSelector('text=Type 3 first.');
-  await picture(page, `failovers-${look.width}-${look.theme}`);
-
-  expect([...(await problemsOf(page)), ...browserErrors]).toEqual([]);
-  expect(await page.title()).not.toContain('broken');
-  await page.context().close();
+  expect([...problems, ...(await problemsOnAllScreens(page, 'region-failover')), ...browserErrors]).toEqual(
+    [],
+  );
+  await page.keyboard.press('Escape');
+  await page.waitForSelector('button:focus:text("Fail over…")');
+  expect(cluster.created).toEqual([]);
 });

@@ -28,6 +28,15 @@ groups:
           summary: "{{ $labels.scenario }} has no verified recovery point"
           description: "The application could not be recovered if its region failed now. Run kubectl dr status: the Accepted and Replicated conditions give the cause and the fix."
           runbook: docs/runbooks/AntipodeNoRecoveryPoint.md
+      - alert: AntipodeNotCovered
+        expr: max without (instance, pod, condition, status) (antipode_policy_condition{condition="Covered", status!="True"}) == 1
+        for: 1h
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The region of {{ $labels.policy }} is not known to be fully protected"
+          description: "Some namespaces or PVCs may be lost with their region. Run kubectl dr region status, then protect or ignore what it lists."
+          runbook: docs/runbooks/AntipodeNotCovered.md
       - alert: AntipodeSuspended
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="Suspended"}) == 1
         for: 24h

@@ -27,7 +27,8 @@ rules:
     resources: [services/proxy]
     resourceNames: [{{ $name }}]
     verbs: [get]
-{{- with (.Values.downloads).groups }}
+{{- /* An upgrade with --reuse-values lacks the default. */}}
+{{- with (.Values.downloads | default (dict "groups" (list "system:authenticated"))).groups }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

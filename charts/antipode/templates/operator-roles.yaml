@@ -46,11 +46,15 @@ rules:
   # The operator reads specs and writes status. It deletes only old scheduled DR tests and Inspect executions.
   # RecoveryPoint objects are created and deleted together with their recovery points.
   - apiGroups: [antipode.dev]
-    resources: [regionhealths, drscenarios, recoverypoints, drexecutions]
+    resources: [regionhealths, drpolicies, drscenarios, recoverypoints, drexecutions]
     verbs: [get, list, watch]
   - apiGroups: [antipode.dev]
     resources: [drexecutions]
     verbs: [create, delete]
+  # For DRPolicies. The operator never deletes a scenario.
+  - apiGroups: [antipode.dev]
+    resources: [drscenarios]
+    verbs: [create]
   # For the finalizer that settles fencing before a scenario or execution is deleted.
   - apiGroups: [antipode.dev]
     resources: [drscenarios, drexecutions]
@@ -59,7 +63,7 @@ rules:
     resources: [recoverypoints]
     verbs: [create, patch, delete]
   - apiGroups: [antipode.dev]
-    resources: [regionhealths/status, drscenarios/status, recoverypoints/status, drexecutions/status]
+    resources: [regionhealths/status, drpolicies/status, drscenarios/status, recoverypoints/status, drexecutions/status]
     verbs: [get, update, patch]
   # Detects that a RecoveryPoint is being deleted with its namespace or CRD, in which case its data is kept.
   - apiGroups: [apiextensions.k8s.io]

@@ -19,6 +19,10 @@ spec:
   validations:
     - expression: "!has(object.spec.requestedBy) || object.spec.requestedBy == request.userInfo.username"
       messageExpression: "'spec.requestedBy must be ' + request.userInfo.username + ' (the requesting user) or be omitted'"
+    - expression: >-
+        !has(object.spec.group) || !object.spec.group.?allNamespaces.orValue(false) ||
+        authorizer.group('antipode.dev').resource('drexecutions').check('create').allowed()
+      message: spec.group.allNamespaces needs the permission to create DRExecutions in all namespaces
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

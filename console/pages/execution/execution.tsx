@@ -10,7 +10,7 @@ import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Section, Title } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
-import { scenarioHref } from '../../route.ts';
+import { regionHref, scenarioHref } from '../../route.ts';
 import { Missing } from '../missing.tsx';
 import { UndoButton } from '../point/replace-dialog.tsx';
 import { Checks } from './checks.tsx';
@@ -78,14 +78,15 @@ export function Execution({ namespace, name }: { namespace: string; name: string
 function Head({ execution, now }: { execution: ConsoleExecution; now: Instant }) {
   const { namespace, spec, status } = execution;
   const startedAt = fromRfc3339(status.startedAt ?? '');
+  const subject = spec.group?.region ?? spec.scenario;
   const target = moves(spec.kind) && status.plan ? ` to ${status.plan.recoveryRegion}` : '';
   return (
     <header class="page-head">
       <p>
-        <a href={scenarioHref({ namespace, name: spec.scenario })}>{spec.scenario}</a>
+        <a href={spec.group ? regionHref(subject) : scenarioHref({ namespace, name: subject })}>{subject}</a>
       </p>
       <Title>
-        {spec.kind} of {spec.scenario}
+        {spec.kind} of {subject}
         {target}
       </Title>
       <p>

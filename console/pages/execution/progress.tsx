@@ -1,6 +1,7 @@
 /** The progress of a running execution: elapsed time, data loss and the steps that it is waiting for. */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { isQueuedMember } from '../../../src/domain/region/group.ts';
 import {
   elapsed,
   fromRfc3339,
@@ -44,12 +45,14 @@ export function Progress({ status, predicted, now }: Props) {
             none
           </Fact>
         ) : (
-          <Fact term="Data loss" note={pointAt && `the recovery point is as of ${exact(pointAt, now)}`}>
-            <DurationVsTarget
-              value={pointAt && elapsed(pointAt, lostAt)}
-              target={parseDuration(plan?.objectives?.rpo ?? '')}
-            />
-          </Fact>
+          plan && (
+            <Fact term="Data loss" note={pointAt && `the recovery point is as of ${exact(pointAt, now)}`}>
+              <DurationVsTarget
+                value={pointAt && elapsed(pointAt, lostAt)}
+                target={parseDuration(plan?.objectives?.rpo ?? '')}
+              />
+            </Fact>
+          )
         )}
         {left !== undefined && <Fact term="Time remaining">{left}</Fact>}
         <Fact term="Steps done">{progress?.replace('/', ' of ') ?? 'none'}</Fact>
@@ -68,7 +71,9 @@ const rtoNote = (took: Millis, rto: Millis): string =>
 
 /** Groups steps that have the same name and message, and lists the critical path first. */
 function RunningSteps({ status, now }: Omit<Props, 'predicted'>) {
-  const running = timelineOf(status, now).bars.filter(({ step }) => step.phase === 'Running');
+  const running = timelineOf(status, now).bars.filter(
+    ({ step }) => step.phase === 'Running' && !isQueuedMember(step),
+  );
   const sorted = running.toSorted((a, b) => Number(b.isCritical) - Number(a.isCritical));
   const groups = new Map<string, typeof sorted>();
   for (const bar of sorted) {

@@ -23,6 +23,7 @@ const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> =
   Stop: () => 'Stop the Pods',
   Swap: () => 'Swap the volumes',
   Start: () => 'Start the Pods',
+  Scenario: (key) => key,
   Restore: shortName,
   DNS: (hostname) => `Switch DNS for ${hostname}`,
   Check: (name) => `Check: ${name}`,

@@ -10,6 +10,7 @@ import {
 } from '../../../src/domain/overview/facts.ts';
 import { lossEnds } from '../../../src/domain/overview/figures.ts';
 import { isDown } from '../../../src/domain/overview/returned-region.ts';
+import { dependencyWarnings } from '../../../src/domain/region/order.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import type { World } from '../../live/world.ts';
@@ -52,6 +53,9 @@ export function Failover({ scenario, world }: Props) {
   return (
     <Dialog title={`Fail over ${name} to ${to}`} onLeave={leave} onConfirm={confirm}>
       <FailoverCost facts={facts} point={point} onPoint={setPoint} />
+      {dependencyWarnings(facts.scenario).map((text) => (
+        <p key={text}>{formatMessage(text)}</p>
+      ))}
       <Confirmation
         reason={reason}
         onReason={setReason}

@@ -8,19 +8,18 @@ import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';
 import { exact } from '../../parts/timestamp.ts';
-import { FAILOVERS } from '../../route.ts';
+import { regionHref } from '../../route.ts';
 
 interface Props {
   readonly region: RegionObject;
   readonly lines: readonly AssessedScenario[];
   readonly now: Instant;
-  /** If several regions are down, only the first banner has the page title and the action button. */
+  /** If several regions are down, only the first banner has the page title. */
   readonly isFirst: boolean;
-  /** The number of scenarios, in all failed regions, that need a manual failover. */
-  readonly due: number;
 }
 
-export function LostRegion({ region: { name, status }, lines, now, isFirst, due }: Props) {
+export function LostRegion({ region: { name, status }, lines, now, isFirst }: Props) {
+  const due = lines.filter(({ line }) => line.region === name && line.urgency === 'Act').length;
   const since = fromRfc3339(status.failingSince ?? status.verdictSince ?? '') ?? now;
   const returned = describeReturn({ name, status }, now);
   const Heading = isFirst ? 'h1' : 'h2';
@@ -44,9 +43,9 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst, due 
       </div>
       <Tally region={name} lines={lines} />
       {/* A single scenario has its button in the list. */}
-      {isFirst && due > 1 && (
-        <a class="button danger" href={FAILOVERS}>
-          Fail over {due} scenarios…
+      {due > 1 && (
+        <a class="button danger" href={regionHref(name)}>
+          Fail over {name}…
         </a>
       )}
     </section>

@@ -1,41 +1,30 @@
 /** The overview page: the protection status of all scenarios and, during an outage, its impact and next actions. */
 import { isLost } from '../../../src/domain/overview/facts.ts';
-import { failoversDue } from '../../../src/domain/overview/failovers-due.ts';
 import { type AssessedScenario, assessAll } from '../../../src/domain/overview/overview.ts';
 import { isRecoverable } from '../../../src/domain/overview/region-failure-impact.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { count } from '../../parts/names.ts';
 import { Title } from '../../parts/section.tsx';
-import { Failovers } from '../failover/failovers.tsx';
 import { LostRegion } from './lost-region.tsx';
 import { Regions } from './regions.tsx';
 import { Scenarios } from './scenarios.tsx';
 
-/** @param isDialogOpen whether the bulk failover dialog is open */
-export function Overview({ isDialogOpen }: { isDialogOpen: boolean }) {
+export function Overview() {
   const world = useWorld();
   const lines = assessAll(world);
   const lost = world.regions.filter(isLost);
-  const due = failoversDue(lines, world);
+
   // During an outage, the scenarios come before the regions.
   const regions = <Regions key="regions" world={world} />;
   return (
     <>
       {lost.length === 0 && <Summary lines={lines} />}
       {lost.map((region, i) => (
-        <LostRegion
-          key={region.name}
-          region={region}
-          lines={lines}
-          now={world.now}
-          isFirst={i === 0}
-          due={due.length}
-        />
+        <LostRegion key={region.name} region={region} lines={lines} now={world.now} isFirst={i === 0} />
       ))}
       {lost.length === 0 && regions}
       <Scenarios lines={lines} now={world.now} isLost={lost.length > 0} />
       {lost.length > 0 && regions}
-      {isDialogOpen && <Failovers due={due} world={world} />}
     </>
   );
 }

@@ -13,6 +13,7 @@ import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
+import { regionHref } from '../../route.ts';
 
 type Verdict = NonNullable<RegionHealthStatus['verdict']>;
 type Zone = NonNullable<RegionHealthStatus['zones']>[number];
@@ -70,6 +71,9 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
         {recoveredHere > 0 &&
           verdict !== 'Failed' &&
           ` ${count(recoveredHere, 'scenario')} would be recovered here.`}
+      </p>
+      <p class="would">
+        <a href={regionHref(name)}>Plan and coverage of {name}</a>
       </p>
     </article>
   );

@@ -37,7 +37,7 @@ export const control = z
             .string()
             .min(1)
             .max(600)
-            .describe('ID of a restore, DNS or check step in status.steps, or `withdraw`.'),
+            .describe('ID of a restore, DNS, check or scenario step in status.steps, or `withdraw`.'),
           comment: z
             .string()
             .min(1)

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
+import { partOf } from './dr-execution-group.ts';
 import { plannedReplicators } from './dr-scenario-replicators.ts';
 import { readinessRule, resources } from './dr-scenario-selection.ts';
 import { store } from './dr-scenario-store.ts';
@@ -128,6 +129,9 @@ export const plan = z.object({
         .max(1024)
         .meta({ 'x-kubernetes-list-type': 'set' })
         .describe("The recovery point's namespaces, with their source names."),
+      peers: partOf.shape.testNamespaces.describe(
+        'In a joint test: the namespaces of the other applications.',
+      ),
       guard: z
         .object({
           image: z.string().max(1024).describe('Its image.'),

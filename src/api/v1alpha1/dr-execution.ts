@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { conditions, duration, messageText, objectName, timestamp } from './common.ts';
 import { control } from './dr-execution-control.ts';
 import { evidence } from './dr-execution-evidence.ts';
+import { group, partOf } from './dr-execution-group.ts';
 import { download, inspect } from './dr-execution-inspect.ts';
 import { plan } from './dr-execution-plan.ts';
 import { findings, report } from './dr-execution-report.ts';
@@ -35,6 +36,8 @@ const UNCHANGED = [
     'undo',
     'copyTo',
     'inspect',
+    'group',
+    'partOf',
   ].map(
     (field) =>
       `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
@@ -43,7 +46,17 @@ const UNCHANGED = [
 
 export const drExecutionSpec = z
   .object({
-    scenario: objectName.describe('Name of a DRScenario in the same namespace.'),
+    scenario: textMatching(
+      /^(\*|[a-z0-9]([-a-z0-9.]*[a-z0-9])?)$/,
+      "must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, or `*`",
+      { max: 253 },
+    ).describe('Name of a DRScenario in the same namespace, or `*` with `group`.'),
+    group: group
+      .optional()
+      .describe(
+        'Moves or tests many scenarios of a region, in the order of their dependencies and priorities.',
+      ),
+    partOf: partOf.optional().describe('Internal: the execution with `group` that created this one.'),
     kind: z
       .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture', 'Inspect'])
       .describe(
@@ -69,7 +82,7 @@ export const drExecutionSpec = z
       .boolean()
       .optional()
       .describe(
-        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.',
+        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.',
       ),
     keep: z
       .boolean()
@@ -131,6 +144,15 @@ export const drExecutionSpec = z
       {
         rule: "(self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)",
         message: '`objects` is required for a Restore and not allowed for other kinds',
+      },
+      {
+        rule: "(self.scenario == '*') == has(self.group)",
+        message: '`group` and `scenario: "*"` must be set together',
+      },
+      {
+        rule: "!has(self.group) || (self.kind in ['Failover', 'Switchover', 'Failback', 'Test'] && (self.recoveryPoint == 'latest' || self.recoveryPoint.contains(':')) && !has(self.leaveOut) && !has(self.from) && !has(self.approval))",
+        message:
+          '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from`, `approval` and the name of a recovery point',
       },
       {
         rule: "(self.kind == 'Inspect') == has(self.inspect)",
@@ -198,6 +220,7 @@ const stepKind = z.enum([
   'Stop',
   'Swap',
   'Start',
+  'Scenario',
 ]);
 
 const step = z.object({
@@ -206,7 +229,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`.',
     ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),
@@ -239,7 +262,7 @@ const step = z.object({
   token: messageText
     .optional()
     .describe(
-      "For a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume.",
+      "For a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution.",
     ),
   waived: messageText
     .optional()
@@ -260,6 +283,11 @@ export const drExecutionStatus = z.object({
   startedAt: timestamp.optional().describe('When the execution was admitted.'),
   finishedAt: timestamp.optional().describe('When the execution finished.'),
   capturedPoint: objectName.optional().describe('For a Capture that has succeeded: its recovery point.'),
+  waitsFor: z
+    .string()
+    .max(317)
+    .optional()
+    .describe('While it is Pending: the scenario that is recovered first.'),
   download: download.optional().describe('Internal: where the client of a running Inspect gets its result.'),
   plan: plan
     .optional()

@@ -9,7 +9,9 @@ export const priority = z
   .min(-1_000_000)
   .max(1_000_000)
   .optional()
-  .describe('Queued automatic failovers start in order of descending priority. Default: 0.');
+  .describe(
+    'Automatic failovers, and the scenarios of a region execution, start in order of descending priority, after their dependencies. Default: 0.',
+  );
 
 export const failover = z
   .object({

@@ -9,6 +9,7 @@ export const findingReason = z.enum([
   'RecoveryRefuses',
   'DeployerInterferes',
   'RecoveryTooSmall',
+  'RegionTooSmall',
   'DependsOnSourceRegion',
   'RTOTooShort',
   'RPOTooShort',

@@ -19,7 +19,7 @@ const objectKey = textMatching(
   '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.',
 );
 
-const labelSelector = z.object({
+export const labelSelector = z.object({
   matchLabels: z
     .record(z.string(), z.string().max(63))
     .optional()
@@ -159,11 +159,19 @@ export const readinessRule = z.object({
     ),
 });
 
+const namespaceList = z.array(dnsLabel).max(64).meta({ 'x-kubernetes-list-type': 'set' });
+
 // The API server's CEL cost budget allows comparing at most 128 edges pairwise. CEL cannot find longer
 // cycles, so the controller reports those with Accepted=False.
 export const dependencies = z
   .object({
     infer: z.boolean().default(true).describe('Infer the restore order from references between objects.'),
+    after: namespaceList
+      .optional()
+      .describe('Namespaces of other scenarios that must be recovered before this one.'),
+    ignore: namespaceList
+      .optional()
+      .describe('Namespaces that this application calls, but does not need in order to start.'),
     edges: z
       .array(edge)
       .max(128)

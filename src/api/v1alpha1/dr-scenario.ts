@@ -9,6 +9,7 @@ import { divergenceStatus, fencesStatus } from './dr-scenario-fencing.ts';
 import { gitOps } from './dr-scenario-gitops.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
+import { callsStatus, rpoHistory } from './dr-scenario-region.ts';
 import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
 import { replicatorsStatus } from './dr-scenario-replicators.ts';
@@ -21,7 +22,7 @@ import { attemptedPlacement, fencingState, movedBy, placement } from './placemen
 import { durationText } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
-const MAX_NAME_LENGTH = 52;
+export const MAX_SCENARIO_NAME = 52;
 
 export const drScenarioSpec = z.object({
   source: z
@@ -123,6 +124,15 @@ export const drScenarioStatus = z.object({
   replication: replicationStatus.optional().describe('The last capture and the next planned one.'),
   standby: standbyStatus.optional().describe('State of the warm standby, with `standby: Warm`.'),
   graph: graphStatus.optional().describe('Summary of the dependency graph.'),
+  calls: callsStatus
+    .optional()
+    .describe('Other namespaces that the application calls. Their scenarios are recovered first.'),
+  neededBy: z
+    .string()
+    .max(512)
+    .optional()
+    .describe('The scenarios that depend on this one. Those in other namespaces are only counted.'),
+  rpoHistory: rpoHistory.optional().describe('When the RPO was not met, for `kubectl dr region audit`.'),
   replicators: replicatorsStatus.optional().describe('State and lag of each replicator.'),
   transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus
@@ -207,8 +217,8 @@ export const drScenarioKind: KindDefinition = {
       fieldPath: '.spec.gitOps.fenceStandby',
     },
     {
-      rule: `size(self.metadata.name) <= ${MAX_NAME_LENGTH}`,
-      message: `metadata.name must be ${MAX_NAME_LENGTH} characters or shorter: execution and recovery point names are derived from it`,
+      rule: `size(self.metadata.name) <= ${MAX_SCENARIO_NAME}`,
+      message: `metadata.name must be ${MAX_SCENARIO_NAME} characters or shorter: execution and recovery point names are derived from it`,
     },
   ],
   columns: [

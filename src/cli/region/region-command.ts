@@ -18,16 +18,19 @@ import { restrictedClient } from '../restricted-client.ts';
 import { line } from '../terminal-escape.ts';
 import { type AddCommand, withObjective } from '../with-objective.ts';
 import { type RegionRequest, regionManifests } from './manifests.ts';
+import { addRegionOperations } from './operations.ts';
 import { type RegionOptions, withRegionOptions } from './options.ts';
 import { readRegisteredRegions } from './registered.ts';
 import { TOKEN_SECRET_TYPE } from './token.ts';
 import { verifyRegion } from './verify.ts';
 
 export const addRegionCommand: AddCommand = (program, cli, ended) => {
+  const region = program
+    .command('region')
+    .description('Connect a region, and preview, test or move all of its applications');
+  addRegionOperations(region, cli, ended);
   withRegionOptions(
-    program
-      .command('region')
-      .description('Manage the regions that the operator connects to')
+    region
       .command('add')
       .description("Connect a region's cluster to the operator, or update its credentials and settings")
       .argument('<name>', 'name of the RegionHealth, such as eu-west'),

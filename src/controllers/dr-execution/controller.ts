@@ -29,6 +29,7 @@ import { after, done, type Key, keyText, type Next, type Reconcile } from '../..
 import { cancelRead } from '../background-read.ts';
 import { isWatched } from './act.ts';
 import { awaitCapture } from './await-capture.ts';
+import { awaitDependency } from './await-dependency.ts';
 import { beginExecution, refuseExecution } from './begin.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed, waitingStatus } from './decide.ts';
 import {
@@ -52,6 +53,8 @@ import {
   regionFacts,
   type World,
 } from './gather.ts';
+import { checkMembership } from './group/members.ts';
+import { runGroup } from './group/run-group.ts';
 import { checkJournal } from './missed-moves.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
 import { expireInspection, offerInspection } from './offer-inspection.ts';
@@ -112,6 +115,11 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
         if (spec.kind === 'Capture') return awaitCapture(world.execution, confined, signal);
         if (spec.inspect !== undefined)
           return offerInspection(world.execution, spec.inspect, confined, signal);
+        if (spec.group !== undefined) return runGroup(world.execution, spec.group, deps, confined, signal);
+        const foreign = await checkMembership(world.execution, confined, signal);
+        if (foreign !== undefined) return refuseExecution(world.execution, foreign, confined, signal);
+        const later = await awaitDependency(world.execution, confined, signal);
+        if (later !== undefined) return later;
         const waiting = testSlots.take(world.execution);
         if (waiting !== undefined) {
           await publish(
@@ -143,7 +151,10 @@ const principalOf = ({ namespace, spec, object }: Execution): Principal => ({
   name: spec.scenario,
   // The volumes of a PVC restore are labelled like those of a test, to keep them apart from the pre-filled ones.
   execution: {
-    drTestId: spec.kind === 'Test' || restoresPvcData(spec) ? drTestId(object.metadata.uid ?? '') : undefined,
+    drTestId:
+      spec.kind === 'Test' || restoresPvcData(spec)
+        ? drTestId(spec.partOf?.uid ?? object.metadata.uid ?? '')
+        : undefined,
   },
 });
 
@@ -197,7 +208,10 @@ async function advance(
   if (isAutomatic(execution.object))
     deps.workloadThrottle?.join(keyText(execution), {
       region: plan.recoveryRegion,
-      priority: scenario.spec.priority ?? 0,
+      priority:
+        deps.region?.order().get(`${execution.namespace}/${execution.spec.scenario}`)?.priority ??
+        scenario.spec.priority ??
+        0,
     });
   const acting = { ...world, acceptedSpec: scenario.spec };
   if (deps.mayMissMoves === true && cache.isJournalCurrent !== true) {

@@ -30,6 +30,8 @@ import type { SecretReader } from '../../store/secrets.ts';
 import type { Store } from '../../store/store.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
+import type { Watched } from '../notifications/audience.ts';
+import type { RegionOrder } from '../region-order.ts';
 import type { ScenarioAccess } from '../scenario-access.ts';
 import type { HookRuns } from './hook-runs.ts';
 import type { ReadinessWatches, Subscription } from './readiness-watches.ts';
@@ -63,6 +65,11 @@ export interface ExecutionDeps {
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
   /** Absent outside the operator. */
   readonly inspection?: { readonly downloads: Downloads; readonly secrets: SecretReader } & ChildProcesses;
+  /** What executions know about the other scenarios. Absent outside the operator. */
+  readonly region?: Pick<RegionOrder, 'order'> & {
+    readonly watched: Watched;
+    readonly operatorNamespace: string;
+  };
   /** Limits concurrent automatic failovers. Default: no limit. */
   readonly turns?: Omit<FailoverQueue, 'reconcile'>;
   /** The objective cluster, read through its watches. It always shows this process's writes. Default: `objective`. */

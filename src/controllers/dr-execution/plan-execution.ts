@@ -5,8 +5,10 @@
 
 import { parseRefKey } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { hostnamesOf, unswitchableRecords } from '../../domain/dns/desired.ts';
+import { API_SERVICE } from '../../domain/dr-test/allowed-egress.ts';
 import { needsHelper } from '../../domain/dr-test/isolation-helper.ts';
 import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
@@ -141,7 +143,7 @@ export function planExecution(
 
 /** Collects the namespaces and checks of a DR test. */
 function planDrTest(
-  { executionUid, lastProven }: AdmissionWorld,
+  { executionUid, lastProven, facts }: AdmissionWorld,
   { spec }: Admitted,
   manifest: PointManifest,
   guard: DrTest['guard'],
@@ -151,15 +153,21 @@ function planDrTest(
     cloudNativePG ? [namespacedName(cloudNativePG.cluster, spec).namespace] : [],
   );
   const namespaces = [...new Set([...namespacesIn(manifest), ...ofClones])];
+  // The applications of a joint test share one ID, and with it their isolation and their DNS proxy.
+  const { partOf } = facts.spec;
+  const peers = partOf?.testNamespaces?.filter((name) => !namespaces.includes(name));
+  const isOutside = ({ service }: EgressEntry): boolean =>
+    service === API_SERVICE || peers?.includes(service?.split('/')[0] ?? '') !== true;
   return {
-    id: drTestId(executionUid),
+    id: drTestId(partOf?.uid ?? executionUid),
+    ...(peers && { peers }),
     namespaces,
     ...(lastProven === undefined ? {} : { lastProven }),
     checks,
     customResources,
     ...(copyFromNamespace && { copyFromNamespace }),
     withoutIsolation,
-    ...(allowEgress && { allowEgress }),
+    ...(allowEgress && { allowEgress: allowEgress.filter(isOutside) }),
     ...(guard && needsHelper(spec.verification, manifest) && { guard: { ...guard, keepsNames: true } }),
   };
 }

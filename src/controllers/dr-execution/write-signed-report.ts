@@ -21,6 +21,8 @@ import { type Store, StoreError } from '../../store/store.ts';
 import { resourceOf } from '../resources.ts';
 import { hasReportedRun } from './earlier-run.ts';
 import { type Execution } from './gather.ts';
+import { reportSpecOf } from './group/group-status.ts';
+import { scenarioOfStep } from './group/members.ts';
 import { publishReport } from './publish-report.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
 import { scenarioOf } from './scenario-of.ts';
@@ -85,8 +87,12 @@ async function storeSpecOf(
 ): Promise<StoreSpec | undefined> {
   const { store } = execution.status.plan ?? {};
   if (store !== undefined) return store;
-  const accepted = (await scenarioOf(execution, objective, signal))?.status.acceptedSpec;
-  return accepted && storePlace(accepted);
+  const first = execution.status.steps?.find(({ kind }) => kind === 'Scenario');
+  const { namespace, name } =
+    first === undefined ? { ...execution, name: execution.spec.scenario } : scenarioOfStep(first);
+  const accepted = (await scenarioOf({ namespace, spec: { scenario: name } }, objective, signal))?.status
+    .acceptedSpec;
+  return accepted && storePlace(reportSpecOf(execution.namespace, namespace, accepted));
 }
 
 /** @throws StoreError, ReportKeyError, KubeError */

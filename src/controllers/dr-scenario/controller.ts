@@ -11,6 +11,7 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
+import { confirmedCalls } from '../../domain/region/calls.ts';
 import { seconds } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
@@ -18,6 +19,7 @@ import { throttledLog } from '../../kube/watch-log.ts';
 import type { Engines } from '../../replication/engines.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
+import type { RegionOrder } from '../region-order.ts';
 import { publishStatus } from '../resources.ts';
 import type { CaptureSubject } from './capture/capture.ts';
 import { recordGraph } from './capture/graph-record.ts';
@@ -53,6 +55,8 @@ import { maintenanceRequestOf } from './volumes/maintenance.ts';
 
 export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsDeps, ReportDeps {
   readonly jobs: ScenarioJobs;
+  /** Default: each scenario is checked alone. */
+  readonly regionOrder?: Pick<RegionOrder, 'standingOf'>;
   readonly transfers: Pick<Transfers, 'of'>;
   readonly engines: Pick<Engines, 'forget'>;
   /** Throws when this replica is no longer the leader. Called before every side effect. */
@@ -230,17 +234,21 @@ function startJobs(
   { key, inputs, decision }: Run,
   ended: CaptureEnd | undefined,
   { durations }: PastCaptures,
-  { jobs, transfers }: DRScenarioDeps,
+  { jobs, transfers, regionOrder }: DRScenarioDeps,
 ): JobResults {
   const capture = ended?.capture;
   const feasibility = jobs.feasibility.start(key, feasibilityRequestOf(inputs, decision, capture));
+  const { calls, demands } = feasibility?.footprint ?? {};
+  const standing = regionOrder?.standingOf(key, demands);
   const standby = jobs.standby.start(key, standbyRequestOf(inputs, decision, capture));
   const maintenance = jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision));
   const previewRequest = previewRequestOf(inputs, decision);
   return {
     capture,
     announcements: ended?.announcements,
-    feasibility: feasibilityView(inputs, decision, durations, feasibility),
+    feasibility: feasibilityView(inputs, decision, durations, feasibility, standing),
+    calls: calls && standing && confirmedCalls(calls, standing.isProtected),
+    neededBy: standing?.neededBy,
     standby: standbyView(inputs, decision, standby),
     preview: previewResultFor(previewRequest, jobs.preview.start(key, previewRequest)),
     checkedRecords: jobs.dnsChecks.start(key, dnsCheckRequestOf(inputs, decision))?.names,

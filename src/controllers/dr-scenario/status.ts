@@ -19,6 +19,7 @@ import { isVerified, isVerifiedFor } from '../../domain/protection/point-data.ts
 import { newestFirst } from '../../domain/protection/point-order.ts';
 import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
+import { pointExpiry, recordRpo } from '../../domain/region/rpo-history.ts';
 import { describeLagging } from '../../domain/replicators/lag.ts';
 import { replicatorStatuses, replicatorsCondition } from '../../domain/replicators/status.ts';
 import { elapsed, type Instant, millis, parseDuration } from '../../domain/time.ts';
@@ -55,7 +56,7 @@ import type { Inspection } from './volumes/inspection.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
 
-export interface JobResults extends DnsOutcome {
+export interface JobResults extends DnsOutcome, Pick<DRScenarioStatus, 'calls' | 'neededBy'> {
   readonly capture: CaptureOutcome | undefined;
   /** The preview of a suspended scenario. */
   readonly preview?: Preview['result'] | undefined;
@@ -149,6 +150,13 @@ export function statusFor(
     transfers: outcome.transfers?.length === 0 ? undefined : outcome.transfers?.slice(),
     replicators: replicators.length === 0 ? undefined : replicators,
     data: dataOf(claims),
+    calls: outcome.calls?.length === 0 ? undefined : (outcome.calls ?? before.calls),
+    neededBy: outcome.neededBy,
+    rpoHistory: recordRpo(before.rpoHistory, {
+      expiry: pointExpiry(before),
+      isMet: updates.some(({ type, status: value }) => type === 'Protected' && value === 'True'),
+      now,
+    }),
     feasibility,
     ...standbyOf(outcome.standby),
     proven: drTest.proven,

@@ -2,6 +2,7 @@
  * Queues automatic failovers within the installation's limits. Nothing here queries a cluster or awaits: a slot is
  * granted and recorded synchronously, so two reconciles never get the same one.
  */
+import type { KubeObject } from '../../api/object.ts';
 import type { AdmissionFacts } from '../../domain/execution/admit.ts';
 import {
   type Candidate,
@@ -10,19 +11,27 @@ import {
   type QueueOrder,
   queueWaitOf,
 } from '../../domain/failover-queue/order.ts';
-import { queueSnapshotOf, type Verdicts, verdictsOf } from '../../domain/failover-queue/snapshot.ts';
+import {
+  priorityOf,
+  queueSnapshotOf,
+  type Verdicts,
+  verdictsOf,
+} from '../../domain/failover-queue/snapshot.ts';
 import { type Clock, type Millis, millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
 import type { Waiting } from '../dr-execution/decide.ts';
 import type { WorkloadThrottle } from '../dr-execution/workload-throttle.ts';
 import type { Watched } from '../notifications/audience.ts';
+import type { RegionOrder } from '../region-order.ts';
 import { emptyQueueState, type FailoverQueueState, queueFactsOf, updateQueueState } from './state.ts';
 
 export interface FailoverQueueDeps {
   readonly limits: FailoverLimits;
   readonly watched: Watched;
   readonly clock: Pick<Clock, 'now' | 'tick'>;
+  /** Default: no scenario inherits a priority. */
+  readonly order?: RegionOrder['order'];
   /** Default: no failover is held back. */
   readonly workloadThrottle?: Pick<WorkloadThrottle, 'heldBack'>;
   /** Receives each execution that is offered a slot. */
@@ -92,7 +101,10 @@ function requestSlot(
   state.called.delete(key);
   const requester: Requester = {
     key,
-    priority: spec?.priority ?? 0,
+    priority:
+      deps.order?.().get(keyText({ ...execution, name: facts.spec.scenario }))?.priority ??
+      spec?.priority ??
+      0,
     verdicts: new Map(
       spec && [
         [spec.source.region, facts.source],
@@ -121,11 +133,13 @@ interface Requester extends Candidate {
 
 function evaluateQueue(
   state: FailoverQueueState,
-  { watched, limits, clock, workloadThrottle }: FailoverQueueDeps,
+  { watched, limits, clock, workloadThrottle, order }: FailoverQueueDeps,
   requester?: Requester,
 ): QueueOrder {
   const verdicts = new Map([...verdictsOf(watched.regions()), ...(requester?.verdicts ?? [])]);
-  const snapshot = queueSnapshotOf(watched.scenarios(), watched.executions(), verdicts);
+  const rank = (scenario: KubeObject): number =>
+    order?.().get(keyText(scenario.metadata))?.priority ?? priorityOf(scenario);
+  const snapshot = queueSnapshotOf(watched.scenarios(), watched.executions(), verdicts, rank);
   const [now, tick] = [clock.now(), clock.tick()];
   const heldBack = workloadThrottle?.heldBack() ?? new Map<string, number>();
   updateQueueState(state, snapshot, now, tick, heldBack);

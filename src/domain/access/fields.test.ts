@@ -119,13 +119,21 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ),
     ...below('dns', 'records.ttl registry txtPrefix txtSuffix txtWildcardReplacement moment timeout'),
     ...below('verification', 'every checks.timeout'),
+    ...below('dependencies', 'after ignore'),
     ...below('notify', 'name webhook.format events order'),
   ],
 };
 
 const EXECUTION: Partial<typeof SCENARIO> = {
   // The scenario is in the execution's namespace.
-  scenariosIn: ['scenario', 'keep', 'keepFor', 'keepFailedFor'],
+  scenariosIn: [
+    'scenario',
+    'keep',
+    'keepFor',
+    'keepFailedFor',
+    ...below('group', 'region only except matchLabels allNamespaces atOnce'),
+    ...below('partOf', 'namespace name uid testNamespaces'),
+  ],
   namespaces: ['recoveryPoint'],
   into: ['kind', 'objects', 'inPlace', 'undo', 'copyTo', ...below('inspect', 'action against pvc path')],
   harmless: [

@@ -120,5 +120,9 @@ const toRunCheck = (name: string): Permission => ({
   what: `run checks with beforeDNS in the namespace ${name}`,
 });
 
-const namespaceOfCheck = ({ http, exec, job }: DRScenarioSpec['verification']['checks'][number]): string =>
+export const namespaceOfCheck = ({
+  http,
+  exec,
+  job,
+}: DRScenarioSpec['verification']['checks'][number]): string =>
   exec?.namespace ?? (http?.service ?? job?.fromCronJob)?.split('/')[0] ?? '';

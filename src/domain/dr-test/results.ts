@@ -39,7 +39,7 @@ function testsOf(executions: readonly TestView[], scenarioUid: string | undefine
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
 }
 
-const hasPassed = ({ phase, conditions }: DRExecutionStatus): boolean =>
+export const hasPassed = ({ phase, conditions }: DRExecutionStatus): boolean =>
   phase === 'Succeeded' && inconclusiveReason(findCondition(conditions, 'Complete')?.reason) === undefined;
 
 /** @param before the previously recorded result, which is kept because executions can be deleted */

@@ -5,6 +5,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 const PROGRESSING: readonly string[] = [
   'ReadingRecoveryPoint',
   'FailoversAtOnce',
+  'WaitsForDependency',
   'OneExecutionAtATime',
 ] satisfies readonly DRExecutionReason[];
 

@@ -94,6 +94,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
           kind === 'Withdraw' || (kind === 'Revert' && (phase === 'Pending' || phase === 'Running')),
       ),
   },
+  Scenario: { ...STEP_TIMEOUT, id: 'scenario/', doing: 'scenario', needs: listedNeeds },
   Fill: { ...STEP_TIMEOUT, id: 'fill/', doing: 'preparing a volume for', needs: after('Prepare') },
   Stop: { ...STEP_TIMEOUT, id: 'stop', doing: 'stopping the Pods', needs: after('Fill') },
   Swap: { ...STEP_TIMEOUT, id: 'swap', doing: 'swapping the volumes', needs: after('Stop') },

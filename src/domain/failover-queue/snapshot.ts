@@ -49,6 +49,7 @@ export function queueSnapshotOf(
   scenarios: readonly KubeObject[],
   executions: readonly KubeObject[],
   verdicts: Verdicts,
+  rank = priorityOf,
 ): QueueSnapshot {
   const automatic = executions.filter(isAutomatic);
   const created = new Set(automatic.map((object) => keyOf(object)));
@@ -56,11 +57,11 @@ export function queueSnapshotOf(
   const pending = automatic.flatMap((object) => {
     const scenario = byKey.get(keyOf(object, storedExecution(object).spec?.scenario));
     return scenario !== undefined && isQueued(object, scenario, verdicts)
-      ? [{ key: keyOf(object), priority: priorityOf(scenario) }]
+      ? [{ key: keyOf(object), priority: rank(scenario) }]
       : [];
   });
   const expected = scenarios
-    .flatMap((object) => expectedOf(object, verdicts))
+    .flatMap((object) => expectedOf(object, verdicts).map(({ key }) => ({ key, priority: rank(object) })))
     .filter(({ key }) => !created.has(key));
   return {
     started: new Map(automatic.flatMap(startOf)),
@@ -69,6 +70,30 @@ export function queueSnapshotOf(
     ),
     candidates: [...pending, ...expected],
   };
+}
+
+/** The scenarios whose failover is running or about to start, and that do not serve yet, as `namespace/name`. */
+export function recoveringScenarios(
+  scenarios: readonly KubeObject[],
+  executions: readonly KubeObject[],
+  verdicts: Verdicts,
+): ReadonlySet<string> {
+  const byKey = new Map(scenarios.map((object) => [keyOf(object), object]));
+  const created = new Set(executions.map((object) => keyOf(object)));
+  const underWay = executions.flatMap((execution) => {
+    const { spec, status } = storedExecution(execution);
+    const scenario = byKey.get(keyOf(execution, spec?.scenario));
+    if (scenario === undefined || spec?.kind !== 'Failover') return [];
+    const isComing =
+      status?.phase === 'Running'
+        ? findCondition(status.conditions, 'Serving')?.status !== 'True'
+        : status?.waitsFor !== undefined || isQueued(execution, scenario, verdicts);
+    return isComing ? scenario : [];
+  });
+  const expected = scenarios.filter((scenario) =>
+    expectedOf(scenario, verdicts).some(({ key }) => !created.has(key)),
+  );
+  return new Set([...underWay, ...expected].map((scenario) => keyOf(scenario)));
 }
 
 /** Scenarios create their executions in any order, so a high-priority one is queued before its execution exists. */

@@ -4,7 +4,7 @@
  */
 import type { Autoscaling } from '../../api/v1alpha1/region-health.ts';
 import { firstFew } from '../first-few.ts';
-import { amountsAt, formatAmount, plus, times } from '../quantity.ts';
+import { type Amounts, amountsAt, formatAmount, plus, times } from '../quantity.ts';
 import { type Millis, millis } from '../time.ts';
 import { capacityFindings } from './capacity.ts';
 import type { Demand } from './capacity-demand.ts';
@@ -34,12 +34,7 @@ export function autoscaledCapacity(
   const waiting = shortages.filter(({ object }) => !daemonSets.has(object)).map(({ object }) => object);
   if (waiting.length === 0) return { findings };
   const object = `RegionHealth.antipode.dev/${region}`;
-  const total = plus(
-    ...nodes.map(({ requested }) => requested),
-    ...demands
-      .filter(({ isOccasional }) => !isOccasional)
-      .map(({ requests, pods }) => times(requests, pods === 'each-node' ? Math.max(1, nodes.length) : pods)),
-  );
+  const total = plus(...nodes.map(({ requested }) => requested), totalRequests(demands, nodes));
   const exceeded = [...amountsAt(autoscaling, 'limits')].flatMap(([resource, limit]): readonly Finding[] => {
     const needed = total.get(resource) ?? 0;
     if (needed <= limit) return [];
@@ -60,6 +55,13 @@ export function autoscaledCapacity(
   };
   return { findings, scaleUp };
 }
+
+export const totalRequests = (demands: readonly Demand[], nodes: readonly NodeCapacity[]): Amounts =>
+  plus(
+    ...demands
+      .filter(({ isOccasional }) => !isOccasional)
+      .map(({ requests, pods }) => times(requests, pods === 'each-node' ? Math.max(1, nodes.length) : pods)),
+  );
 
 /** Adds the start of new nodes to a forecast, unless it has measurements, which already include it. */
 export function withNodeStart(forecast: Forecast, nodeStart: Millis): Forecast {

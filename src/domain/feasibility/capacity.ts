@@ -26,6 +26,26 @@ export function capacityFindings(
   return wanted.flatMap(({ key }) => findings.get(key) ?? []);
 }
 
+/** Places one application after another on the same nodes. @returns the findings of each */
+export function capacityInOrder(
+  applications: readonly (readonly Demand[])[],
+  nodes: readonly NodeCapacity[],
+): readonly (readonly Finding[])[] {
+  const free = new Map(nodes.map((node) => [node.name, freeOn(node)]));
+  // Scenarios may share a workload, which is placed once.
+  const open = new Map(
+    choicesOf(
+      applications.flat().filter(({ pods }) => pods !== 0),
+      nodes,
+    ).map((choice) => [choice.demand.key, choice]),
+  );
+  return applications.map((demands) => {
+    const choices = demands.flatMap(({ key }) => open.get(key) ?? []);
+    for (const { key } of demands) open.delete(key);
+    return [...placeAll(bySize(choices, nodes), nodes, free).values()];
+  });
+}
+
 /** A workload and its eligible nodes, ordered so that the nodes the fewest other workloads can use come first. */
 interface Choice {
   readonly demand: Demand;
@@ -53,8 +73,11 @@ function choicesOf(demands: readonly Demand[], nodes: readonly NodeCapacity[]): 
 }
 
 /** Returns a finding, by workload key, for each workload that could not be placed. */
-function placeAll(choices: readonly Choice[], nodes: readonly NodeCapacity[]): ReadonlyMap<string, Finding> {
-  const free = new Map(nodes.map((node) => [node.name, freeOn(node)]));
+function placeAll(
+  choices: readonly Choice[],
+  nodes: readonly NodeCapacity[],
+  free = new Map(nodes.map((node) => [node.name, freeOn(node)])),
+): ReadonlyMap<string, Finding> {
   const findings = new Map<string, Finding>();
   for (const choice of choices) {
     const finding =

@@ -51,6 +51,8 @@ export interface FeasibilityFacts {
   readonly isTested: boolean;
   /** Problems with the location of the recovery points. */
   readonly store: readonly Finding[];
+  /** Problems that arise only together with the other scenarios of the region. */
+  readonly region?: readonly Finding[];
   /** Problems that would prevent planning an execution. */
   readonly plan: readonly Finding[];
   /** Dependencies that will be missing in the recovery region. They are reported but do not make it infeasible. */
@@ -81,6 +83,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   const findings = [
     ...facts.store,
     ...facts.plan,
+    ...(facts.region ?? []),
     ...(recovery.kind === 'rehearsed' ? recovery.findings : []),
     ...rtoFindings(facts.rto, facts.forecast),
     ...limitFindings(facts),

@@ -13,7 +13,9 @@ import { firstFew } from '../first-few.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
 export function executionNotifications(execution: KubeObject): readonly StatusNotification[] {
-  const kind = storedExecution(execution).spec?.kind;
+  const { kind, group } = storedExecution(execution).spec ?? {};
+  // Each scenario's own execution notifies its team.
+  if (group !== undefined) return [];
   if (!MOVES.some((move) => move === kind)) return kind === 'Test' ? drTestFailed(execution) : [];
   const awaitsDecision = waiting(execution);
   return [

@@ -16,6 +16,7 @@ interface Named {
 export interface ScenarioObject extends Named {
   /** Distinguishes the scenario from a deleted one of the same name. */
   readonly uid?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
   /** The spec as written. Its regions are not swapped when replication is reversed. */
   readonly spec: DRScenarioSpec;
   readonly status: DRScenarioStatus;

@@ -4,6 +4,7 @@ import { type Downtime, predictDowntime } from '../execution/move-downtime.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { formatBytes } from '../mover/progress.ts';
 import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
+import { dependencyWarnings } from '../region/order.ts';
 import { formatDuration, type Millis, millis, seconds } from '../time.ts';
 import { expectedRefusal } from './admission-preview.ts';
 import { activeRegionOf, type ScenarioFacts } from './facts.ts';
@@ -35,6 +36,7 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
       ? [`the application's leftover objects in ${to} are replaced`]
       : []),
     `if a step fails before DNS is switched, the application is rolled back to ${from}`,
+    ...dependencyWarnings(facts.scenario),
   ];
   const kind = isInPrimary ? 'Switchover' : 'Failback';
   const refusal = expectedRefusal(facts, { kind, from, skipPreflight });

@@ -17,6 +17,7 @@ import {
 } from '../../domain/dr-test/test-metadata.ts';
 import { testNames } from '../../domain/dr-test/test-names.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
+import { callsOfPoint } from '../../domain/region/calls.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -38,7 +39,7 @@ export const isDrTestPoint = (point: TransformedPoint): point is DrTestPoint => 
 
 export type DrTestPointOptions = Pick<
   DrTest,
-  'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard'
+  'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard' | 'peers'
 > &
   Partial<Pick<DrTest, 'withoutIsolation'>>;
 
@@ -65,7 +66,12 @@ export function drTestPoint(
   };
   const moved = transformedPoint(reduced, drTestTransforms(drTest, transforms));
   const namesOf = namesIn(transforms);
-  const aliases = addressesIn(drTest, namesOf);
+  const { id, namespaces, peers = [] } = drTest;
+  const aliases = addressesIn({ id, namespaces: [...namespaces, ...peers] }, namesOf);
+  const called =
+    peers.length === 0
+      ? []
+      : callsOfPoint(point, namespaces).map(({ namespace, service }) => ({ namespace, name: service }));
   const names = testNames({
     objects: moved.manifest.objects.flatMap(({ key }) => moved.object(key) ?? []),
     namespaces: new Map(
@@ -74,7 +80,7 @@ export function drTestPoint(
         { source, recovery: namesOf(source).at(-1) ?? source },
       ]),
     ),
-    rewrite: serviceAddressRewriter(servicesIn(point, namesOf), aliases),
+    rewrite: serviceAddressRewriter([...servicesIn(point, namesOf), ...called], aliases),
     image: drTest.guard?.keepsNames === true ? drTest.guard.image : undefined,
   });
   const objects = new Map<string, KubeObject | undefined>();

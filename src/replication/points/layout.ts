@@ -5,6 +5,7 @@
 
 import type { ObjectRef } from '../../api/object.ts';
 import { boundedName, prefixBeforeHash } from '../../api/ownership.ts';
+import { ALL_SCENARIOS } from '../../api/v1alpha1/dr-execution-group.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
 
@@ -30,7 +31,10 @@ export function reportKey(
   scenario: Pick<ScenarioIdentity, 'namespace' | 'name'>,
   execution: { readonly name: string; readonly uid: string },
 ): string {
-  const folder = boundedName(`${scenario.namespace}.${scenario.name}`, MAX_NAME_LENGTH);
+  const folder = boundedName(
+    scenario.name === ALL_SCENARIOS ? scenario.namespace : `${scenario.namespace}.${scenario.name}`,
+    MAX_NAME_LENGTH,
+  );
   return `${REPORTS}${folder}/${boundedName(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
 }
 export const moveRecordFolder = ({ namespace, name }: ScenarioName): string =>

@@ -20,7 +20,7 @@ describe('The documentation', () => {
   it('shows an example of each kind', () => {
     const shown = new Set(documented.map(({ kind }) => kind));
 
-    expect([...shown].toSorted()).toEqual(['DRExecution', 'DRScenario', 'RegionHealth']);
+    expect([...shown].toSorted()).toEqual(['DRExecution', 'DRPolicy', 'DRScenario', 'RegionHealth']);
   });
 });
 

@@ -22,6 +22,12 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   Pick<DRScenarioStatus, 'acceptedSpec'> = {
   observedGeneration: 1,
   phase: 'Protected',
+  calls: [{ namespace: 'identity', evidence: 'Deployment.apps/shop/web: env' }],
+  neededBy: 'blog',
+  rpoHistory: {
+    since: '2026-03-01T12:00:00Z',
+    breaches: [{ from: '2026-03-01T13:00:00Z', to: '2026-03-01T14:00:00Z', metMillis: 1 }],
+  },
   activeRegion: 'eu-west',
   replicators: [
     {
@@ -253,6 +259,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   finishedAt: time,
   retries: 1,
   download: { service: { namespace: 'antipode-system', name: 'antipode-downloads' }, port: 8081 },
+  waitsFor: 'dr/identity',
   capturedPoint: point.name,
   plan: {
     replicators: [{ name: 'orders', method: 'Bucket', safeAsOf: time, estimated: true }],
@@ -300,6 +307,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       id: '0a1b2c3d',
       namespaces: ['shop'],
       data: { checks: ['redis has its data'], gaps: ['etcd was not read'], unreadPvcs: 1, emptyPvcs: 1 },
+      peers: ['identity'],
       lastProven: point.name,
       guard: { image: 'antipode', pullSecret: 'registry', keepsNames: true },
       allowEgress: [{ service: 'vault/vault', host: 'vault.example.com', cidr: '192.0.2.0/24', port: 443 }],

@@ -86,7 +86,7 @@ export async function installOn(
       await Promise.all([operator.stop(), ...deposed.map((one) => one.kill())]);
       if (deposed.length > 0) await removeLease();
       await removeFinalizers(lab.objective, 'drx,drs');
-      await lab.objective.kubectl(['delete', 'drx,drs', '-A', '--all', '--wait=false']);
+      await lab.objective.kubectl(['delete', 'drp,drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
       await deleteRecoveryPoints(lab.objective);
       // With a key, the points of later tests would be encrypted.

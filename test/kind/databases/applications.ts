@@ -24,7 +24,7 @@ interface Server {
   readonly initialise?: string;
 }
 
-const SERVERS = {
+export const SERVERS = {
   postgresql: {
     port: 5432,
     env: { POSTGRES_USER: 'app', POSTGRES_PASSWORD_FILE: '/secrets/password' },
@@ -108,7 +108,7 @@ const SERVERS = {
   sqlite: { port: 8080, env: { WEB }, script: 'exec python3 -c "$WEB"' },
 } satisfies Record<string, Server>;
 
-const BLOG: Server = { ...SERVERS.sqlite, env: { WEB, DB_HOST: 'db', DB_PASSWORD: PASSWORD } };
+export const BLOG: Server = { ...SERVERS.sqlite, env: { WEB, DB_HOST: 'db', DB_PASSWORD: PASSWORD } };
 
 export interface Application extends Server {
   /** The name of its namespace and its scenario. */
@@ -133,7 +133,11 @@ export const APPLICATIONS: readonly Application[] = [
 
 const fromField = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } });
 
-function statefulSet(name: string, server: Server, application: Application): readonly object[] {
+export function statefulSet(
+  name: string,
+  server: Server,
+  application: Pick<Application, 'name' | 'hasSnapshots'>,
+): readonly object[] {
   const { port, replicas = 1, isParallel, env, derivedEnv, script, sidecar } = server;
   const [metadata, labels] = [{ name, namespace: application.name }, { app: name }];
   const variables = { HOME: '/tmp', DOMAIN: `${name}.$(NAMESPACE).svc.cluster.local`, ...derivedEnv };

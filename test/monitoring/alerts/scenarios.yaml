@@ -114,6 +114,18 @@ tests:
           - { labels: '{alertname="AntipodeSpecNotAccepted", scenario="dr/shop"}', value: 1 }
           - { labels: '{alertname="AntipodeSourceVanished", scenario="dr/shop"}', value: 1 }
 
+  - name: a policy with gaps fires after an hour
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x70 }
+      - { series: 'antipode_policy_condition{policy="dr/west", condition="Covered", status="False", pod="a"}', values: 1x70 }
+      - { series: 'antipode_policy_condition{policy="dr/east", condition="Covered", status="True", pod="a"}', values: 1x70 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 59m }
+      - expr: count by (alertname, policy) (ALERTS{alertstate="firing"})
+        eval_time: 61m
+        exp_samples: [{ labels: '{alertname="AntipodeNotCovered", policy="dr/west"}', value: 1 }]
+
   - name: a suspended scenario fires only the suspension alert, after a day
     interval: 1m
     input_series:

@@ -27,6 +27,13 @@ export function sampleMetrics(clock: Clock): SampleMetrics {
   metrics.zone('eu-west', 'eu-west-1a', 'Failed');
   metrics.region('eu-north', 'Healthy');
   metrics.zone('eu-north', 'eu-north-1a', 'Healthy');
+  const counts = { protected: 9, ignored: 3, unprotected: 1 };
+  metrics.policy('dr/cluster', {
+    coverage: { namespaces: counts, pvcs: counts, entries: [] },
+    conditions: [
+      { type: 'Covered', status: 'False', reason: 'NotCovered', message: '', lastTransitionTime: '' },
+    ],
+  });
   const work = () => count(metrics);
   work();
   return { ...metrics, work };

@@ -75,10 +75,14 @@ spec:
             spec:
               description: Desired state.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect) && has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group) && has(self.partOf) == has(oldSelf.partOf) && (!has(self.partOf) || self.partOf == oldSelf.partOf)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
                   message: '`objects` is required for a Restore and not allowed for other kinds'
+                - rule: (self.scenario == '*') == has(self.group)
+                  message: '`group` and `scenario: "*"` must be set together'
+                - rule: '!has(self.group) || (self.kind in [''Failover'', ''Switchover'', ''Failback'', ''Test''] && (self.recoveryPoint == ''latest'' || self.recoveryPoint.contains('':'')) && !has(self.leaveOut) && !has(self.from) && !has(self.approval))'
+                  message: '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from`, `approval` and the name of a recovery point'
                 - rule: (self.kind == 'Inspect') == has(self.inspect)
                   message: '`inspect` is required for an Inspect and not allowed for other kinds'
                 - rule: self.kind != 'Inspect' || !has(self.approval)
@@ -100,13 +104,107 @@ spec:
               type: object
               properties:
                 scenario:
-                  description: Name of a DRScenario in the same namespace.
+                  description: Name of a DRScenario in the same namespace, or `*` with `group`.
                   x-kubernetes-validations:
-                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                    - rule: self.matches(r'^(\*|[a-z0-9]([-a-z0-9.]*[a-z0-9])?)$')
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, or `*`
                   type: string
                   minLength: 1
                   maxLength: 253
+                group:
+                  description: Moves or tests many scenarios of a region, in the order of their dependencies and priorities.
+                  type: object
+                  properties:
+                    region:
+                      description: The region in which the applications run. For a Failback, also their primary region.
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    only:
+                      description: 'The scenarios, as `name` or `namespace/name`; `*` matches any text. Default: all that are not suspended.'
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([-a-z0-9*]+/)?[-a-z0-9.*]+$')
+                            message: must be `name` or `namespace/name`, where `*` matches any text
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                      maxItems: 2048
+                      x-kubernetes-list-type: atomic
+                    except:
+                      description: Scenarios to leave out. Their dependents start without them.
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([-a-z0-9*]+/)?[-a-z0-9.*]+$')
+                            message: must be `name` or `namespace/name`, where `*` matches any text
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                      maxItems: 2048
+                      x-kubernetes-list-type: atomic
+                    matchLabels:
+                      description: Labels that the scenarios must have, such as `antipode.dev/tier`.
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                      maxProperties: 32
+                    allNamespaces:
+                      description: Includes the scenarios of all namespaces. Allowed only in the operator's namespace.
+                      type: boolean
+                    atOnce:
+                      description: 'How many scenarios start together. One that has run for 30s no longer counts. Default: 10.'
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                  required:
+                    - region
+                partOf:
+                  description: 'Internal: the execution with `group` that created this one.'
+                  type: object
+                  properties:
+                    namespace:
+                      description: Its namespace.
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    name:
+                      description: Its name.
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    uid:
+                      description: Its UID.
+                      type: string
+                      maxLength: 64
+                    testNamespaces:
+                      description: 'For a Test: the namespaces of all its applications.'
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      maxItems: 500
+                      x-kubernetes-list-type: atomic
+                  required:
+                    - namespace
+                    - name
+                    - uid
                 kind:
                   description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.'
                   type: string
@@ -162,7 +260,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 skipPreflight:
-                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.'
+                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.'
                   type: boolean
                 keep:
                   description: 'For a Capture: exempts its recovery point from retention, with the execution''s name as the reason.'
@@ -294,7 +392,7 @@ spec:
                         type: object
                         properties:
                           step:
-                            description: ID of a restore, DNS or check step in status.steps, or `withdraw`.
+                            description: ID of a restore, DNS, check or scenario step in status.steps, or `withdraw`.
                             type: string
                             minLength: 1
                             maxLength: 600
@@ -356,6 +454,10 @@ spec:
                   minLength: 1
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                waitsFor:
+                  description: 'While it is Pending: the scenario that is recovered first.'
+                  type: string
+                  maxLength: 317
                 download:
                   description: 'Internal: where the client of a running Inspect gets its result.'
                   type: object
@@ -2022,6 +2124,16 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           maxItems: 1024
                           x-kubernetes-list-type: set
+                        peers:
+                          description: 'In a joint test: the namespaces of the other applications.'
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 500
+                          x-kubernetes-list-type: atomic
                         guard:
                           description: The init containers that hold each Pod back until it is isolated, and set its host names.
                           type: object
@@ -2100,7 +2212,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -2132,6 +2244,7 @@ spec:
                           - Stop
                           - Swap
                           - Start
+                          - Scenario
                       phase:
                         description: Step phase.
                         type: string
@@ -2187,7 +2300,7 @@ spec:
                           - DependencyNotMet
                           - Cancelled
                       token:
-                        description: 'For a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume.'
+                        description: 'For a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution.'
                         type: string
                         maxLength: 4096
                       waived:

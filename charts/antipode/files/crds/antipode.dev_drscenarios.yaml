@@ -267,6 +267,30 @@ spec:
                       description: Infer the restore order from references between objects.
                       default: true
                       type: boolean
+                    after:
+                      description: Namespaces of other scenarios that must be recovered before this one.
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      maxItems: 64
+                      x-kubernetes-list-type: set
+                    ignore:
+                      description: Namespaces that this application calls, but does not need in order to start.
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      maxItems: 64
+                      x-kubernetes-list-type: set
                     edges:
                       description: Explicit dependencies that cannot be inferred.
                       default: []
@@ -2006,7 +2030,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                 priority:
-                  description: 'Queued automatic failovers start in order of descending priority. Default: 0.'
+                  description: 'Automatic failovers, and the scenarios of a region execution, start in order of descending priority, after their dependencies. Default: 0.'
                   type: integer
                   minimum: -1000000
                   maximum: 1000000
@@ -3748,6 +3772,26 @@ spec:
                         infer:
                           description: Infer the restore order from references between objects.
                           type: boolean
+                        after:
+                          description: Namespaces of other scenarios that must be recovered before this one.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: set
+                        ignore:
+                          description: Namespaces that this application calls, but does not need in order to start.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: set
                         edges:
                           description: Explicit dependencies that cannot be inferred.
                           type: array
@@ -5137,7 +5181,7 @@ spec:
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                     priority:
-                      description: 'Queued automatic failovers start in order of descending priority. Default: 0.'
+                      description: 'Automatic failovers, and the scenarios of a region execution, start in order of descending priority, after their dependencies. Default: 0.'
                       type: integer
                       minimum: -1000000
                       maximum: 1000000
@@ -6657,6 +6701,67 @@ spec:
                     - edges
                     - leftOut
                     - longestPath
+                calls:
+                  description: Other namespaces that the application calls. Their scenarios are recovered first.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      namespace:
+                        description: The namespace that is called.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      evidence:
+                        description: The object and field that name it.
+                        type: string
+                        maxLength: 512
+                    required:
+                      - namespace
+                      - evidence
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                neededBy:
+                  description: The scenarios that depend on this one. Those in other namespaces are only counted.
+                  type: string
+                  maxLength: 512
+                rpoHistory:
+                  description: When the RPO was not met, for `kubectl dr region audit`.
+                  type: object
+                  properties:
+                    since:
+                      description: When the record starts.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    breaches:
+                      description: The periods, oldest first. The closest ones are merged to fit.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          from:
+                            description: When the RPO was first exceeded.
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          to:
+                            description: When it was met again. Absent while it is exceeded.
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          metMillis:
+                            description: 'For merged periods: how long the RPO was met between them.'
+                            type: integer
+                            format: int64
+                        required:
+                          - from
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                  required:
+                    - since
+                    - breaches
                 replicators:
                   description: State and lag of each replicator.
                   type: array
@@ -7011,6 +7116,7 @@ spec:
                               - RecoveryRefuses
                               - DeployerInterferes
                               - RecoveryTooSmall
+                              - RegionTooSmall
                               - DependsOnSourceRegion
                               - RTOTooShort
                               - RPOTooShort

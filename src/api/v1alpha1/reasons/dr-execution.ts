@@ -41,6 +41,8 @@ export const drExecutionReasons = {
     'An automatic failover, Switchover or Failback would restore PVCs empty, and failover.allowEmptyVolumes is false. Nothing was changed.',
   MuchVanished: 'A mass deletion in the source region has not been confirmed. Nothing was changed.',
   WaitPeriod: 'failover.waitPeriod has not passed since the active region last changed. Nothing was changed.',
+  WaitsForDependency:
+    'Another scenario is recovered first, because this one depends on it or does not fit beside it.',
   FailoversAtOnce:
     'The automatic failover is queued because of the concurrency limit. The message gives its position.',
   FailoversPerHour:

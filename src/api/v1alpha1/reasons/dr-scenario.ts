@@ -82,6 +82,8 @@ export const drScenarioReasons = {
   DeployerInterferes:
     'Flux or Argo CD in the recovery cluster would undo a failover. The message gives the setting that prevents it.',
   RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
+  RegionTooSmall:
+    'If the whole source region fails, the scenarios that start earlier leave too little capacity for this one.',
   DependsOnSourceRegion:
     'After transforms, an object still uses a registry, certificate, key, subnet or zone of the source region. The message gives the transform that fixes it.',
   CapacityUnknown:

@@ -1,4 +1,5 @@
 /** The check step of a DR test or a planned move. A check is retried until it passes or times out. */
+import { namespaceOfCheck } from '../../../domain/access/spec.ts';
 
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
 import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
@@ -26,6 +27,8 @@ async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promi
   const wanted = checks?.find(({ name }) => name === subjectOf(step));
   if (drill?.data?.checks.includes(subjectOf(step))) return checkDatabase(context, drill.id, signal);
   if (wanted === undefined) return { kind: 'failed', message: 'the plan has no such check' };
+  if (drill?.peers !== undefined && !drill.namespaces.includes(namespaceOfCheck(wanted)))
+    return { kind: 'failed', message: 'a check may use only the namespaces of its own scenario' };
   const place = {
     target,
     ...(drill === undefined

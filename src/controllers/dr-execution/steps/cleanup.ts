@@ -20,9 +20,12 @@ async function remove(context: StepContext, signal: AbortSignal): Promise<Observ
   const access = deps.clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   const until = copyKeptUntil(world.execution.spec, world.steps);
-  if (until !== undefined) {
+  if (until !== undefined || world.execution.spec.partOf !== undefined) {
     await takeFinalMeasurements(context, access.cluster, signal);
-    return { kind: 'done', message: `postponed until ${toRfc3339(until)}` };
+    return {
+      kind: 'done',
+      message: `postponed until ${until === undefined ? 'the joint test ends' : toRfc3339(until)}`,
+    };
   }
   // A step without a message is on its first attempt, so nothing has been removed yet.
   if (step.message === undefined) {

@@ -125,7 +125,14 @@ function sandboxOf(
   return {
     id,
     namespaces: point.testNamespaces,
-    owner: { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid },
+    isJoint: execution.spec.partOf !== undefined,
+    owner: {
+      namespace,
+      name,
+      uid: object.metadata.uid ?? '',
+      ...execution.spec.partOf,
+      objective: deps.objectiveUid,
+    },
     aliases: point.aliases,
     egress: allowEgress,
     probe:

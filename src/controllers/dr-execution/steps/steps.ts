@@ -30,6 +30,10 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Promote: promote,
   Revert: revert,
   Clone: clone,
+  Scenario: {
+    where: () => 'the objective cluster',
+    act: () => Promise.reject(new Error('only a group has Scenario steps')),
+  },
   Fill: fill,
   Stop: stop,
   Swap: swap,

@@ -3,13 +3,17 @@
  * takes a few seconds. The check repeats when the captured content or the spec changes, and every ten minutes. If it
  * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
  */
+import { fieldsAt, pick } from '../../../api/fields.ts';
+import type { Demand } from '../../../domain/feasibility/capacity-demand.ts';
 
 import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
 import type { RegionNames } from '../../../domain/feasibility/missing-dependencies/hosts.ts';
 import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import type { OutsideCall } from '../../../domain/graph/infer/service-names.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
+import { callsOfPoint } from '../../../domain/region/calls.ts';
 import { between, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import { deployerFindings } from '../../../gitops/find-deployers.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -24,7 +28,7 @@ import { asFailedBack } from '../../departure-point.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
-import { checkRecoveryCapacity } from './recovery-capacity.ts';
+import { checkRecoveryCapacity, demandsOfPoint } from './recovery-capacity.ts';
 import { type FeasibilityRequest, fingerprintOf } from './request.ts';
 import { checkSourceRegion } from './source-region.ts';
 
@@ -46,6 +50,10 @@ export interface FeasibilityCache {
   readonly graph: Pick<PointManifest, 'units' | 'edges'> | undefined;
   /** Dependencies that the application would be missing after a recovery. */
   readonly lacks: readonly MissingDependency[];
+  /** For the plan of the region. They need only the point, so a failed dry run does not withhold them. */
+  readonly footprint?:
+    | { readonly calls: readonly OutsideCall[]; readonly demands: readonly Demand[] }
+    | undefined;
   /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: RecoveryDryRun;
   readonly checkedAt: Tick | undefined;
@@ -82,20 +90,32 @@ export async function checkFeasibility(
   if (!isDue(cache, request, deps.clock.tick())) return cache;
   const { namespace, name } = request.scenario;
   const { region } = request.spec.recovery;
+  let footprint = cache?.footprint;
   try {
     const opened = await openPoint(request, cache, deps, signal);
-    return await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
+    if (opened !== cache?.inProgress?.opened) footprint = footprintOf(opened, request);
+    const result = await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
       runPass(request, cache, opened, deps, limited),
     );
+    return { ...result, footprint };
   } catch (error) {
     signal.throwIfAborted();
     const isTimeout = error instanceof DeadlineExceededError;
     const message = isTimeout ? `${region} did not respond in time` : explainFailure(error);
     const fields = { scenario: `${namespace}/${name}`, cluster: region };
     deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
-    return unknownResult(cache, request, message, deps);
+    return { ...unknownResult(cache, request, message, deps), footprint };
   }
 }
+
+const footprintOf = (opened: OpenedPoint, { spec }: FeasibilityRequest): FeasibilityCache['footprint'] => ({
+  calls: callsOfPoint(opened.stored, spec.resources.namespaces),
+  // The rest of each Pod spec would stay in memory.
+  demands: demandsOfPoint(withoutFailures(opened)).map((demand) => ({
+    ...demand,
+    pod: pick(fieldsAt(demand.pod), ['nodeName', 'nodeSelector', 'affinity', 'tolerations']),
+  })),
+});
 
 function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest, now: Tick): boolean {
   const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import { capacityFindings } from '../../../domain/feasibility/capacity.ts';
 import { autoscaledCapacity, type NodeCheck } from '../../../domain/feasibility/capacity-autoscaling.ts';
-import { demandsOf } from '../../../domain/feasibility/capacity-demand.ts';
+import { type Demand, demandsOf } from '../../../domain/feasibility/capacity-demand.ts';
 import { nodeCapacities } from '../../../domain/feasibility/capacity-nodes.ts';
 import { quotaFindings } from '../../../domain/feasibility/capacity-quota.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -31,9 +31,7 @@ export async function checkRecoveryCapacity(
   signal: AbortSignal,
   autoscaling?: Autoscaling,
 ): Promise<RecoveryCapacity> {
-  const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
-  // A bare Pod is restored without the node that it was scheduled to.
-  const demands = demandsOf(objects.map((object) => (object.kind === 'Pod' ? normalize(object) : object)));
+  const demands = demandsOfPoint(point);
   const [nodes, pods, quotas] = await Promise.all([
     listIfAllowed('Node', demands.length > 0, cluster, signal),
     // The Pods of all teams use up the nodes. Only the sum of their requests is reported.
@@ -68,6 +66,14 @@ export async function checkRecoveryCapacity(
     unchecked: [nodes, pods, quotas].flatMap((result) => (result.kind === 'denied' ? [result.message] : [])),
   };
 }
+
+/** A bare Pod is restored without the node that it was scheduled to. */
+export const demandsOfPoint = (point: OpenPoint): readonly Demand[] =>
+  demandsOf(
+    point.manifest.objects
+      .flatMap(({ key }) => point.object(key) ?? [])
+      .map((object) => (object.kind === 'Pod' ? normalize(object) : object)),
+  );
 
 type ListResult =
   | { readonly kind: 'read'; readonly items: readonly KubeObject[] }

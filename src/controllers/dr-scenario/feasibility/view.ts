@@ -1,4 +1,5 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
+import { parseRefKey } from '../../../api/object.ts';
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
@@ -19,6 +20,7 @@ import { snapshotFindings, storeFindings } from '../../../domain/feasibility/sto
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
+import type { Standing } from '../../region-order.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import type { FeasibilityCache } from './check.ts';
@@ -42,6 +44,7 @@ export function feasibilityView(
   decision: Decision,
   captures: PastCaptures['durations'],
   cache: FeasibilityCache | undefined,
+  standing?: Standing,
 ): FeasibilityView | undefined {
   const { effectiveSpec, activeRegion, running } = decision;
   if (effectiveSpec === undefined || running !== undefined) return undefined;
@@ -50,9 +53,21 @@ export function feasibilityView(
   const graph = cache?.graph;
   const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph, cache?.answer);
   const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
+  // Another scenario recovers such a Service.
+  const isMissing = ({ object }: MissingDependency): boolean => {
+    const { kind, namespace = '' } = parseRefKey(object) ?? {};
+    return (
+      kind !== 'Service' ||
+      effectiveSpec.resources.namespaces.includes(namespace) ||
+      standing?.isProtected(namespace) !== true
+    );
+  };
   const lacks = isFailedOver
     ? []
-    : [...route53Notes(hostnamesOf(effectiveSpec), providerRegion), ...(cache?.lacks ?? [])];
+    : [
+        ...route53Notes(hostnamesOf(effectiveSpec), providerRegion),
+        ...(cache?.lacks ?? []).filter(isMissing),
+      ];
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
   const { volumes, conditions = [] } = inputs.parsed.status;
   const verdict = decideFeasibility({
@@ -67,6 +82,12 @@ export function feasibilityView(
       graph === undefined
         ? []
         : planFindings({ name: `recovery point ${cache?.point}`, ...graph }, hostnamesOf(effectiveSpec)),
+    region:
+      isFailedOver || graph === undefined
+        ? []
+        : (standing?.shortages ??
+          inputs.parsed.status.feasibility?.findings.filter(({ reason }) => reason === 'RegionTooSmall') ??
+          []),
     store: [
       ...storeFindings(effectiveSpec, providerRegion),
       ...snapshotFindings(volumes ?? [], providerRegion),

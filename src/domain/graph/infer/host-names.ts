@@ -111,7 +111,11 @@ const POD_ORDINAL = /-\d+$/;
  * Returns the Service that a name resolves to from the given namespace.
  * @returns undefined if the name appears to be outside the cluster
  */
-export function resolveServiceName(name: string, from: string, inventory: Inventory): ObjectRef | undefined {
+export function resolveServiceName(
+  name: string,
+  from: string,
+  inventory: Pick<Inventory, 'hasNamespace'>,
+): ObjectRef | undefined {
   const labels = name.split('.');
   const svc = labels.indexOf('svc');
   if (svc >= 1) return svc < 2 ? undefined : service(labels[svc - 2], labels[svc - 1]);

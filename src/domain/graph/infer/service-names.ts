@@ -3,8 +3,8 @@
  * edges are only likely, because a text may name a Service that is never called.
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
-import { type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
-import { type Inventory, perInventory } from '../inventory.ts';
+import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
+import { buildInventory, type Inventory, perInventory } from '../inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../pod-template.ts';
 import {
   type Host,
@@ -83,6 +83,53 @@ function namesIn(object: KubeObject, inventory: Inventory, read: Reader): readon
       return serviceWithBackends({ to, field, matched: host.matched, optional: true }, inventory);
     }),
   );
+}
+
+export interface OutsideCall {
+  readonly namespace: string;
+  readonly service: string;
+  /** Never quotes a value. */
+  readonly evidence: string;
+  /** Otherwise the name may be a domain or part of a password, and counts only if that namespace is known to exist. */
+  readonly isCertain: boolean;
+}
+
+/** Finds the Services in other namespaces that these objects may call, once each. */
+export function outsideCalls(objects: readonly KubeObject[], own: readonly string[]): readonly OutsideCall[] {
+  const inventory = buildInventory(objects);
+  const readers = [environment, commands, configuration(CONFIG_MAP), configuration(SECRET)];
+  const calls = objects.flatMap((object) => {
+    const alias = hostOf((textAt(object, 'spec', 'externalName') ?? '').replace(/\.$/, ''));
+    const mentions =
+      alias === undefined
+        ? podTemplatesOf(object).flatMap((template) =>
+            readers.flatMap((read) => read(object, template, inventory)),
+          )
+        : [{ host: alias, field: 'spec.externalName' }];
+    return mentions.flatMap(({ host, field }) => {
+      const from = object.metadata.namespace ?? '';
+      // `db-0.db` is a Pod of a local Service, even if there is a namespace `db`.
+      const local = resolveServiceName(host.name, from, inventory);
+      const to =
+        local !== undefined && inventory.objects.has(refKey(local))
+          ? local
+          : resolveServiceName(host.name, from, { hasNamespace: () => true });
+      if (to?.namespace === undefined || own.includes(to.namespace) || isApiServer(to)) return [];
+      return {
+        namespace: to.namespace,
+        service: to.name,
+        evidence: `${objectKey(object)}: ${field}`,
+        isCertain: /\.svc(\.cluster\.local)?$/.test(host.name),
+      };
+    });
+  });
+  return [
+    ...new Map(
+      calls
+        .toSorted((a, b) => Number(a.isCertain) - Number(b.isCertain))
+        .map((call) => [`${call.namespace}/${call.service}`, call]),
+    ).values(),
+  ];
 }
 
 const isApiServer = ({ namespace, name }: ObjectRef): boolean =>

@@ -1,0 +1,92 @@
+/** Previews and confirms an operation on the scenarios of a region. */
+import { useMemo, useState } from 'preact/hooks';
+import { ALL_SCENARIOS } from '../../../src/api/v1alpha1/dr-execution-group.ts';
+import type { GroupRequest } from '../../../src/domain/region/group.ts';
+import {
+  confirmedGroup,
+  groupConsequence,
+  type PolicyObject,
+  planRegion,
+} from '../../../src/domain/region/plan.ts';
+import { useLive, useWorld } from '../../live/use-live.ts';
+import { useStart } from '../../live/use-start.ts';
+import { Button } from '../../parts/button.tsx';
+import { Confirmation, missing, TextInput } from '../../parts/confirmation.tsx';
+import { Dialog } from '../../parts/dialog.tsx';
+import { Problem } from '../../parts/field.tsx';
+import { count, formatMessage } from '../../parts/names.ts';
+import { PlanTable } from './plan-table.tsx';
+
+interface Props {
+  readonly request: GroupRequest;
+  readonly verb: string;
+  readonly policies: readonly PolicyObject[];
+  readonly onLeave: () => void;
+}
+
+export function GroupDialog({ request, verb, policies, onLeave }: Props) {
+  const {
+    kind,
+    group: { region },
+  } = request;
+  const { whyDisabled } = useLive();
+  // Fixed when the dialog opens, so that the user confirms what they have read.
+  const [world] = useState(useWorld());
+  const [{ scenarios: all }] = useState(() => planRegion(request, world, policies));
+  const [except, setExcept] = useState<string[]>([]);
+  const [typed, setTyped] = useState('');
+  const [reason, setReason] = useState('');
+  const [operatorNamespace, setOperatorNamespace] = useState('antipode-system');
+  const plan = useMemo(
+    () => planRegion({ ...request, group: { ...request.group, except } }, world, policies),
+    [except],
+  );
+  const chosen = new Map(plan.scenarios.map((one) => [one.key, one]));
+  const { namespace, group } = confirmedGroup(request.group, plan, operatorNamespace);
+  const { start, isStarting, refusal } = useStart(namespace);
+  const notNow = chosen.size === 0 ? 'Select at least one scenario.' : whyDisabled(namespace);
+  const disabledReason = notNow ?? (isStarting ? 'Starting…' : missing(region, typed, reason));
+  const confirm = (): void => {
+    if (disabledReason === undefined) start({ scenario: ALL_SCENARIOS, kind, group, reason: reason.trim() });
+  };
+  const onToggle = (key: string): void =>
+    setExcept(except.includes(key) ? except.filter((one) => one !== key) : [...except, key]);
+  return (
+    <Dialog title={`${verb} ${region}`} isWide onLeave={onLeave} onConfirm={confirm}>
+      <p class="loss">{plan.summary}.</p>
+      <p>{formatMessage(groupConsequence(request, world))}</p>
+      <Confirmation
+        reason={reason}
+        onReason={setReason}
+        ask={`Type ${region} to confirm`}
+        typed={typed}
+        onTyped={setTyped}
+      />
+      {group.allNamespaces && (
+        <TextInput
+          label="Namespace of the operator (needed for scenarios of several namespaces)"
+          value={operatorNamespace}
+          onValue={setOperatorNamespace}
+        />
+      )}
+      <Problem id="group" text={refusal} />
+      <div class="buttons">
+        <Button
+          variant="plain"
+          onClick={() => setExcept(except.length === 0 ? all.map(({ key }) => key) : [])}
+        >
+          {except.length === 0 ? 'Select none' : 'Select all'}
+        </Button>
+      </div>
+      <PlanTable scenarios={all.map((one) => chosen.get(one.key) ?? one)} selection={{ except, onToggle }} />
+      <footer>
+        <Button
+          type="submit"
+          variant={kind === 'Test' ? 'main' : 'danger'}
+          disabledReason={disabledReason}
+        >{`${verb} ${count(chosen.size, 'scenario')}`}</Button>
+        <Button onClick={onLeave}>Cancel</Button>
+      </footer>
+    </Dialog>
+  );
+}

@@ -1,0 +1,53 @@
+/** The scenarios of a region in their order, optionally with a checkbox each. */
+import { firstFew } from '../../../src/domain/first-few.ts';
+import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
+import { span } from '../../parts/duration.ts';
+import { formatMessage } from '../../parts/names.ts';
+import { State } from '../../parts/state.tsx';
+import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+
+interface Props {
+  readonly scenarios: readonly PlannedScenario[];
+  readonly selection?: { readonly except: readonly string[]; readonly onToggle: (key: string) => void };
+}
+
+export const PlanTable = ({ scenarios, selection }: Props) => (
+  <Table
+    label="Scenarios in order"
+    class="compact failovers"
+    head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
+  >
+    <Body>
+      {scenarios.map(({ key, readyMillis, lossMillis, after, blocker, warnings }) => (
+        <Row key={key}>
+          <RowName>
+            {selection === undefined ? (
+              <a href={`#/scenario/${key}`}>{key}</a>
+            ) : (
+              <label class="pick">
+                <input
+                  type="checkbox"
+                  checked={!selection.except.includes(key)}
+                  onChange={() => selection.onToggle(key)}
+                />
+                {key}
+              </label>
+            )}
+          </RowName>
+          <Cell label="Ready in">{blocker === undefined ? span(readyMillis) : '–'}</Cell>
+          <Cell label="Data loss">{lossMillis === undefined ? '–' : span(lossMillis)}</Cell>
+          <Cell class="wide">
+            {after.length > 0 && <p>After {firstFew(after, 3)}.</p>}
+            {[...(blocker === undefined ? [] : [blocker]), ...warnings].map((text) => (
+              <p key={text}>
+                <State mark={text === blocker ? 'fail' : 'warn'}>
+                  <bdi>{formatMessage(text)}</bdi>
+                </State>
+              </p>
+            ))}
+          </Cell>
+        </Row>
+      ))}
+    </Body>
+  </Table>
+);

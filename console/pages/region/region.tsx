@@ -1,0 +1,128 @@
+/** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { isLost } from '../../../src/domain/overview/facts.ts';
+import { type GroupRequest, isDueFor } from '../../../src/domain/region/group.ts';
+import {
+  coverageEntries,
+  describeCoverageOf,
+  type PolicyObject,
+  planRegion,
+} from '../../../src/domain/region/plan.ts';
+import { messageOf } from '../../live/requests.ts';
+import { useLive, useWorld } from '../../live/use-live.ts';
+import { Button } from '../../parts/button.tsx';
+import { Problem } from '../../parts/field.tsx';
+import { formatMessage } from '../../parts/names.ts';
+import { Section, Title } from '../../parts/section.tsx';
+import { State } from '../../parts/state.tsx';
+import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { History } from '../scenario/history.tsx';
+import { GroupDialog } from './group-dialog.tsx';
+import { PlanTable } from './plan-table.tsx';
+
+const OPERATIONS = [
+  ['Failover', 'Fail over'],
+  ['Switchover', 'Switch over'],
+  ['Failback', 'Fail back'],
+  ['Test', 'Test'],
+] as const;
+const POLICY_POLL_MILLIS = 20_000;
+
+export function Region({ name }: { name: string }) {
+  const world = useWorld();
+  const { policies, problem } = usePolicies();
+  const [open, setOpen] = useState<(typeof OPERATIONS)[number]>();
+  const requestOf = (kind: GroupRequest['kind']): GroupRequest => ({
+    kind,
+    namespace: '',
+    group: { region: name, allNamespaces: true },
+  });
+  const plan = useMemo(() => planRegion(requestOf('Failover'), world, policies), [world.now, policies]);
+  const isDown = isLost(world.regions.find((region) => region.name === name));
+  const possible = OPERATIONS.filter(
+    ([kind]) =>
+      (kind === 'Failover' || !isDown) &&
+      world.scenarios.some((scenario) => isDueFor(requestOf(kind), scenario)),
+  );
+  const entries = coverageEntries(name, policies);
+  const executions = world.executions
+    .filter(({ spec }) => spec.group?.region === name)
+    .toSorted((a, b) => b.createdAt - a.createdAt);
+  return (
+    <>
+      <header class="page-head">
+        <Title>{name}</Title>
+        <p>{plan.scenarios.length === 0 ? 'No protected application runs here' : plan.summary}.</p>
+      </header>
+      <div class="buttons actions">
+        {possible.map((operation) => (
+          <Button
+            key={operation[0]}
+            variant={isDown ? 'danger' : ''}
+            onClick={() => setOpen(operation)}
+          >{`${operation[1]}…`}</Button>
+        ))}
+      </div>
+      {executions.length > 0 && <History executions={executions} now={world.now} />}
+      <Section id="coverage" title="Coverage">
+        <Problem id="policies" text={problem} />
+        {problem === undefined &&
+          describeCoverageOf(name, policies).map((text) => (
+            <p key={text}>
+              <bdi>{formatMessage(text)}</bdi>
+            </p>
+          ))}
+        {entries.length > 0 && (
+          <Table
+            label="Namespaces and PVCs that are not protected"
+            class="compact"
+            head={['Namespace or PVC', 'State', 'Cause']}
+          >
+            <Body>
+              {entries.map((entry) => (
+                <Row key={entry.name}>
+                  <RowName>{entry.name}</RowName>
+                  <Cell label="State">
+                    <State mark={entry.state === 'Ignored' ? 'none' : 'warn'}>{entry.state}</State>
+                  </Cell>
+                  <Cell class="wide">
+                    <bdi>{formatMessage(entry.message)}</bdi>
+                  </Cell>
+                </Row>
+              ))}
+            </Body>
+          </Table>
+        )}
+      </Section>
+      {plan.scenarios.length > 0 && (
+        <Section id="order" title="Order of a failover">
+          <PlanTable scenarios={plan.scenarios} />
+        </Section>
+      )}
+      {open && (
+        <GroupDialog
+          request={requestOf(open[0])}
+          verb={open[1]}
+          policies={policies}
+          onLeave={() => setOpen(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+function usePolicies(): { readonly policies: readonly PolicyObject[]; readonly problem?: string } {
+  const live = useLive();
+  const [state, setState] = useState<ReturnType<typeof usePolicies>>({ policies: [] });
+  useEffect(() => {
+    const read = (): void =>
+      void live.policies().then(
+        (policies) => setState({ policies }),
+        (error: unknown) => setState({ policies: [], problem: messageOf(error) }),
+      );
+    read();
+    const timer = setInterval(read, POLICY_POLL_MILLIS);
+    return () => clearInterval(timer);
+  }, [live]);
+  return state;
+}

@@ -1,0 +1,60 @@
+/** The fields of a DRExecution that acts on many scenarios of a region, and of the executions that it creates. */
+import { z } from 'zod';
+import { dnsLabel, objectName } from './common.ts';
+import { labelSelector } from './dr-scenario-selection.ts';
+import { textMatching } from './text.ts';
+
+/** The value of `spec.scenario` in such an execution. */
+export const ALL_SCENARIOS = '*';
+
+/** A test's DNS proxy gets all their names in one argument. */
+export const MAX_JOINT_NAMESPACES = 500;
+
+const patterns = z
+  .array(
+    textMatching(
+      /^([-a-z0-9*]+\/)?[-a-z0-9.*]+$/,
+      'must be `name` or `namespace/name`, where `*` matches any text',
+      { max: 128 },
+    ),
+  )
+  .max(2048)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
+
+export const group = z.object({
+  region: objectName.describe(
+    'The region in which the applications run. For a Failback, also their primary region.',
+  ),
+  only: patterns
+    .optional()
+    .describe(
+      'The scenarios, as `name` or `namespace/name`; `*` matches any text. Default: all that are not suspended.',
+    ),
+  except: patterns.optional().describe('Scenarios to leave out. Their dependents start without them.'),
+  matchLabels: labelSelector.shape.matchLabels.describe(
+    'Labels that the scenarios must have, such as `antipode.dev/tier`.',
+  ),
+  allNamespaces: z
+    .boolean()
+    .optional()
+    .describe("Includes the scenarios of all namespaces. Allowed only in the operator's namespace."),
+  atOnce: z
+    .int()
+    .min(1)
+    .max(1000)
+    .optional()
+    .describe('How many scenarios start together. One that has run for 30s no longer counts. Default: 10.'),
+});
+export type GroupSpec = z.infer<typeof group>;
+
+export const partOf = z.object({
+  namespace: dnsLabel.describe('Its namespace.'),
+  name: objectName.describe('Its name.'),
+  uid: z.string().max(64).describe('Its UID.'),
+  testNamespaces: z
+    .array(dnsLabel)
+    .max(MAX_JOINT_NAMESPACES)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('For a Test: the namespaces of all its applications.'),
+});

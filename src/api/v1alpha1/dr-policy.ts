@@ -1,0 +1,152 @@
+/** DRPolicy: keeps a DRScenario for each application of a region, and reports what is not protected. */
+import { z } from 'zod';
+import { conditions, dnsLabel } from './common.ts';
+import { drScenarioKind, drScenarioSpec } from './dr-scenario.ts';
+import { labelSelector, resources } from './dr-scenario-selection.ts';
+import type { KindDefinition } from './kind-definition.ts';
+import { textMatching } from './text.ts';
+
+const patterns = z
+  .array(
+    textMatching(/^[-a-z0-9*]+$/, 'must be a namespace name, in which `*` matches any text', { max: 63 }),
+  )
+  .max(1024)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
+
+const { source, recovery, objectives, priority } = drScenarioSpec.shape;
+const { excludeKinds, exclude } = resources.shape;
+
+const tier = z.object({
+  name: dnsLabel.describe('Name of the tier. Its scenarios get the label `antipode.dev/tier`.'),
+  matchLabels: labelSelector.shape.matchLabels.describe(
+    'Labels that a namespace must have. Default: every namespace matches.',
+  ),
+  objectives,
+  priority,
+});
+
+export const drPolicySpec = z.object({
+  source: source.meta({
+    description: source.description,
+    'x-kubernetes-validations': [
+      { rule: 'self == oldSelf', message: 'the source region cannot be changed: create another DRPolicy' },
+    ],
+  }),
+  recovery,
+  namespaces: z
+    .object({
+      include: patterns
+        .optional()
+        .describe(
+          'Names to protect; `*` matches any text. Default: all. With an empty list, the policy only reports coverage.',
+        ),
+      selector: labelSelector.optional().describe('Labels that they must also have.'),
+      ignore: patterns.optional().describe('Names that are unprotected on purpose.'),
+    })
+    .optional()
+    .describe('The namespaces to protect. Default: all, except those of Kubernetes and Antipode.'),
+  tiers: z
+    .array(tier)
+    .min(1)
+    .max(16)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      'Objectives by label. The first match applies, and a namespace without a match is not protected.',
+    ),
+  template: drScenarioSpec
+    .pick({
+      dependencies: true,
+      replication: true,
+      failover: true,
+      verification: true,
+      gitOps: true,
+      notify: true,
+    })
+    .extend({
+      resources: z
+        .object({ excludeKinds, exclude })
+        .optional()
+        .describe('Objects to exclude from every scenario.'),
+    })
+    .optional()
+    .describe('Settings that all scenarios share, as in the spec of a DRScenario.'),
+});
+export type DRPolicySpec = z.infer<typeof drPolicySpec>;
+
+export const MAX_COVERAGE_ENTRIES = 1000;
+
+const counts = z.object({
+  protected: z.int().describe('Protected now.'),
+  ignored: z.int().describe('Unprotected on purpose, or empty.'),
+  unprotected: z.int().describe('Neither.'),
+});
+
+const coverage = z.object({
+  namespaces: counts.describe('Numbers of namespaces.'),
+  pvcs: counts.describe('Numbers of PVCs.'),
+  entries: z
+    .array(
+      z.object({
+        name: z.string().max(317).describe('A namespace, or a PVC as `namespace/name`.'),
+        state: z.enum(['Unprotected', 'Ignored']).describe('Its state.'),
+        message: z.string().max(400).describe('The cause.'),
+      }),
+    )
+    .max(MAX_COVERAGE_ENTRIES)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('What is not protected, with the ignored ones last.'),
+});
+export type RegionCoverage = z.infer<typeof coverage>;
+
+export const drPolicyStatus = z.object({
+  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  sourceCluster: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('Internal: the UID of the cluster that scenarios are generated from.'),
+  coverage: coverage
+    .optional()
+    .describe('The source region when it was last read, as far as the access rules show it.'),
+  conditions: conditions.optional(),
+});
+export type DRPolicyStatus = z.infer<typeof drPolicyStatus>;
+
+export const drPolicyKind: KindDefinition = {
+  kind: 'DRPolicy',
+  plural: 'drpolicies',
+  singular: 'drpolicy',
+  shortNames: ['drp'],
+  scope: 'Namespaced',
+  description: 'Keeps a DRScenario for each application of a region, and reports what is not protected.',
+  spec: drPolicySpec,
+  status: drPolicyStatus,
+  rules: [
+    ...drScenarioKind.rules.filter(({ fieldPath }) => fieldPath === '.spec.recovery.region'),
+    {
+      rule: 'size(self.metadata.name) <= 63',
+      message: 'metadata.name must be 63 characters or shorter: it labels the scenarios',
+    },
+  ],
+  columns: [
+    { name: 'Source', type: 'string', jsonPath: '.spec.source.region', description: 'The primary region.' },
+    {
+      name: 'Ready',
+      type: 'string',
+      jsonPath: '.status.conditions[?(@.type=="Ready")].status',
+      description: 'Whether the scenarios and the counts are current.',
+    },
+    ...(['Protected', 'Unprotected', 'Ignored'] as const).map((name) => ({
+      name,
+      type: 'integer' as const,
+      jsonPath: `.status.coverage.namespaces.${name.toLowerCase()}`,
+      description: `${name} namespaces.`,
+    })),
+    {
+      name: 'Age',
+      type: 'date',
+      jsonPath: '.metadata.creationTimestamp',
+      description: 'Age of this object.',
+    },
+  ],
+};

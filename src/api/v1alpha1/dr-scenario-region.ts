@@ -1,0 +1,32 @@
+/** The fields of a DRScenario's status that the plans and audits of a whole region read. */
+import { z } from 'zod';
+import { dnsLabel, timestamp } from './common.ts';
+
+export const MAX_CALLS = 64;
+export const MAX_BREACHES = 32;
+
+export const callsStatus = z
+  .array(
+    z.object({
+      namespace: dnsLabel.describe('The namespace that is called.'),
+      evidence: z.string().max(512).describe('The object and field that name it.'),
+    }),
+  )
+  .max(MAX_CALLS)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
+
+export const rpoHistory = z.object({
+  since: timestamp.describe('When the record starts.'),
+  breaches: z
+    .array(
+      z.object({
+        from: timestamp.describe('When the RPO was first exceeded.'),
+        to: timestamp.optional().describe('When it was met again. Absent while it is exceeded.'),
+        metMillis: z.int().optional().describe('For merged periods: how long the RPO was met between them.'),
+      }),
+    )
+    .max(MAX_BREACHES)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('The periods, oldest first. The closest ones are merged to fit.'),
+});
+export type RpoHistory = z.infer<typeof rpoHistory>;

@@ -1,0 +1,259 @@
+/** `antipode region status`, `audit`, `test`, `failover`, `switchover` and `failback`: all scenarios of a region at once. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { ALL_SCENARIOS, type GroupSpec, group } from '../../api/v1alpha1/dr-execution-group.ts';
+import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { counted } from '../../domain/counted.ts';
+import { moves } from '../../domain/execution/move-kinds.ts';
+import type { OverviewFacts } from '../../domain/overview/facts.ts';
+import { auditOf } from '../../domain/region/audit.ts';
+import { DEFAULT_AT_ONCE, type GroupRequest, unknownPattern } from '../../domain/region/group.ts';
+import {
+  confirmedGroup,
+  coverageEntries,
+  groupConsequence,
+  type PolicyObject,
+  parsedPolicies,
+  planRegion,
+} from '../../domain/region/plan.ts';
+import { type Instant, toRfc3339 } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+
+import { announcement, promptForName, withYesOption, type YesOption } from '../confirm.ts';
+import type { CliContext } from '../context.ts';
+import { withKeepOptions } from '../execution-commands.ts';
+import { type Outcome, problem } from '../outcome.ts';
+import { atOption, parseTime } from '../point-options.ts';
+import { type Read, readFacts } from '../read-overview.ts';
+import {
+  type ExecutionRequest,
+  executionRequest,
+  executionsOnly,
+  progressPrinter,
+  type StartOptions,
+  start,
+} from '../start-execution.ts';
+import { json } from '../terminal-escape.ts';
+import {
+  type AddCommand,
+  operatorNamespaceOption,
+  withAnswerOptions,
+  withObjective,
+} from '../with-objective.ts';
+import { auditText, coverageText, planText } from './text.ts';
+
+interface RegionOptions
+  extends StartOptions,
+    YesOption,
+    Pick<GroupSpec, 'only' | 'except' | 'allNamespaces' | 'atOnce'>,
+    Pick<ExecutionRequest, 'keepFor' | 'keepFailedFor'> {
+  readonly selector?: GroupSpec['matchLabels'];
+  readonly operatorNamespace: string;
+}
+
+interface Surveyed {
+  readonly request: GroupRequest;
+  readonly facts: OverviewFacts;
+  readonly policies: readonly PolicyObject[];
+  readonly objective: Cluster;
+}
+
+export const addRegionOperations: AddCommand = (parent, cli, ended) => {
+  const add = (name: string, description: string): Command =>
+    withAnswerOptions(
+      parent.command(name).description(description).argument('<region>', 'name of the RegionHealth'),
+    ).option('-A, --all-namespaces', 'scenarios of all namespaces');
+  const selecting = (command: Command): Command =>
+    withScenarioPatterns(command)
+      .option(
+        '-l, --selector <labels>',
+        'only scenarios with these labels, e.g. antipode.dev/tier=gold',
+        parseLabels,
+      )
+      .option('--at-once <count>', `scenarios that start together (default: ${DEFAULT_AT_ONCE})`, Number);
+  selecting(
+    add(
+      'status',
+      'Show what would return if the region failed now, in which order, and what is not protected',
+    ),
+  ).action(async (region: string, options: RegionOptions) =>
+    ended(
+      await withRegion('Failover', region, options, cli, async ({ request, facts, policies }) => {
+        const plan = planRegion(request, facts, policies);
+        const text =
+          options.output === 'json'
+            ? json({ ...plan, coverage: coverageEntries(region, policies) })
+            : `${planText(plan)}${coverageText(region, policies)}`;
+        return { kind: 'done', text, notes: [] };
+      }),
+    ),
+  );
+  add(
+    'audit',
+    'Print a report for auditors: scope, gaps, the RPO over a period, and the last test of each application',
+  )
+    .addOption(
+      new Option('--since <time>', 'start of the period, e.g. 365d (default: 90d)').argParser((text) =>
+        parseTime(text, cli.clock.now()),
+      ),
+    )
+    .action(async (region: string, options: RegionOptions & { readonly since?: Instant }) =>
+      ended(
+        await withRegion('Failover', region, options, cli, async ({ facts, policies }) => {
+          const audit = auditOf(region, facts, options.since ?? parseTime('90d', facts.now));
+          const text =
+            options.output === 'json'
+              ? json({ ...audit, coverage: coverageEntries(region, policies) })
+              : `${auditText(audit)}${coverageText(region, policies)}`;
+          return { kind: 'done', text, notes: [] };
+        }),
+      ),
+    );
+  const operation = (kind: GroupRequest['kind'], description: string): Command =>
+    selecting(add(kind.toLowerCase(), description))
+      .addOption(operatorNamespaceOption())
+      .option('--reason <text>', 'reason, recorded in the report')
+      .option('--no-wait', 'return immediately instead of waiting for the result')
+      .action(async (region: string, options: RegionOptions) =>
+        ended(await withRegion(kind, region, options, cli, (surveyed) => operate(surveyed, options, cli))),
+      );
+  const move = (kind: GroupRequest['kind'], description: string): Command =>
+    withYesOption(operation(kind, description), 'move the applications', cli).option(
+      '--skip-preflight',
+      'passed on to each scenario',
+    );
+  withKeepOptions(
+    operation('Test', 'Run one DR test of all applications, in which their copies reach each other'),
+  ).addOption(atOption(cli));
+  move('Failover', 'Fail over all applications of the region, dependencies first').addOption(atOption(cli));
+  move('Switchover', 'Move all applications out of the region without data loss');
+  move('Failback', 'Move all applications back to this primary region without data loss');
+};
+
+const patternList = (text: string, earlier: readonly string[] = []): string[] => [
+  ...earlier,
+  ...text.split(',').map((part) => part.trim()),
+];
+
+export const withScenarioPatterns = (command: Command): Command =>
+  command
+    .option('--only <scenarios>', 'comma-separated scenarios; * matches any text', patternList)
+    .option(
+      '--except <scenarios>',
+      'scenarios to leave out; their dependents start without them',
+      patternList,
+    );
+
+function parseLabels(text: string): Record<string, string> {
+  return Object.fromEntries(
+    patternList(text).map((pair) => {
+      const [, key, value] = /^([\w./-]+)==?([\w.-]*)$/.exec(pair) ?? [];
+      if (key === undefined || value === undefined)
+        throw new InvalidArgumentError('Write KEY=VALUE, separated by commas.');
+      return [key, value];
+    }),
+  );
+}
+
+function withRegion(
+  kind: GroupRequest['kind'],
+  region: string,
+  options: RegionOptions,
+  cli: CliContext,
+  use: (surveyed: Surveyed) => Promise<Outcome>,
+): Promise<Outcome> {
+  const { only, except, selector, allNamespaces, atOnce, skipPreflight } = options;
+  return withObjective(
+    options,
+    cli,
+    async (objective, namespace) => {
+      const parsed = group.safeParse({ region, only, except, matchLabels: selector, allNamespaces, atOnce });
+      if (!parsed.success)
+        return problem(
+          parsed.error.issues.map(({ path, message }) => `${String(path[0])}: ${message}`).join('; '),
+        );
+      const scope = allNamespaces === true ? undefined : namespace;
+      const [read, policies] = await Promise.all([
+        readFacts(objective, { namespace: scope }, cli.signal),
+        readPolicies(objective, scope, cli.signal),
+      ]);
+      const facts = { ...read.value, now: cli.clock.now() };
+      const request = { kind, namespace, group: parsed.data, skipPreflight };
+      if (
+        ![...facts.scenarios, ...policies.value].some(
+          ({ spec }) => spec.source.region === region || spec.recovery.region === region,
+        )
+      )
+        return problem(
+          `no scenario or policy${scope === undefined ? '' : ` in the namespace ${scope}`} uses the region ${region}: check its name, and choose the namespace with -n or -A`,
+        );
+      const unknown = unknownPattern(request, facts.scenarios);
+      const outcome =
+        unknown === undefined
+          ? await use({ request, facts, policies: policies.value, objective })
+          : problem(unknown);
+      return { ...outcome, notes: [...read.notes, ...policies.notes] };
+    },
+    executionsOnly,
+  );
+}
+
+async function readPolicies(
+  objective: Cluster,
+  namespace: string | undefined,
+  signal: AbortSignal,
+): Promise<Read<readonly PolicyObject[]>> {
+  try {
+    return {
+      value: parsedPolicies(
+        (await objective.list(resourceOf(drPolicyKind), namespace === undefined ? {} : { namespace }, signal))
+          .items,
+      ),
+      notes: [],
+    };
+  } catch (error) {
+    // A failover must not depend on them.
+    if (!(error instanceof KubeError)) throw error;
+    return { value: [], notes: [`unprotected namespaces are not shown: ${error.message}`] };
+  }
+}
+
+async function operate(
+  { request, facts, policies, objective }: Surveyed,
+  options: RegionOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const {
+    kind,
+    group: { region },
+  } = request;
+  const { at, keepFor, keepFailedFor } = options;
+  const plan = planRegion(request, facts, policies);
+  if (plan.scenarios.length === 0)
+    return problem(`no selected scenario of ${region} needs a ${kind}: see ${cli.name} status -A`);
+  const point =
+    at === undefined
+      ? []
+      : [
+          `each scenario restores its last recovery point up to ${toRfc3339(at)}, and loses more than is shown`,
+        ];
+  progressPrinter(
+    options.output,
+    cli,
+  )(
+    `${planText(plan)}\n${announcement(`${kind} of ${counted(plan.scenarios.length, 'scenario')}`, [groupConsequence(request, facts), ...point])}`,
+  );
+  const declined = moves(kind)
+    ? await promptForName(region, 'move the applications', options, cli)
+    : undefined;
+  const confirmed = confirmedGroup(request.group, plan, options.operatorNamespace);
+  const spec = {
+    ...executionRequest(ALL_SCENARIOS, kind, options),
+    group: confirmed.group,
+    keepFor,
+    keepFailedFor,
+    ...(at !== undefined && { recoveryPoint: toRfc3339(at) }),
+  };
+  return declined ?? start(objective, confirmed.namespace, spec, options, cli);
+}

@@ -1,0 +1,101 @@
+/** Renders the plan, the coverage and the audit of a region. Pure. */
+import { firstFew } from '../../domain/first-few.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
+import type { Audit } from '../../domain/region/audit.ts';
+import {
+  coverageEntries,
+  describeCoverageOf,
+  type PolicyObject,
+  type RegionPlan,
+} from '../../domain/region/plan.ts';
+import { moment } from '../../report/text.ts';
+import { span } from '../durations.ts';
+import { section } from '../table.ts';
+import { line } from '../terminal-escape.ts';
+
+/** The summary comes last, where it stays visible below a long list. */
+export function planText({ summary, scenarios, unprotected }: RegionPlan): string {
+  const returning = scenarios
+    .filter(({ blocker }) => blocker === undefined)
+    .map(({ key, readyMillis, lossMillis, after }) => [
+      key,
+      span(readyMillis),
+      lossMillis === undefined ? '-' : span(lossMillis),
+      firstFew(after, 3),
+    ]);
+  const byText = (pairs: readonly (readonly [key: string, text: string])[]) =>
+    [...groupBy(pairs, ([, text]) => text)].map(([text, all]) => [
+      `${firstFew(
+        all.map(([key]) => key),
+        20,
+      )}: ${text}`,
+    ]);
+  return [
+    section(
+      'Order',
+      returning.length === 0 ? [] : [['SCENARIO', 'READY IN', 'DATA LOSS', 'AFTER'], ...returning],
+    ),
+    section(
+      'Warnings',
+      byText(scenarios.flatMap(({ key, warnings }) => warnings.map((text) => [key, text] as const))),
+    ),
+    section(
+      'Not expected to succeed',
+      byText([
+        ...scenarios.flatMap(({ key, blocker }) => (blocker === undefined ? [] : [[key, blocker] as const])),
+        ...unprotected.map(({ name, message }) => [`namespace ${name}`, message] as const),
+      ]),
+    ),
+    `\n${line(summary)}.\n`,
+  ]
+    .join('')
+    .trimStart();
+}
+
+export function coverageText(region: string, policies: readonly PolicyObject[]): string {
+  const rows = (wanted: string) =>
+    coverageEntries(region, policies)
+      .filter(({ state }) => state === wanted)
+      .map(({ name, message }) => [`${name.includes('/') ? 'PVC' : 'namespace'} ${name}`, message]);
+  return `${section(
+    'Coverage',
+    describeCoverageOf(region, policies).map((text) => [text]),
+  )}${section('Not protected', rows('Unprotected'))}${section('Ignored', rows('Ignored'))}`;
+}
+
+export function auditText({ region, from, to, scenarios }: Audit): string {
+  const scope = scenarios.map(
+    ({ key, phase, objectives: { rpo, rto }, observedMillis, rpoMissedMillis, namespaces }) => [
+      key,
+      phase,
+      rpo,
+      rto,
+      // Rounded down, so that no breach shows as 100%.
+      ...(observedMillis === 0
+        ? ['-', '-', '-']
+        : [
+            `${(Math.floor(10_000 * (1 - rpoMissedMillis / observedMillis)) / 100).toFixed(2)}%`,
+            span(rpoMissedMillis),
+            span(observedMillis),
+          ]),
+      namespaces.join(', '),
+    ],
+  );
+  return [
+    `Disaster recovery of ${region}, from ${moment(from)} to ${moment(to)}\n`,
+    section('Scope', [
+      ['SCENARIO', 'PHASE', 'RPO', 'RTO', 'RPO KEPT', 'MISSED FOR', 'RECORDED', 'NAMESPACES'],
+      ...scope,
+    ]),
+    section(
+      'Last passed DR test',
+      scenarios.map(({ key, lastPassedTest: test }) =>
+        test === undefined ? [key, 'never'] : [key, moment(test.at), test.execution, test.covers ?? ''],
+      ),
+    ),
+    section(
+      'Findings',
+      scenarios.flatMap(({ key, findings }) => findings.map((text) => [key, text])),
+    ),
+  ].join('');
+}

@@ -1,0 +1,169 @@
+/** `antipode scan`: assesses a cluster on which nothing is installed, with read access only. */
+import { Option } from 'commander';
+import { fieldsAt } from '../api/fields.ts';
+import { controllerOf, type KubeObject } from '../api/object.ts';
+import { API_VERSION } from '../api/v1alpha1/common.ts';
+import { counted } from '../domain/counted.ts';
+import { MAX_SCANNED_LENGTH } from '../domain/graph/infer/host-names.ts';
+import { formatBytes } from '../domain/mover/progress.ts';
+import { hasTerminated } from '../domain/pod-phase.ts';
+import { type Scan, type ScannedApplication, scanCluster } from '../domain/policy/scan.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import { inParallel } from '../kube/parallel.ts';
+import { withoutKeys } from '../replication/objects/editing.ts';
+import type { Read } from './read-overview.ts';
+import { section } from './table.ts';
+import { json } from './terminal-escape.ts';
+import {
+  type AddCommand,
+  type CommonOptions,
+  withImpersonationOptions,
+  withObjective,
+} from './with-objective.ts';
+
+const KINDS: Readonly<Record<string, readonly string[]>> = {
+  '': [
+    'Namespace',
+    'Node',
+    'Pod',
+    'PersistentVolumeClaim',
+    'Service',
+    'ServiceAccount',
+    'ConfigMap',
+    'Secret',
+  ],
+  apps: ['Deployment', 'StatefulSet', 'DaemonSet'],
+  batch: ['CronJob'],
+  'argoproj.io': ['Rollout'],
+  'networking.k8s.io': ['Ingress'],
+  'storage.k8s.io': ['StorageClass'],
+  'snapshot.storage.k8s.io': ['VolumeSnapshotClass'],
+};
+
+export const addScanCommand: AddCommand = (program, cli, ended) => {
+  withImpersonationOptions(program.command('scan'))
+    .description(
+      "List a cluster's applications, their data and dependencies, and what could not be protected; needs no installation",
+    )
+    .option('--kubeconfig <file>', 'kubeconfig of the cluster to scan (default: KUBECONFIG, ~/.kube/config)')
+    .option('--context <name>', 'its context (default: the current context)')
+    .addOption(
+      new Option('-o, --output <format>', 'output format; policy prints a DRPolicy to start from')
+        .choices(['text', 'json', 'policy'])
+        .default('text'),
+    )
+    .action(async (options: CommonOptions & { readonly output: 'text' | 'json' | 'policy' }) =>
+      ended(
+        await withObjective(
+          options,
+          { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
+          async (cluster) => {
+            const { value, notes } = await readObjects(cluster, cli.signal);
+            const scan = scanCluster(value);
+            const text = { text: scanText, policy: startingPolicy, json: () => json({ ...scan, notes }) }[
+              options.output
+            ](scan);
+            return { kind: 'done', text, notes };
+          },
+        ),
+      ),
+    );
+};
+
+/** @throws KubeError, also if the namespaces cannot be listed */
+async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<readonly KubeObject[]>> {
+  const types = (await cluster.discover(signal)).filter(({ group, kind }) => KINDS[group]?.includes(kind));
+  const notes: string[] = [];
+  const lists = await inParallel(types, 3, async (type) => {
+    // Helm's release records are large, and name no host in plain text.
+    const selector = type.kind === 'Secret' ? { fieldSelector: 'type!=helm.sh/release.v1' } : {};
+    try {
+      return (await cluster.list(type, { ...selector, keep: isInformative, transform: trimmed }, signal))
+        .items;
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.code !== 'Forbidden' || type.kind === 'Namespace')
+        throw error;
+      notes.push(`you may not list ${type.resource}, so the result lacks what they would show`);
+      return [];
+    }
+  });
+  return { value: lists.flat(), notes: notes.toSorted() };
+}
+
+/** Only bare Pods and those of operators are not described by a workload. */
+const isInformative = (object: KubeObject): boolean =>
+  object.kind !== 'Pod' ||
+  !(hasTerminated(object) || /^(apps|batch)\//.test(controllerOf(object)?.apiVersion ?? ''));
+
+/** Longer values are data, not settings. */
+function trimmed({
+  metadata: { managedFields: _managed, ...metadata },
+  binaryData: _binary,
+  ...object
+}: KubeObject): KubeObject {
+  const data = Object.entries(fieldsAt(object, 'data') ?? {}).filter(
+    ([, value]) => String(value).length <= MAX_SCANNED_LENGTH,
+  );
+  const annotations =
+    withoutKeys(metadata.annotations, ['kubectl.kubernetes.io/last-applied-configuration']) ?? {};
+  return { ...object, metadata: { ...metadata, annotations }, data: Object.fromEntries(data) };
+}
+
+function scanText({ applications, addOns }: Scan): string {
+  const rows = applications.map(({ name, workloads, pvcs, databases, calls }) => [
+    name,
+    String(workloads),
+    pvcs.length === 0
+      ? '-'
+      : `${pvcs.length} (${formatBytes(pvcs.reduce((sum, { bytes }) => sum + bytes, 0))})`,
+    [...new Set(databases.map(({ engine }) => engine))].join(', ') || '-',
+    calls.map(({ namespace }) => namespace).join(', '),
+  ]);
+  const each = (of: (application: ScannedApplication) => readonly string[]) =>
+    applications.flatMap((one) => of(one).map((text) => [one.name, text]));
+  return [
+    section('Applications', [['NAME', 'WORKLOADS', 'PVCS', 'DATABASES', 'CALLS'], ...rows]),
+    section(
+      'Dependencies between namespaces',
+      each(({ calls }) => calls.map(({ namespace, evidence }) => `${namespace} (${evidence})`)),
+    ),
+    section(
+      'Dependencies on this region or on outside hosts',
+      each(({ regionDependencies }) => regionDependencies),
+    ),
+    section(
+      'Data that would not be protected',
+      each(({ gaps }) => gaps),
+    ),
+    section(
+      'Add-ons to install in the recovery region yourself',
+      addOns.map((name) => [name]),
+    ),
+    `\n${counted(applications.length, 'application')}, ${applications.filter(({ gaps }) => gaps.length > 0).length} with data that would not be protected. For a DRPolicy to start from, add -o policy.\n`,
+  ]
+    .join('')
+    .trimStart();
+}
+
+const startingPolicy = ({
+  applications,
+  addOns,
+}: Scan): string => `# Replace the values in capital letters. The regions are the names that you give to kubectl dr region add.
+apiVersion: ${API_VERSION}
+kind: DRPolicy
+metadata: { name: cluster, namespace: dr }
+spec:
+  source: { region: SOURCE }
+  recovery: { region: RECOVERY }
+  namespaces:
+    ignore: ${JSON.stringify(addOns)}
+  tiers:
+    - { name: critical, matchLabels: { tier: critical }, objectives: { rpo: 5m, rto: 15m }, priority: 100 }
+    - { name: standard, objectives: { rpo: 1h, rto: 4h } }
+  template:
+    replication:
+      store:
+        s3: { bucket: BUCKET, region: BUCKET_REGION, credentialsSecret: bucket }
+      databases: { enabled: ${applications.some(({ databases }) => databases.length > 0)} }
+`;

@@ -1,0 +1,152 @@
+/** Computes the status and the report of a group. Pure. */
+import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type ConditionUpdate, withConditions } from '../../../domain/conditions.ts';
+import { counted } from '../../../domain/counted.ts';
+import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
+import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
+import { drTestId } from '../../../domain/dr-test/namespace-names.ts';
+import { hasPassed } from '../../../domain/dr-test/results.ts';
+import { isPlannedMove, moves } from '../../../domain/execution/move-kinds.ts';
+import { outcomeOf } from '../../../domain/execution/reducer.ts';
+import type { ExecutionReport } from '../../../domain/execution/report.ts';
+import { subjectOf } from '../../../domain/execution/step-kinds.ts';
+import { firstFew, firstLines } from '../../../domain/first-few.ts';
+import { groupBy } from '../../../domain/graph/group-by.ts';
+import { formatDuration, fromRfc3339, type Instant, millis, toRfc3339 } from '../../../domain/time.ts';
+import type { Execution } from '../gather.ts';
+import { condition, isPaused } from '../running-status.ts';
+
+interface Member {
+  readonly step: StepStatus;
+  readonly status: DRExecutionStatus | undefined;
+}
+
+/** The report goes to the store of the first scenario. It names all teams, so another team's store does not get it. */
+export const reportSpecOf = (ofGroup: string, ofScenario: string, spec: DRScenarioSpec): DRScenarioSpec =>
+  ofGroup === ofScenario ? spec : { ...spec, replication: { ...spec.replication, store: {} } };
+
+/** @param members set once the group has ended */
+export function groupStatus(
+  execution: Execution,
+  steps: readonly StepStatus[],
+  members: readonly Member[] | undefined,
+  now: Instant,
+): DRExecutionStatus {
+  const { spec, status, generation } = execution;
+  const { startedAt = toRfc3339(now), conditions = [] } = status;
+  const scenarios = steps.filter(({ kind }) => kind === 'Scenario');
+  const count = (phase: StepStatus['phase']): number =>
+    scenarios.filter((step) => step.phase === phase).length;
+  const failed = steps.filter(({ phase }) => phase === 'Failed').map(subjectOf);
+  const tally = [
+    `${count('Succeeded')} of ${counted(scenarios.length, 'scenario')} succeeded`,
+    ...(failed.length === 0 ? [] : [`${firstFew(failed, 5)} failed`]),
+    ...(count('Skipped') === 0 ? [] : [`${count('Skipped')} skipped`]),
+  ].join('; ');
+  const result = (phase: DRExecutionStatus['phase'], complete: ConditionUpdate): DRExecutionStatus => ({
+    phase,
+    message: complete.message,
+    startedAt,
+    steps: [...steps],
+    progress: `${count('Succeeded')}/${scenarios.length}`,
+    conditions: withConditions(conditions, [complete], generation, now),
+  });
+  if (members === undefined)
+    return result(
+      'Running',
+      isPaused(spec.control)
+        ? condition('Complete', 'Unknown', 'Paused', `paused on request: ${tally}`)
+        : condition('Complete', 'Unknown', 'StepsRunning', tally),
+    );
+  const complete = completion(execution, steps, members, tally);
+  return {
+    ...result(complete.status === 'True' ? 'Succeeded' : 'Failed', complete),
+    finishedAt: toRfc3339(now),
+    report: groupReport(members, Date.parse(startedAt)),
+  };
+}
+
+function completion(
+  { spec, object }: Execution,
+  steps: readonly StepStatus[],
+  members: readonly Member[],
+  tally: string,
+): ConditionUpdate {
+  const until = copyKeptUntil(spec, steps);
+  const summary =
+    until === undefined
+      ? tally
+      : `${tally}. The namespaces ${helperNamespace(drTestId(object.metadata.uid ?? ''))}-* stay until ${toRfc3339(until)}`;
+  const { kind } = outcomeOf(steps);
+  if (kind === 'cancelled') return condition('Complete', 'False', 'Cancelled', `cancelled: ${summary}`);
+  if (kind === 'failed')
+    return condition(
+      'Complete',
+      'False',
+      'StepsFailed',
+      `${summary}. Fix the cause and repeat the request${moves(spec.kind) ? ', which continues with the remaining scenarios' : ''}. To start the dependents of a failed one without it, use --except`,
+    );
+  if (moves(spec.kind))
+    return condition('Complete', 'True', isPlannedMove(spec.kind) ? 'Moved' : 'Recovered', summary);
+  const unproven = members
+    .filter(({ status }) => status === undefined || !hasPassed(status))
+    .map(({ step }) => subjectOf(step));
+  return unproven.length === 0
+    ? condition('Complete', 'True', 'Proven', summary)
+    : condition(
+        'Complete',
+        'True',
+        'DataNotVerified',
+        `${summary}, but the test does not count as passed for ${firstFew(unproven, 5)}`,
+      );
+}
+
+const MAX_WARNINGS = 63;
+
+function groupReport(members: readonly Member[], startedAt: number): ExecutionReport {
+  const reports = members.flatMap(({ step, status }) =>
+    status?.report === undefined ? [] : { ...status.report, key: subjectOf(step) },
+  );
+  // An unknown loss is the worst.
+  const [worst] = reports.toSorted(
+    (a, b) => (b.achievedRpoMillis ?? Number.MAX_VALUE) - (a.achievedRpoMillis ?? Number.MAX_VALUE),
+  );
+  const took = millis(
+    Math.max(0, ...members.map(({ step }) => (fromRfc3339(step.finishedAt ?? '') ?? startedAt) - startedAt)),
+  );
+  const warnings = groupBy(
+    reports.flatMap(({ key, warnings: all }) => all.map((text) => ({ key, text }))),
+    ({ text }) => text,
+  );
+  const emptyVolumes = reports.reduce((sum, report) => sum + (report.emptyVolumes ?? 0), 0);
+  const unreported = members
+    .filter(({ status }) => status?.report === undefined)
+    .map(({ step }) => subjectOf(step));
+  return {
+    achievedRpoMillis: worst?.achievedRpoMillis,
+    achievedRtoMillis: took,
+    lost: worst?.lost ?? 'an unknown time',
+    took: formatDuration(took),
+    emptyVolumes,
+    objectsRestored: reports.reduce((sum, { objectsRestored }) => sum + objectsRestored, 0),
+    warnings: [
+      ...firstLines(
+        [
+          ...(unreported.length === 0
+            ? []
+            : [`The data loss does not include ${firstFew(unreported, 10)}: see their steps.`]),
+          ...(emptyVolumes === 0 ? [] : [`${counted(emptyVolumes, 'PVC')} restored empty.`]),
+          ...[...warnings].map(
+            ([text, all]) =>
+              `${firstFew(
+                all.map(({ key }) => key),
+                3,
+              )}: ${text}`,
+          ),
+        ],
+        MAX_WARNINGS,
+      ),
+    ],
+  };
+}

@@ -1,0 +1,137 @@
+import { expect, it } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { reversedStatus } from '../../../test/support/moves.ts';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
+import { app } from '../../../test/support/overview/region.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import type { DRPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
+import { findCondition } from '../../domain/conditions.ts';
+import { fencePolicy } from '../../fencing/policy.ts';
+import { drPolicyReconciler } from './controller.ts';
+
+const key = { namespace: 'dr', name: 'cluster' };
+const own = (kind: string, metadata: KubeObject['metadata'], parts: object) => ({
+  apiVersion: API_VERSION,
+  kind,
+  metadata,
+  ...parts,
+});
+const application = (name: string, labels = {}) => [
+  anObject('Namespace', name, { metadata: { labels } }),
+  aWorkload('Deployment', `${name}/web`),
+];
+const { spec: handwritten, status: protectedStatus } = app('shop');
+
+function setup(...objects: KubeObject[]) {
+  const objective = memoryCluster('objective', {
+    'antipode.dev': ['DRPolicy', 'DRScenario', 'RegionHealth'],
+  });
+  const source = memoryCluster('west', {
+    '': ['Namespace', 'Pod', 'PersistentVolumeClaim', 'Service', 'ConfigMap', 'Secret'],
+    apps: ['Deployment', 'StatefulSet'],
+    batch: ['CronJob'],
+    'admissionregistration.k8s.io': ['ValidatingAdmissionPolicy'],
+  });
+  source.put(anObject('Namespace', 'kube-system'), ...objects);
+  const { objectives, recovery } = handwritten;
+  const spec = {
+    source: { region: 'west' },
+    recovery,
+    tiers: [
+      { name: 'gold', matchLabels: { tier: 'gold' }, objectives, priority: 9 },
+      { name: 'rest', objectives },
+    ],
+  };
+  let status: DRPolicyStatus | undefined;
+  const reconcile = drPolicyReconciler({
+    objective: objective.cluster,
+    cachedObjective: objective.cluster,
+    clusters: {
+      objective: objective.cluster,
+      region: () => ({ kind: 'available', cluster: source.cluster }),
+    },
+    clock: manualClock(),
+    metrics: {
+      policy: (_key, published) => {
+        status = published;
+      },
+    },
+    assertLeading: () => undefined,
+  });
+  async function pass(annotations = {}) {
+    objective.put(own('DRPolicy', { ...key, annotations }, { spec, status }));
+    await reconcile(key, new AbortController().signal);
+    const scenarios = objective.all({ group: 'antipode.dev', kind: 'DRScenario' });
+    return {
+      names: scenarios.map(({ metadata }) => metadata.name),
+      specs: scenarios.map((one) => one['spec']),
+      reason: findCondition(status?.conditions, 'Ready')?.reason,
+    };
+  }
+  return { objective, source, pass };
+}
+
+it('joins the namespaces of an application in its best tier, and skips empty ones', async () => {
+  const { pass } = setup(
+    ...application('shop'),
+    ...application('data', { 'antipode.dev/application': 'shop', tier: 'gold' }),
+    anObject('Namespace', 'empty'),
+  );
+
+  expect((await pass()).specs).toMatchObject([{ priority: 9, resources: { namespaces: ['shop', 'data'] } }]);
+});
+
+it('leaves the scenario of a deleted namespace unchanged', async () => {
+  const { pass, source } = setup(...application('shop', { tier: 'gold' }));
+  const before = await pass();
+
+  source.remove('Namespace/shop');
+
+  expect(await pass()).toEqual(before);
+});
+
+it("takes neither a handwritten scenario's namespace nor its name", async () => {
+  const { pass, objective } = setup(...application('shop'), ...application('wiki'));
+  objective.put(own('DRScenario', { ...key, name: 'wiki' }, { spec: handwritten }));
+
+  expect((await pass()).specs).toMatchObject([handwritten, { resources: { namespaces: ['wiki'] } }]);
+});
+
+it('gives way to a later handwritten scenario once that has a point', async () => {
+  const { pass, objective } = setup(...application('shop'));
+  await pass();
+  objective.put(own('DRScenario', { ...key, name: 'mine' }, { spec: handwritten }));
+  expect((await pass()).specs[0]).not.toHaveProperty('suspend');
+
+  objective.setStatus('DRScenario.antipode.dev/dr/mine', protectedStatus);
+
+  expect((await pass()).specs[0]).toHaveProperty('suspend', true);
+});
+
+it('generates nothing from a rebuilt cluster until the user accepts it', async () => {
+  const { pass, source } = setup();
+  await pass();
+
+  source.put(anObject('Namespace', 'kube-system', { metadata: { uid: 'new' } }), ...application('shop'));
+
+  await pass();
+  expect(await pass()).toMatchObject({ names: [], reason: 'SourceRebuilt' });
+  expect(await pass({ 'antipode.dev/source-cluster': 'new' })).toMatchObject({
+    names: ['shop'],
+    reason: 'Generated',
+  });
+});
+
+it('generates nothing from a fenced namespace', async () => {
+  const { placement } = reversedStatus('west', 'north');
+
+  const { pass } = setup(
+    ...application('shop'),
+    ...application('wiki'),
+    fencePolicy({ ...key, name: 'shop' }, placement, placement.left),
+  );
+
+  expect((await pass()).names).toEqual(['wiki']);
+});

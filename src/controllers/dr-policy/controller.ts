@@ -1,0 +1,228 @@
+/** Reconciles a DRPolicy: reads its source region, applies its scenarios, and publishes the coverage. */
+import type { KubeObject, ObjectMeta } from '../../api/object.ts';
+import { truncateToSchema } from '../../api/truncate.ts';
+import {
+  type DRPolicyStatus,
+  drPolicyKind,
+  drPolicySpec,
+  drPolicyStatus,
+  type RegionCoverage,
+} from '../../api/v1alpha1/dr-policy.ts';
+import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
+import { parseResource } from '../../api/v1alpha1/parse.ts';
+import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
+import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { activeRegionOf, type ScenarioObject } from '../../domain/overview/facts.ts';
+import { coverageOf } from '../../domain/policy/coverage.ts';
+import {
+  generateScenarios,
+  isGeneratedBy,
+  scenariosByNamespace,
+  tierIndexOf,
+  whyIgnored,
+} from '../../domain/policy/generate.ts';
+import type { PolicyObject } from '../../domain/region/plan.ts';
+import { type Clock, seconds } from '../../domain/time.ts';
+import type { Cluster, ScenarioClusters } from '../../kube/cluster.ts';
+import { grantOf } from '../../kube/confined-cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { after, done, keyText, type Reconcile } from '../../kube/reconciler.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import { regionFacts } from '../dr-execution/gather.ts';
+import { parsedScenarios } from '../region-order.ts';
+import { publishStatus, resourceOf } from '../resources.ts';
+import { type PolicySource, readPolicySource } from './read-source.ts';
+
+export interface DRPolicyDeps {
+  readonly objective: Cluster;
+  readonly cachedObjective: Cluster;
+  readonly clusters: ScenarioClusters;
+  readonly clock: Clock;
+  readonly metrics: Pick<Metrics, 'policy'>;
+  readonly assertLeading: () => void;
+}
+
+/** On the policy: the UID of a new source cluster that the user accepts. */
+const SOURCE_CLUSTER_ANNOTATION = 'antipode.dev/source-cluster';
+const INTERVAL = seconds(20);
+
+interface Cause {
+  readonly reason: DRPolicyReason;
+  readonly message: string;
+}
+
+/** Losing it only repeats reads and idempotent writes. */
+interface PolicyCache {
+  /** By scenario name: the manifest that was applied, and the version of the spec that resulted. */
+  readonly applied: Map<string, string>;
+  /** The namespaces that had content at the last read. */
+  inUse: ReadonlySet<string>;
+}
+
+/** It needs a single worker, so that two policies do not both take a new namespace. */
+export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
+  const caches = new Map<string, PolicyCache>();
+  return async (key, signal) => {
+    const object = await deps.objective.get(resourceOf(drPolicyKind), key, signal);
+    if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
+      caches.delete(keyText(key));
+      deps.metrics.policy(keyText(key), undefined);
+      return done;
+    }
+    const cache = caches.get(keyText(key)) ?? { applied: new Map(), inUse: new Set() };
+    caches.set(keyText(key), cache);
+    const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
+    const { problem, ...observed }: Result =
+      parsed.kind === 'valid'
+        ? await enforcePolicy(
+            { ...parsed, namespace: key.namespace ?? '', name: key.name },
+            object,
+            cache,
+            deps,
+            signal,
+          )
+        : { problem: { reason: 'InvalidSpec', message: parsed.message } };
+    const conditions = withConditions(
+      parsed.status.conditions ?? [],
+      conditionsOf(problem, observed.coverage),
+      parsed.generation,
+      deps.clock.now(),
+    );
+    const status = truncateToSchema(drPolicyStatus, {
+      ...parsed.status,
+      ...observed,
+      observedGeneration: parsed.generation,
+      conditions,
+    });
+    await publishStatus(deps.objective, object, status, signal);
+    deps.metrics.policy(keyText(key), status);
+    return after(INTERVAL);
+  };
+}
+
+type Result = Pick<DRPolicyStatus, 'sourceCluster' | 'coverage'> & { readonly problem: Cause | undefined };
+
+async function enforcePolicy(
+  policy: PolicyObject,
+  { metadata }: KubeObject,
+  cache: PolicyCache,
+  deps: DRPolicyDeps,
+  signal: AbortSignal,
+): Promise<Result> {
+  const list = async (): Promise<readonly KubeObject[]> =>
+    (await deps.cachedObjective.list(resourceOf(drScenarioKind), {}, signal)).items;
+  const source = await trustedSource(
+    policy,
+    metadata.annotations?.[SOURCE_CLUSTER_ANNOTATION],
+    parsedScenarios(await list()),
+    cache,
+    deps,
+    signal,
+  );
+  const objects = await list();
+  const scenarios = parsedScenarios(objects);
+  const live = new Map(objects.map((one) => [keyText(one.metadata), one.metadata]));
+  const rejections: string[] = [];
+  for (const manifest of generateScenarios(
+    policy,
+    'reason' in source ? undefined : source.namespaces,
+    scenarios,
+  )) {
+    const { name } = manifest.metadata;
+    const before = live.get(keyText(manifest.metadata));
+    const version = (of: ObjectMeta | undefined): string =>
+      JSON.stringify([manifest, of?.uid, of?.generation]);
+    if (cache.applied.get(name) === version(before) || before?.deletionTimestamp !== undefined) continue;
+    deps.assertLeading();
+    try {
+      cache.applied.set(
+        name,
+        version(
+          (await deps.objective.apply(manifest, { fieldManager: 'antipode-policy', force: true }, signal))
+            .metadata,
+        ),
+      );
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.retry !== 'never') throw error;
+      rejections.push(error.message);
+    }
+  }
+  const problem: Cause | undefined =
+    rejections.length === 0
+      ? undefined
+      : { reason: 'ScenarioRejected', message: firstFew(rejections, 3, '; ') };
+  if ('reason' in source) return { problem: problem ?? source };
+  return {
+    problem,
+    sourceCluster: source.clusterUid,
+    coverage: coverageOf(policy, source.namespaces, source.pvcs, scenarios),
+  };
+}
+
+async function trustedSource(
+  policy: PolicyObject,
+  confirmed: string | undefined,
+  scenarios: readonly ScenarioObject[],
+  cache: PolicyCache,
+  deps: DRPolicyDeps,
+  signal: AbortSignal,
+): Promise<PolicySource | Cause> {
+  const { namespace, name, spec, status } = policy;
+  const { region } = spec.source;
+  const own = scenarios.filter(isGeneratedBy(policy));
+  if (own.filter((one) => activeRegionOf(one) !== region).length * 2 > own.length)
+    return {
+      reason: 'SourceLeft',
+      message: `most applications have left ${region}, so new namespaces are not protected until they return`,
+    };
+  const access = deps.clusters.region(region, { namespace, name });
+  if (access.kind === 'unavailable') return { reason: 'SourceUnavailable', message: access.message };
+  const { verdict } = await regionFacts(region, deps.cachedObjective, signal);
+  if (verdict === 'Failed' || verdict === 'Unreachable')
+    return { reason: 'SourceUnavailable', message: `${region} is ${verdict}` };
+  if (grantOf(access.cluster)?.rules.length === 0)
+    return {
+      reason: 'SourceUnavailable',
+      message: `RegionHealth ${region} has no access rule for scenarios in ${namespace}: the region's owner can add one to its spec.access`,
+    };
+  const owners = scenariosByNamespace(region, scenarios);
+  const isKnown: Parameters<typeof readPolicySource>[1] = (one) =>
+    owners(one.name).length > 0 ||
+    whyIgnored(one, spec.namespaces?.ignore) !== undefined ||
+    (tierIndexOf(one, spec) < 0 && cache.inUse.has(one.name));
+  let source: PolicySource;
+  try {
+    source = await readPolicySource(access.cluster, isKnown, signal);
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    return { reason: 'SourceUnavailable', message: error.message };
+  }
+  cache.inUse = new Set(source.namespaces.filter(({ isEmpty }) => !isEmpty).map((one) => one.name));
+  const { clusterUid } = source;
+  return clusterUid === (status.sourceCluster ?? clusterUid) || clusterUid === confirmed
+    ? source
+    : {
+        reason: 'SourceRebuilt',
+        message: `${region} is a new cluster, so new namespaces are not protected. Once its applications are recovered, run: kubectl -n ${namespace} annotate --overwrite drp ${name} ${SOURCE_CLUSTER_ANNOTATION}=${clusterUid}`,
+      };
+}
+
+function conditionsOf(
+  problem: Cause | undefined,
+  coverage: RegionCoverage | undefined,
+): readonly ConditionUpdate[] {
+  const ready: Cause = problem ?? {
+    reason: 'Generated',
+    message: 'every selected application has a scenario',
+  };
+  const gaps = coverage?.entries.filter(({ state }) => state === 'Unprotected').map(({ name }) => name) ?? [];
+  const covered: Cause & Pick<ConditionUpdate, 'status'> =
+    gaps.length === 0
+      ? { status: 'True', reason: 'Covered', message: 'every namespace and PVC is protected or ignored' }
+      : { status: 'False', reason: 'NotCovered', message: `not protected: ${firstFew(gaps, 10)}` };
+  return [
+    { type: 'Ready', status: problem === undefined ? 'True' : 'False', ...ready },
+    { type: 'Covered', ...(coverage === undefined ? { ...ready, status: 'Unknown' } : covered) },
+  ];
+}

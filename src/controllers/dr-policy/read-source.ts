@@ -1,0 +1,92 @@
+/** Reads the namespaces and PVCs of a policy's source region, as far as its access rules allow. */
+import type { KubeObject } from '../../api/object.ts';
+import { COPY_LABEL, FENCE_LABEL } from '../../api/ownership.ts';
+import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { allows, toUse } from '../../domain/access/grant.ts';
+import { isOpenIn } from '../../domain/fencing/epochs.ts';
+import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
+import { hasTerminated } from '../../domain/pod-phase.ts';
+import type { SourceNamespace } from '../../domain/policy/generate.ts';
+import { placementIn } from '../../fencing/policy.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { readClusterUid } from '../../kube/cluster-uid.ts';
+import { grantOf, sharedClient } from '../../kube/confined-cluster.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { keyText } from '../../kube/reconciler.ts';
+import {
+  ADMISSION_POLICIES,
+  CONFIG_MAPS,
+  CRON_JOBS,
+  DEPLOYMENTS,
+  NAMESPACES,
+  PODS,
+  PVCS,
+  SECRETS,
+  SERVICES,
+  STATEFUL_SETS,
+} from '../../kube/resource-types.ts';
+import { hasVolume } from '../../replication/volumes/kinds.ts';
+
+export interface PolicySource {
+  readonly clusterUid: string | undefined;
+  readonly namespaces: readonly SourceNamespace[];
+  /** As `namespace/name`. */
+  readonly pvcs: readonly string[];
+}
+
+const CONTENT = [DEPLOYMENTS, STATEFUL_SETS, PODS, PVCS, CRON_JOBS, SERVICES, CONFIG_MAPS, SECRETS];
+
+/**
+ * @param isKnown whether the content of a namespace does not matter, or has been seen
+ * @throws KubeError
+ */
+export async function readPolicySource(
+  cluster: Cluster,
+  isKnown: (namespace: Pick<SourceNamespace, 'name' | 'labels'>) => boolean,
+  signal: AbortSignal,
+): Promise<PolicySource> {
+  const keep = ({ metadata }: KubeObject): boolean =>
+    allows(grantOf(cluster), toUse(metadata.name, 'namespaces')) && metadata.deletionTimestamp === undefined;
+  // The PVCs of a replicator's database are not copied, and its lag decides whether the namespace is protected.
+  const hasOwnData = (pvc: KubeObject): boolean =>
+    hasVolume(pvc) &&
+    pvc.metadata.labels?.[COPY_LABEL] === undefined &&
+    pvc.metadata.labels?.[FENCE_EXEMPT_LABEL] === undefined;
+  const [all, pvcs, fences] = await Promise.all([
+    cluster.list(NAMESPACES, {}, signal),
+    cluster.list(PVCS, {}, signal),
+    sharedClient(cluster).list(ADMISSION_POLICIES, { labelSelector: FENCE_LABEL }, signal),
+  ]);
+  const fenced = new Set(
+    fences.items
+      .flatMap((fence) => placementIn(fence) ?? [])
+      .filter((placement) => !isOpenIn(placement, cluster.name))
+      .flatMap(({ left, active }) => (left ?? active).namespaces),
+  );
+  const namespaces = await inParallel(
+    all.items.filter(keep),
+    8,
+    async ({ metadata: { name, labels = {} } }) => ({
+      name,
+      labels,
+      isFenced: fenced.has(name),
+      isEmpty: !isKnown({ name, labels }) && (await isEmpty(name, cluster, signal)),
+    }),
+  );
+  // Read last, so that no namespace of a new cluster is attributed to the old one.
+  return {
+    namespaces,
+    pvcs: pvcs.items.filter(hasOwnData).map(({ metadata }) => keyText(metadata)),
+    clusterUid: await readClusterUid(sharedClient(cluster), signal),
+  };
+}
+
+async function isEmpty(namespace: string, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  const omissionOf = omissionChecker(new Map());
+  for (const type of CONTENT) {
+    const { items } = await cluster.list(type, { namespace }, signal);
+    if (items.some((object) => (type === PODS ? !hasTerminated(object) : omissionOf(object) === undefined)))
+      return false;
+  }
+  return true;
+}

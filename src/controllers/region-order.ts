@@ -1,0 +1,152 @@
+/** Keeps what only all scenarios together determine: their order, their dependents, and who fits into each region. */
+import type { KubeObject } from '../api/object.ts';
+import { drScenarioSpec, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
+import { isDraft } from '../api/v1alpha1/draft-name.ts';
+import { parseResource } from '../api/v1alpha1/parse.ts';
+import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
+import type { Demand } from '../domain/feasibility/capacity-demand.ts';
+import { type NodeCapacity, nodeCapacities } from '../domain/feasibility/capacity-nodes.ts';
+import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
+import { groupBy } from '../domain/graph/group-by.ts';
+import { activeRegionOf, directionOf, isMoved, type ScenarioObject } from '../domain/overview/facts.ts';
+import { regionShortages } from '../domain/region/capacity.ts';
+import {
+  currentNamespaces,
+  describeDependents,
+  type Ordered,
+  orderScenarios,
+  specOf,
+} from '../domain/region/order.ts';
+import { between, type Clock, type Millis, minutes, seconds } from '../domain/time.ts';
+import { listDrTestNamespaces } from '../dr-test/remove.ts';
+import type { ClusterAccess, Clusters } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import { after, done, type Key, keyText, type Reconcile } from '../kube/reconciler.ts';
+import { NODES, PODS } from '../kube/resource-types.ts';
+import type { WorkQueue } from '../kube/work-queue.ts';
+import type { Watched } from './notifications/audience.ts';
+
+export interface Standing {
+  readonly isProtected: (namespace: string) => boolean;
+  readonly neededBy: string | undefined;
+  /** Undefined until this process has compared the scenarios with the region. */
+  readonly shortages: readonly Finding[] | undefined;
+}
+
+export interface RegionOrder {
+  /** By `namespace/name`, in order. At most a second old. */
+  readonly order: () => ReadonlyMap<string, Ordered>;
+  /** @param demands of the scenario's newest checked point, in the current direction */
+  readonly standingOf: (scenario: Key, demands: readonly Demand[] | undefined) => Standing;
+  /** Its keys are recovery regions. */
+  readonly reconcile: Reconcile;
+}
+
+interface RegionOrderDeps {
+  readonly watched: Watched;
+  readonly clusters: Clusters;
+  readonly clock: Clock;
+  readonly queue: Pick<WorkQueue, 'addAfter'>;
+}
+
+export const parsedScenarios = (objects: readonly KubeObject[]): readonly ScenarioObject[] =>
+  objects
+    .filter(({ metadata }) => !isDraft(metadata) && metadata.deletionTimestamp === undefined)
+    .flatMap((object) => {
+      const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+      const { namespace = '', name, uid, labels } = object.metadata;
+      const spec = parsed.kind === 'valid' ? parsed.spec : parsed.status.acceptedSpec;
+      return spec === undefined ? [] : { namespace, name, uid, labels, spec, status: parsed.status };
+    });
+
+export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrderDeps): RegionOrder {
+  const demands = new Map<string, readonly Demand[] | undefined>();
+  const shortages = new Map<string, readonly Finding[]>();
+  const startedAt = clock.tick();
+  const compute = () => {
+    const order = orderScenarios(parsedScenarios(watched.scenarios()));
+    const namespaces = new Set(
+      order.flatMap(({ scenario }) => [
+        ...scenario.spec.resources.namespaces,
+        ...currentNamespaces(scenario),
+      ]),
+    );
+    return {
+      at: clock.tick(),
+      order: new Map(order.map((one) => [one.key, one])),
+      dependents: describeDependents(order),
+      namespaces,
+    };
+  };
+  let known = compute();
+  const current = (maxAge: Millis) => (known = between(known.at, clock.tick()) < maxAge ? known : compute());
+  return {
+    order: () => current(seconds(1)).order,
+    standingOf: (scenario, own) => {
+      const key = keyText(scenario);
+      const { order, dependents, namespaces } = current(seconds(known.order.has(key) ? 5 : 1));
+      const found = order.get(key);
+      if (found !== undefined && demands.get(key) !== own) {
+        demands.set(key, own);
+        queue.addAfter(directionOf(found.scenario).to, seconds(15));
+      }
+      return {
+        isProtected: (name) => namespaces.has(name),
+        neededBy: dependents.get(key),
+        shortages: shortages.get(key),
+      };
+    },
+    reconcile: async ({ name: region }, signal) => {
+      const { order } = current(seconds(1));
+      for (const map of [demands, shortages])
+        for (const key of map.keys()) if (!order.has(key)) map.delete(key);
+      const coming = [...order.values()].filter(
+        ({ scenario }) =>
+          directionOf(scenario).to === region &&
+          !isMoved(scenario) &&
+          !specOf(scenario).suspend &&
+          scenario.status.recoveryPoint !== undefined,
+      );
+      // Only one source region is assumed to fail.
+      for (const members of groupBy(coming, ({ scenario }) => activeRegionOf(scenario)).values()) {
+        const wanted = members.map(({ key }) => demands.get(key));
+        const applications = wanted.map((one) => one ?? []);
+        const nodes =
+          members.length < 2 ? [] : await freeNodes(clusters.region(region), applications.flat(), signal);
+        if (nodes === undefined) continue;
+        const health = watched.regions().find(({ metadata }) => metadata.name === region);
+        const autoscaling = regionHealthSpec.safeParse(health?.['spec']).data?.autoscaling;
+        // After a restart, the scenarios that have not been checked yet must not appear to free their capacity.
+        const isPartial = wanted.includes(undefined) && between(startedAt, clock.tick()) < minutes(10);
+        for (const [index, found] of regionShortages(applications, { region, nodes, autoscaling }).entries())
+          if (found.length > 0 || !isPartial) shortages.set(members[index]?.key ?? '', found);
+      }
+      return coming.length === 0 ? done : after(minutes(1));
+    },
+  };
+}
+
+/** @returns undefined if the region cannot be read, which each scenario's own check reports */
+async function freeNodes(
+  access: ClusterAccess,
+  demands: readonly Demand[],
+  signal: AbortSignal,
+): Promise<readonly NodeCapacity[] | undefined> {
+  if (access.kind === 'unavailable') return undefined;
+  const { cluster } = access;
+  try {
+    // A failover ends the DR tests.
+    const tests = new Set(
+      (await listDrTestNamespaces(cluster, undefined, signal)).map(({ metadata }) => metadata.name),
+    );
+    const pods = await cluster.list(
+      PODS,
+      { keep: ({ metadata }) => !tests.has(metadata.namespace ?? '') },
+      signal,
+    );
+    return nodeCapacities((await cluster.list(NODES, {}, signal)).items, pods.items, demands);
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,221 @@
+/**
+ * Decides which scenarios a policy keeps. It never deletes one, and never takes a namespace out of one: a deselected
+ * application is suspended, and a deleted one keeps its scenario, so that it can be restored. Pure.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { at, type Fields, isFields } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { boundedName, distinctName } from '../../api/ownership.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import { type DRPolicySpec, drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
+import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../api/v1alpha1/dr-scenario.ts';
+import { covers } from '../access/grant.ts';
+import { DR_TEST_LABEL } from '../dr-test/network-policies.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { type Labels, matches, selectorAt } from '../graph/labels.ts';
+import { MOVER_NAMESPACE } from '../mover/settings.ts';
+import { namespaceMapper } from '../namespace-mapping.ts';
+import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import type { PolicyObject } from '../region/plan.ts';
+
+const POLICY_LABEL = 'antipode.dev/policy';
+const TIER_LABEL = 'antipode.dev/tier';
+/** On a generated scenario: why the policy has suspended it. */
+const SUSPENDED_LABEL = 'antipode.dev/suspended-because';
+/** On namespaces. */
+const APPLICATION_LABEL = 'antipode.dev/application';
+const IGNORE_LABEL = 'antipode.dev/ignore';
+
+const SYSTEM_NAMESPACES = [
+  'kube-system',
+  'kube-public',
+  'kube-node-lease',
+  'openshift',
+  'openshift-*',
+  'gke-managed-*',
+  'antipode-system',
+  MOVER_NAMESPACE,
+];
+
+export interface SourceNamespace {
+  readonly name: string;
+  readonly labels: Labels;
+  /** It has no workload, PVC or settings, or is being deleted. */
+  readonly isEmpty: boolean;
+  readonly isFenced: boolean;
+}
+
+type NamedAndLabelled = Pick<SourceNamespace, 'name' | 'labels'>;
+
+export function whyIgnored(
+  { name, labels }: NamedAndLabelled,
+  ignore: readonly string[] = [],
+): string | undefined {
+  if (covers(SYSTEM_NAMESPACES, name) || labels[DR_TEST_LABEL] !== undefined)
+    return 'it belongs to the cluster or to Antipode';
+  if (labels[IGNORE_LABEL] === 'true') return `it has the label ${IGNORE_LABEL}`;
+  return covers(ignore, name) ? 'it is listed in namespaces.ignore' : undefined;
+}
+
+/** @returns the index of its tier, or -1 if the policy does not select the namespace */
+export function tierIndexOf(namespace: NamedAndLabelled, { namespaces = {}, tiers }: DRPolicySpec): number {
+  const { include = ['*'], ignore } = namespaces;
+  const isSelected =
+    whyIgnored(namespace, ignore) === undefined &&
+    covers(include, namespace.name) &&
+    matches(selectorAt(namespaces, 'selector') ?? {}, namespace.labels);
+  return isSelected
+    ? tiers.findIndex(({ matchLabels = {} }) => matches({ matchLabels }, namespace.labels))
+    : -1;
+}
+
+export const isGeneratedBy =
+  ({ namespace, name, spec }: PolicyObject) =>
+  (scenario: ScenarioObject): boolean =>
+    scenario.namespace === namespace &&
+    scenario.labels?.[POLICY_LABEL] === name &&
+    scenario.spec.source.region === spec.source.region;
+
+/** The scenarios of each namespace of a region, including those that were recovered into it. */
+export function scenariosByNamespace(
+  region: string,
+  scenarios: readonly ScenarioObject[],
+): (namespace: string) => readonly ScenarioObject[] {
+  const namespacesOf = ({ spec }: ScenarioObject): readonly string[] => {
+    if (spec.source.region === region) return spec.resources.namespaces;
+    return spec.recovery.region === region ? spec.resources.namespaces.map(namespaceMapper(spec)) : [];
+  };
+  const pairs = groupBy(
+    scenarios.flatMap((scenario) => namespacesOf(scenario).map((name) => ({ name, scenario }))),
+    ({ name }) => name,
+  );
+  return (namespace) => (pairs.get(namespace) ?? []).map(({ scenario }) => scenario);
+}
+
+interface Application {
+  readonly name: string;
+  readonly namespaces: readonly string[];
+  readonly tier: Pick<DRScenarioSpec, 'objectives' | 'priority'> & { readonly name: string | undefined };
+  readonly suspendedBecause: string | undefined;
+}
+
+/** @param source undefined if the region cannot be trusted. Changes to the policy then reach only the existing scenarios. */
+export function generateScenarios(
+  policy: PolicyObject,
+  source: readonly SourceNamespace[] | undefined,
+  scenarios: readonly ScenarioObject[],
+): readonly KubeObject[] {
+  const { spec } = policy;
+  const owners = scenariosByNamespace(spec.source.region, scenarios);
+  const own = scenarios.filter(isGeneratedBy(policy));
+  const taken = new Set(
+    scenarios
+      .filter((one) => one.namespace === policy.namespace && !isGeneratedBy(policy)(one))
+      .map(({ name }) => name),
+  );
+  const usable = new Map(source?.filter(({ isFenced }) => !isFenced).map((one) => [one.name, one]));
+  const added = groupBy(
+    [...usable.values()].filter(
+      (one) => !one.isEmpty && owners(one.name).length === 0 && tierIndexOf(one, spec) >= 0,
+    ),
+    (one) => {
+      const name = boundedName(applicationOf(one), MAX_SCENARIO_NAME);
+      return taken.has(name) ? distinctName(name, [policy.name], MAX_SCENARIO_NAME) : name;
+    },
+  );
+  const tierOf = (namespaces: readonly SourceNamespace[]) =>
+    spec.tiers[Math.min(...namespaces.map((one) => tierIndexOf(one, spec)).filter((index) => index >= 0))];
+  const existing = own.map((scenario): Application => {
+    const {
+      name,
+      labels = {},
+      spec: { resources, objectives, priority },
+    } = scenario;
+    const tier = spec.tiers.find((one) => one.name === labels[TIER_LABEL]) ?? {
+      name: labels[TIER_LABEL],
+      objectives,
+      priority,
+    };
+    const unchanged = {
+      name,
+      namespaces: resources.namespaces,
+      tier,
+      suspendedBecause: labels[SUSPENDED_LABEL],
+    };
+    const seen = [
+      ...resources.namespaces.flatMap((one) => usable.get(one) ?? []),
+      ...(added.get(name) ?? []),
+    ];
+    if (
+      seen.length === 0 ||
+      activeRegionOf(scenario) !== spec.source.region ||
+      scenario.status.phase === 'FailingOver'
+    )
+      return unchanged;
+    const namespaces = [...new Set([...resources.namespaces, ...seen.map((one) => one.name)])];
+    const isHandwritten = namespaces.some((one) =>
+      owners(one).some(
+        (other) =>
+          other.labels?.[POLICY_LABEL] === undefined &&
+          !other.spec.suspend &&
+          other.status.recoveryPoint !== undefined,
+      ),
+    );
+    const current = tierOf(seen);
+    const suspendedBecause = current === undefined ? 'deselected' : undefined;
+    return {
+      name,
+      namespaces,
+      tier: current ?? tier,
+      suspendedBecause: isHandwritten ? 'handwritten' : suspendedBecause,
+    };
+  });
+  const known = new Set([...taken, ...own.map(({ name }) => name)]);
+  const created = [...added].flatMap(([name, namespaces]): readonly Application[] => {
+    const tier = tierOf(namespaces);
+    return tier === undefined || known.has(name)
+      ? []
+      : [{ name, namespaces: namespaces.map((one) => one.name), tier, suspendedBecause: undefined }];
+  });
+  return [...existing, ...created].map((application) => manifestOf(application, policy));
+}
+
+export const applicationOf = ({ name, labels }: NamedAndLabelled): string =>
+  (labels[APPLICATION_LABEL] || name).toLowerCase().replaceAll(/[_.]/g, '-');
+
+/** It has no owner reference, so that deleting the policy leaves it. Users can add the fields that it lacks, such as `dns`. */
+function manifestOf(
+  { name, namespaces, tier, suspendedBecause }: Application,
+  policy: PolicyObject,
+): KubeObject {
+  const { source, recovery, template } = policy.spec;
+  const labels = {
+    [POLICY_LABEL]: policy.name,
+    ...(tier.name !== undefined && { [TIER_LABEL]: tier.name }),
+    ...(suspendedBecause !== undefined && { [SUSPENDED_LABEL]: suspendedBecause }),
+  };
+  return {
+    apiVersion: API_VERSION,
+    kind: drScenarioKind.kind,
+    metadata: { namespace: policy.namespace, name, labels },
+    spec: {
+      ...withoutDefaults(template ?? {}, TEMPLATE_DEFAULTS),
+      source,
+      recovery,
+      objectives: tier.objectives,
+      priority: tier.priority,
+      resources: { ...template?.resources, namespaces },
+      ...(suspendedBecause !== undefined && { suspend: true }),
+    },
+  };
+}
+
+const TEMPLATE_DEFAULTS = drPolicySpec.shape.template.parse({});
+
+/** The policy must not own a field that it has only by default, or it would revert a user's hooks and checks. */
+const withoutDefaults = (fields: Fields, defaults: unknown): Fields =>
+  Object.fromEntries(
+    Object.entries(fields)
+      .filter(([name, value]) => !isDeepStrictEqual(value, at(defaults, name)))
+      .map(([name, value]) => [name, isFields(value) ? withoutDefaults(value, at(defaults, name)) : value]),
+  );

@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { scanCluster } from './scan.ts';
+
+const scan = (...objects: KubeObject[]) =>
+  scanCluster([
+    ...['shop', 'db', 'cert-manager', 'kube-system'].flatMap((name) => [
+      anObject('Namespace', name),
+      anObject('Service', `${name}/main`),
+    ]),
+    ...objects,
+  ]);
+const reading = (value: string) => [
+  aWorkload('Deployment', 'shop/web', {
+    containers: [{ name: 'main', envFrom: [{ secretRef: { name: 'web' } }] }],
+  }),
+  anObject('Secret', 'shop/web', { data: { DB_URL: btoa(value) } }),
+];
+
+it('separates applications from add-ons and the cluster itself', () => {
+  expect(scan()).toMatchObject({
+    applications: [{ name: 'shop' }, { name: 'db' }],
+    addOns: ['cert-manager'],
+  });
+});
+
+it.each([
+  ['postgres://app:hunter2@main.db:5432/shop', ['db']],
+  ['main-0.main.db.svc.cluster.local:5432', ['db']],
+  ['http://main.shop.svc', []],
+  ['https://kubernetes.default.svc', []],
+  ['https://app:hunter2@example.com', []],
+  ['postgres://app:hunter2@shop.abc.eu-west-1.rds.amazonaws.com/shop', []],
+  ['correct.hunter2', []],
+])('a Secret with %s calls %j, and reveals no password', (value, expected) => {
+  const result = scan(...reading(value));
+
+  expect(result.applications[0]?.calls.map(({ namespace }) => namespace)).toEqual(expected);
+  expect(JSON.stringify(result)).not.toContain('hunter2');
+});
+
+it('reports data that would be lost', () => {
+  const [shop] = scan(
+    anObject('PersistentVolumeClaim', 'shop/uploads'),
+    aWorkload('Deployment', 'shop/cache', { containers: [{ name: 'main', image: 'redis:8' }] }),
+    aWorkload('Deployment', 'shop/files', { volumes: [{ name: 'data', hostPath: { path: '/srv' } }] }),
+  ).applications;
+
+  expect(shop?.databases).toMatchObject([{ engine: 'redis' }]);
+  expect(shop?.gaps).toEqual(
+    ['uploads', 'files', 'cache'].map((name) => expect.stringContaining(`shop/${name}`)),
+  );
+});

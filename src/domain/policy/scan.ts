@@ -1,0 +1,206 @@
+/** Assesses a cluster from its objects alone, with the rules that a scenario would apply. Pure. */
+import { arrayAt, at, textAt } from '../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { covers } from '../access/grant.ts';
+import { profilesOf } from '../databases/profiles.ts';
+import { matchesSpec } from '../databases/recognise.ts';
+import { mountsPvcs } from '../dr-test/changed-names.ts';
+import { missingBalancers, missingHosts } from '../feasibility/missing-dependencies/hosts.ts';
+import { referencesOf } from '../feasibility/source-region/references.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { outsideCalls } from '../graph/infer/service-names.ts';
+import { parsePvcName, pvcPrefixes } from '../graph/infer/storage.ts';
+import { kindOf } from '../graph/kinds.ts';
+import { omissionChecker } from '../graph/omitted-objects.ts';
+import { podTemplatesOf } from '../graph/pod-template.ts';
+import { storageClassOf } from '../graph/storage-class.ts';
+import { claimNamesOf } from '../mover/scheduling.ts';
+import { parseQuantity } from '../quantity.ts';
+import { confirmedCalls } from '../region/calls.ts';
+import { pvcNameFromKey } from '../volumes/unprotected.ts';
+import { applicationOf, whyIgnored } from './generate.ts';
+
+export interface ScannedApplication {
+  readonly name: string;
+  readonly namespaces: readonly string[];
+  readonly workloads: number;
+  readonly pvcs: readonly { readonly name: string; readonly bytes: number }[];
+  readonly databases: readonly { readonly workload: string; readonly engine: string }[];
+  readonly calls: NonNullable<DRScenarioStatus['calls']>;
+  readonly regionDependencies: readonly string[];
+  /** What would not be protected with the default settings, each with its remedy. */
+  readonly gaps: readonly string[];
+}
+
+export interface Scan {
+  readonly region: string | undefined;
+  readonly applications: readonly ScannedApplication[];
+  /** Namespaces of add-ons that each region usually runs for itself. */
+  readonly addOns: readonly string[];
+}
+
+const ADD_ONS = [
+  'argocd',
+  'flux-system',
+  'cert-manager',
+  'ingress-nginx',
+  'traefik',
+  'external-dns',
+  'external-secrets',
+  'istio-system',
+  'linkerd',
+  'metallb-system',
+  'calico-*',
+  'tigera-operator',
+  'kube-flannel',
+  'karpenter',
+  'kyverno',
+  'gatekeeper-system',
+  'longhorn-system',
+  'rook-ceph',
+  'local-path-storage',
+  'cnpg-system',
+  'cattle-*',
+  'velero',
+];
+
+interface ClusterFacts {
+  readonly region: string | undefined;
+  readonly exists: (namespace: string) => boolean;
+  readonly lacksSnapshots: (pvc: KubeObject) => boolean;
+}
+
+export function scanCluster(objects: readonly KubeObject[]): Scan {
+  const byNamespace = groupBy(objects, ({ metadata }) => metadata.namespace);
+  const shared = (kind: string): readonly KubeObject[] =>
+    (byNamespace.get(undefined) ?? []).filter((object) => object.kind === kind);
+  const drivers = new Set(shared('VolumeSnapshotClass').map((one) => textAt(one, 'driver')));
+  const withSnapshots = new Set(
+    shared('StorageClass')
+      .filter((one) => drivers.has(textAt(one, 'provisioner')))
+      .map(({ metadata }) => metadata.name),
+  );
+  const facts: ClusterFacts = {
+    region: shared('Node')
+      .map(({ metadata }) => metadata.labels?.['topology.kubernetes.io/region'])
+      .find(Boolean),
+    exists: (name) => byNamespace.has(name),
+    lacksSnapshots: (pvc) => !withSnapshots.has(storageClassOf(pvc)?.name ?? ''),
+  };
+  const namespaces = shared('Namespace')
+    .map(({ metadata: { name, labels = {} } }) => ({ name, labels }))
+    .filter((one) => whyIgnored(one) === undefined);
+  const applications = [
+    ...groupBy(
+      namespaces.filter(({ name }) => !covers(ADD_ONS, name)),
+      applicationOf,
+    ),
+  ].flatMap(([name, members]) => {
+    const all = members.flatMap((one) => byNamespace.get(one.name) ?? []);
+    const omissionOf = omissionChecker(new Map(all.map((object) => [objectKey(object), object])));
+    const own = all.filter(
+      (object) =>
+        podTemplatesOf(object).length > 0 ||
+        object.kind === 'PersistentVolumeClaim' ||
+        omissionOf(object) === undefined,
+    );
+    return own.length === 0
+      ? []
+      : assess(
+          name,
+          members.map((one) => one.name),
+          own,
+          facts,
+        );
+  });
+  return {
+    region: facts.region,
+    applications,
+    addOns: namespaces.map(({ name }) => name).filter((name) => covers(ADD_ONS, name)),
+  };
+}
+
+function assess(
+  name: string,
+  namespaces: readonly string[],
+  objects: readonly KubeObject[],
+  { region, exists, lacksSnapshots }: ClusterFacts,
+): ScannedApplication {
+  const workloads = objects.filter((object) => podTemplatesOf(object).length > 0);
+  const pvcs = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
+  const servers = workloads.flatMap((workload) =>
+    enginesOf(workload).map((engine) => ({ workload, engine })),
+  );
+  const isOfDatabase = (pvc: KubeObject): boolean =>
+    servers.some(
+      ({ workload }) =>
+        pvcPrefixes(workload).includes(parsePvcName(pvc).place) ||
+        podTemplatesOf(workload).some(({ spec }) => claimNamesOf(spec).includes(pvc.metadata.name)),
+    );
+  const regions = { source: region ?? 'this region', recovery: 'the recovery region', provider: region };
+  const references = objects.flatMap((object) =>
+    referencesOf(object, { source: region, recovery: undefined }).map(
+      ({ value, kind }) => [value, `${value}: ${kind.replace('-', ' ')} of ${objectKey(object)}`] as const,
+    ),
+  );
+  const hosts = [...missingHosts(objects, regions), ...missingBalancers(objects, regions)].filter(
+    ({ object }) => !exists(object.split('.').at(-1) ?? ''),
+  );
+  return {
+    name,
+    namespaces,
+    workloads: workloads.length,
+    pvcs: pvcs.map((pvc) => ({
+      name: pvcNameFromKey(objectKey(pvc)),
+      bytes: parseQuantity(at(pvc, 'spec', 'resources', 'requests', 'storage')) ?? 0,
+    })),
+    databases: servers.map(({ workload, engine }) => ({ workload: objectKey(workload), engine })),
+    calls: confirmedCalls(outsideCalls(objects, namespaces), exists),
+    regionDependencies: [
+      ...new Map(references).values(),
+      ...hosts.map(({ object, message }) => `${object}: ${message}`),
+    ],
+    gaps: [
+      ...pvcs.flatMap((pvc) => {
+        if (pvc.metadata.labels?.['cnpg.io/cluster'] !== undefined)
+          return `${objectKey(pvc)} belongs to CloudNativePG: add a replicator for its Cluster`;
+        if (at(pvc, 'spec', 'volumeMode') === 'Block')
+          return `${objectKey(pvc)} is a block volume: it needs VolSync, Velero, or snapshots that both regions can read`;
+        return lacksSnapshots(pvc) && !isOfDatabase(pvc)
+          ? `${objectKey(pvc)} has no VolumeSnapshotClass: add one, a held hook, or mover.allowLiveCopy`
+          : [];
+      }),
+      ...workloads
+        .filter(writesToNode)
+        .map(
+          (workload) =>
+            `${objectKey(workload)} uses a hostPath volume, which is not copied: move its data to a PVC`,
+        ),
+      ...servers
+        .filter(({ workload }) => !mountsPvcs(workload))
+        .map(
+          ({ workload, engine }) =>
+            `${objectKey(workload)} runs ${engine} without a PVC, so it returns empty`,
+        ),
+    ],
+  };
+}
+
+function enginesOf(workload: KubeObject): readonly string[] {
+  // A Job with a database's image is only a client.
+  const containers = kindOf(workload).endsWith('.batch')
+    ? []
+    : podTemplatesOf(workload).flatMap(({ spec }) => arrayAt(spec, 'containers'));
+  return profilesOf(undefined)
+    .filter((profile) => containers.some((spec) => matchesSpec(profile, { spec })))
+    .map(({ name }) => name);
+}
+
+const writesToNode = (workload: KubeObject): boolean =>
+  workload.kind !== 'DaemonSet' &&
+  podTemplatesOf(workload).some(({ spec }) =>
+    arrayAt(spec, 'volumes').some(
+      (volume) => !/^$|^\/(etc|dev|proc|sys|run|var\/run)\b/.test(textAt(volume, 'hostPath', 'path') ?? ''),
+    ),
+  );

@@ -1,0 +1,63 @@
+/** The facts about each application of a region that an auditor asks for. Pure. */
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { activeRegionOf, type OverviewFacts, type ScenarioObject } from '../overview/facts.ts';
+import { type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
+import { scenarioKeyOf, specOf } from './order.ts';
+import { pointExpiry, recordRpo, rpoOver } from './rpo-history.ts';
+
+interface AuditedScenario extends Pick<DRScenarioSpec, 'objectives'> {
+  readonly key: string;
+  readonly namespaces: readonly string[];
+  readonly phase: string;
+  /** The part of the period that the record covers. */
+  readonly observedMillis: Millis;
+  readonly rpoMissedMillis: Millis;
+  readonly lastPassedTest: DRScenarioStatus['proven'];
+  readonly findings: readonly string[];
+}
+
+export interface Audit {
+  readonly region: string;
+  readonly from: string;
+  readonly to: string;
+  readonly scenarios: readonly AuditedScenario[];
+}
+
+export function auditOf(region: string, { scenarios, now }: OverviewFacts, from: Instant): Audit {
+  const own = scenarios.filter(
+    (scenario) => specOf(scenario).source.region === region || activeRegionOf(scenario) === region,
+  );
+  return {
+    region,
+    from: toRfc3339(from),
+    to: toRfc3339(now),
+    scenarios: own.map((scenario) => audited(scenario, from, now)),
+  };
+}
+
+function audited(scenario: ScenarioObject, from: Instant, now: Instant): AuditedScenario {
+  const { phase = 'Pending', rpoHistory, proven, conditions = [] } = scenario.status;
+  const { objectives, resources } = specOf(scenario);
+  // An operator that is down has not recorded the breach that it causes.
+  const history =
+    rpoHistory && recordRpo(rpoHistory, { expiry: pointExpiry(scenario.status), isMet: true, now });
+  const { observed = millis(0), missed = millis(0) } =
+    history === undefined ? {} : rpoOver(history, from, now);
+  const findings = conditions
+    .filter(({ type, status }) =>
+      type === 'Proven'
+        ? status !== 'True'
+        : status === 'False' && ['Accepted', 'Protected', 'VolumeDataProtected', 'Feasible'].includes(type),
+    )
+    .map(({ type, message }) => `${type}: ${message}`);
+  return {
+    key: scenarioKeyOf(scenario),
+    namespaces: resources.namespaces,
+    objectives,
+    phase,
+    observedMillis: observed,
+    rpoMissedMillis: missed,
+    lastPassedTest: proven,
+    findings,
+  };
+}

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { app } from '../../../test/support/overview/region.ts';
+import { awaitedScenario } from './awaited.ts';
+import { orderScenarios } from './order.ts';
+
+const [inferred, declared] = [
+  app('shop', ['login']),
+  app('shop', [], { dependencies: { after: ['login'] } }),
+];
+
+it.each([
+  ['waits for a dependency that is recovering', inferred, app('login'), true, false, ['dr/login']],
+  ['does not wait within a cycle', inferred, app('login', ['shop']), true, true, []],
+  ['does not wait for an inferred dependency that stays behind', inferred, app('login'), false, true, []],
+  ['waits for a declared one, if it is automatic', declared, app('login'), false, true, ['dr/login']],
+  ['does not, if it is manual', declared, app('login'), false, false, []],
+  [
+    'does not, once that has moved',
+    declared,
+    app('login', [], {}, { activeRegion: 'north' }),
+    false,
+    true,
+    [],
+  ],
+])('a failover %s', (_, shop, login, isRecovering, isAutomatic, expected) => {
+  const all = orderScenarios([shop, login]);
+  const facts = {
+    order: new Map(all.map((one) => [one.key, one])),
+    isRecovering: () => isRecovering,
+    isAutomatic,
+  };
+
+  expect(all.flatMap((one) => awaitedScenario(one, facts)?.key ?? [])).toEqual(expected);
+});

@@ -1,0 +1,47 @@
+/**
+ * Decides whether a single failover waits for another scenario. An inferred dependency is only likely, so it delays a
+ * failover only while its own is making progress. Every wait is for an earlier scenario, so none is circular. Pure.
+ */
+import { activeRegionOf } from '../overview/facts.ts';
+import { type Dependency, lacksRoom, type Ordered, specOf } from './order.ts';
+
+interface WaitFacts {
+  readonly order: ReadonlyMap<string, Ordered>;
+  readonly isRecovering: (key: string) => boolean;
+  readonly isAutomatic: boolean;
+}
+
+/** @returns the key of the scenario, and why it comes first */
+export function awaitedScenario(
+  { key, scenario, after, cycle, dependencies }: Ordered,
+  { order, isRecovering, isAutomatic }: WaitFacts,
+): Pick<Dependency, 'key' | 'evidence'> | undefined {
+  const isStillHere = (other: string): boolean => {
+    const found = order.get(other)?.scenario;
+    return (
+      found !== undefined && !specOf(found).suspend && activeRegionOf(found) === activeRegionOf(scenario)
+    );
+  };
+  const needed = after
+    .map(
+      (other) =>
+        dependencies.find((one) => one.key === other) ?? {
+          key: other,
+          evidence: 'a scenario in the same cycle needs it',
+          isDeclared: false,
+        },
+    )
+    .find((one) => isRecovering(one.key) || (isAutomatic && one.isDeclared && isStillHere(one.key)));
+  if (needed !== undefined || !isAutomatic || !lacksRoom(scenario)) return needed;
+  const all = [...order.values()];
+  const earlier = all
+    .slice(
+      0,
+      all.findIndex((one) => one.key === key),
+    )
+    .find(
+      (one) =>
+        !cycle.includes(one.key) && !lacksRoom(one.scenario) && isStillHere(one.key) && isRecovering(one.key),
+    );
+  return earlier && { key: earlier.key, evidence: 'the recovery region has no capacity for both' };
+}

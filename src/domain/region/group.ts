@@ -1,0 +1,115 @@
+/** Decides which scenarios an execution with `group` covers, and when each starts. Pure. */
+
+import type { DRExecutionSpec, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
+import { isOpen } from '../execution/control.ts';
+import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
+import { matches } from '../graph/labels.ts';
+import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import { type Instant, seconds } from '../time.ts';
+import { matchesWildcard } from '../wildcard.ts';
+import { lacksRoom, type Ordered, orderScenarios, scenarioKeyOf, specOf } from './order.ts';
+
+export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight'> {
+  /** Of the execution. */
+  readonly namespace: string;
+  readonly group: GroupSpec;
+}
+
+export const DEFAULT_AT_ONCE = 10;
+/** By then an execution mostly waits for its Pods, which must not delay the others. */
+export const SLOT_TIME = seconds(30);
+
+export const isNamedBy =
+  (scenario: Pick<ScenarioObject, 'namespace' | 'name'>) =>
+  (pattern: string): boolean =>
+    matchesWildcard(pattern, pattern.includes('/') ? scenarioKeyOf(scenario) : scenario.name);
+
+export const isInScope =
+  ({ namespace, group }: GroupRequest) =>
+  (scenario: { readonly namespace: string }): boolean =>
+    group.allNamespaces === true || scenario.namespace === namespace;
+
+/** A mistyped name would move an application that was meant to stay, or leave one behind. */
+export function unknownPattern(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): string | undefined {
+  const { only = [], except = [] } = request.group;
+  const visible = scenarios.filter(isInScope(request));
+  const unknown = [...only, ...except].find(
+    (pattern) => !visible.some((scenario) => isNamedBy(scenario)(pattern)),
+  );
+  return unknown && `no scenario matches ${unknown}: correct it, or choose the namespace`;
+}
+
+/** Scenarios that have already arrived are left out, so repeating a request continues it. */
+export function groupMembers(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): readonly Ordered[] {
+  const { only, except = [], matchLabels = {} } = request.group;
+  const chosen = scenarios
+    .filter(isInScope(request))
+    .filter(
+      (scenario) =>
+        (only?.some(isNamedBy(scenario)) ?? !specOf(scenario).suspend) &&
+        !except.some(isNamedBy(scenario)) &&
+        matches({ matchLabels }, scenario.labels ?? {}) &&
+        isDueFor(request, scenario),
+    );
+  return orderScenarios(chosen);
+}
+
+export function isDueFor(
+  { kind, group: { region } }: Pick<GroupRequest, 'kind' | 'group'>,
+  scenario: ScenarioObject,
+): boolean {
+  const [active, primary] = [activeRegionOf(scenario), specOf(scenario).source.region];
+  if (kind === 'Failback') return active !== primary && (region === active || region === primary);
+  const { placement } = scenario.status;
+  const isUnfinished =
+    placement !== undefined && placement.state !== 'Whole' && placement.left?.region === region;
+  return active === region || (kind === 'Failover' && isUnfinished);
+}
+
+export const groupSteps = (
+  kind: GroupRequest['kind'],
+  members: readonly Ordered[],
+): readonly StepStatus[] => [
+  pendingStep('Prepare'),
+  ...members.map(({ key, after }) => ({
+    ...pendingStep('Scenario', key),
+    needs: [PREPARE, ...after.map((other) => pendingStep('Scenario', other).id)],
+  })),
+  ...(kind === 'Test' ? [pendingStep('Cleanup')] : []),
+];
+
+/** Its dependencies are ready, and it waits for a slot. */
+export const isQueuedMember = ({ kind, phase, appliedAt }: StepStatus): boolean =>
+  kind === 'Scenario' && phase === 'Running' && appliedAt === undefined;
+
+/** @returns the keys of the scenarios whose executions are to be created now */
+export function dueMembers(
+  steps: readonly StepStatus[],
+  order: ReadonlyMap<string, Ordered>,
+  atOnce: number,
+  now: Instant,
+): ReadonlySet<string> {
+  const open = steps.filter((step) => step.kind === 'Scenario' && isOpen(step));
+  const busy = open.filter(
+    ({ appliedAt }) => appliedAt !== undefined && now - Date.parse(appliedAt) < SLOT_TIME,
+  ).length;
+  const due = new Set<string>();
+  const fitting: string[] = [];
+  for (const step of open) {
+    const key = subjectOf(step);
+    const { scenario, cycle = [key] } = order.get(key) ?? {};
+    const fits = scenario === undefined || !lacksRoom(scenario);
+    // One that does not fit would take the nodes of those before it.
+    const mayStart = isQueuedMember(step) && (fits || fitting.every((other) => cycle.includes(other)));
+    if (mayStart && busy + due.size < atOnce) for (const member of cycle) due.add(member);
+    if (fits) fitting.push(key);
+  }
+  return due;
+}

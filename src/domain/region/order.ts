@@ -1,0 +1,147 @@
+/**
+ * Orders scenarios: dependencies first, then by priority. A dependency inherits the priority of its dependents, and the
+ * scenarios of a cycle start together. The operator, the previews and `antipode recover` all use this order. Pure.
+ */
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { counted } from '../counted.ts';
+import { oriented } from '../fencing/reverse-replication.ts';
+import { firstFew } from '../first-few.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { stronglyConnectedComponents } from '../graph/topology.ts';
+import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+
+export interface Dependency {
+  /** `namespace/name` of the scenario. */
+  readonly key: string;
+  readonly evidence: string;
+  readonly isDeclared: boolean;
+}
+
+export interface Ordered {
+  readonly key: string;
+  readonly scenario: ScenarioObject;
+  readonly priority: number;
+  readonly dependencies: readonly Dependency[];
+  /** The keys of the scenarios that start together, including this one. */
+  readonly cycle: readonly string[];
+  /** The keys of the scenarios that its cycle waits for. They all come earlier. */
+  readonly after: readonly string[];
+}
+
+export const scenarioKeyOf = ({ namespace, name }: Pick<ScenarioObject, 'namespace' | 'name'>): string =>
+  `${namespace}/${name}`;
+
+export const specOf = ({ spec, status }: ScenarioObject): DRScenarioSpec => status.acceptedSpec ?? spec;
+
+/** Its namespaces, under their names in the region that it is replicated from. */
+export const currentNamespaces = (scenario: ScenarioObject): readonly string[] =>
+  oriented(specOf(scenario), scenario.status.placement).resources.namespaces;
+
+export function orderScenarios(scenarios: readonly ScenarioObject[]): readonly Ordered[] {
+  const dependenciesOf = dependencyFinder(scenarios);
+  const sorted = scenarios.toSorted(
+    (a, b) =>
+      (specOf(b).priority ?? 0) - (specOf(a).priority ?? 0) || (scenarioKeyOf(a) < scenarioKeyOf(b) ? -1 : 1),
+  );
+  const nodes = new Map(
+    sorted.map((scenario) => [scenarioKeyOf(scenario), { scenario, dependencies: dependenciesOf(scenario) }]),
+  );
+  const needs = new Map(
+    [...nodes].map(([key, { dependencies }]) => [key, dependencies.map((one) => one.key)]),
+  );
+  const priorities = new Map(
+    sorted.map((scenario) => [scenarioKeyOf(scenario), specOf(scenario).priority ?? 0]),
+  );
+  const dependentsFirst = stronglyConnectedComponents([...nodes.keys()], needs).toReversed();
+  return dependentsFirst
+    .flatMap((cycle) => {
+      const members = new Set(cycle);
+      const after = [...new Set(cycle.flatMap((key) => needs.get(key) ?? []))].filter(
+        (key) => !members.has(key),
+      );
+      const priority = Math.max(...cycle.map((key) => priorities.get(key) ?? 0));
+      for (const key of after) priorities.set(key, Math.max(priority, priorities.get(key) ?? 0));
+      return cycle.flatMap((key) => {
+        const node = nodes.get(key);
+        return node === undefined ? [] : { ...node, key, priority, cycle, after };
+      });
+    })
+    .toReversed();
+}
+
+function dependencyFinder(
+  scenarios: readonly ScenarioObject[],
+): (scenario: ScenarioObject) => readonly Dependency[] {
+  // During a region's move, some applications have left and others have not.
+  const placesOf = (scenario: ScenarioObject): readonly string[] => [
+    ...specOf(scenario).resources.namespaces.map((name) => `${specOf(scenario).source.region}/${name}`),
+    ...currentNamespaces(scenario).map((name) => `${activeRegionOf(scenario)}/${name}`),
+  ];
+  const owners = groupBy(
+    scenarios.flatMap((scenario) =>
+      placesOf(scenario).map((place) => ({ place, key: scenarioKeyOf(scenario) })),
+    ),
+    ({ place }) => place,
+  );
+  return (scenario) => {
+    const {
+      source,
+      dependencies: { infer, after = [], ignore = [] },
+    } = specOf(scenario);
+    const inferred = (scenario.status.calls ?? [])
+      .filter(({ namespace }) => infer && !ignore.includes(namespace))
+      .map((call) => ({ ...call, isDeclared: false }));
+    const declared = after.map((namespace) => ({
+      namespace,
+      evidence: 'spec.dependencies.after',
+      isDeclared: true,
+    }));
+    const found = [...inferred, ...declared].flatMap(({ namespace, ...rest }) =>
+      (
+        owners.get(`${activeRegionOf(scenario)}/${namespace}`) ??
+        owners.get(`${source.region}/${namespace}`) ??
+        []
+      ).map(({ key }) => [key, { key, ...rest }] as const),
+    );
+    return [...new Map(found).values()].filter(({ key }) => key !== scenarioKeyOf(scenario));
+  };
+}
+
+/** Describes the dependents of each scenario that has any. A team does not learn the names of another team's. */
+export function describeDependents(order: readonly Ordered[]): ReadonlyMap<string, string> {
+  const edges = order.flatMap(({ scenario, dependencies }) =>
+    dependencies.map(({ key }) => ({ key, scenario })),
+  );
+  return new Map(
+    [...groupBy(edges, ({ key }) => key)].map(([key, all]) => {
+      const own = all.flatMap(({ scenario }) =>
+        key.startsWith(`${scenario.namespace}/`) ? scenario.name : [],
+      );
+      const others =
+        all.length === own.length
+          ? ''
+          : `${counted(all.length - own.length, 'scenario')} in other namespaces`;
+      return [key, [firstFew(own.toSorted(), 5), others].filter(Boolean).join(', and ')];
+    }),
+  );
+}
+
+/** For the confirmation of a single move. */
+export function dependencyWarnings(scenario: ScenarioObject): readonly string[] {
+  const { neededBy, calls = [] } = scenario.status;
+  const needed = [
+    ...new Set([...calls.map(({ namespace }) => namespace), ...(specOf(scenario).dependencies.after ?? [])]),
+  ];
+  return [
+    ...(neededBy === undefined
+      ? []
+      : [
+          `warning: it is needed by ${neededBy}, which this does not move. To move them together, use kubectl dr region`,
+        ]),
+    ...(needed.length === 0 ? [] : [`it needs the namespace ${firstFew(needed, 5)} in the target region`]),
+  ];
+}
+
+/** Whether the scenarios before it leave too little capacity. */
+export const lacksRoom = ({ status }: ScenarioObject): boolean =>
+  status.feasibility?.findings.some(({ reason }) => reason === 'RegionTooSmall') === true;

@@ -1,0 +1,311 @@
+/** Predicts what an operation on a region would achieve: which applications return, when, and why the others do not. Pure. */
+import type { KubeObject } from '../../api/object.ts';
+import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
+import {
+  type DRPolicySpec,
+  type DRPolicyStatus,
+  drPolicySpec,
+  drPolicyStatus,
+  type RegionCoverage,
+} from '../../api/v1alpha1/dr-policy.ts';
+import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
+import { parseResource } from '../../api/v1alpha1/parse.ts';
+import { findCondition } from '../conditions.ts';
+import { counted } from '../counted.ts';
+import { predictDowntime } from '../execution/move-downtime.ts';
+import { isPlannedMove } from '../execution/move-kinds.ts';
+import { describeFinding } from '../feasibility/feasibility-finding.ts';
+import { oriented } from '../fencing/reverse-replication.ts';
+import { firstFew } from '../first-few.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { expectedRefusal } from '../overview/admission-preview.ts';
+import {
+  activeRegionOf,
+  gatherScenarioFacts,
+  type OverviewFacts,
+  type ScenarioFacts,
+  type ScenarioObject,
+} from '../overview/facts.ts';
+import { previewFailover } from '../overview/failover-preview.ts';
+import { isDown } from '../overview/returned-region.ts';
+import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
+import { formatDuration, type Millis, millis, seconds } from '../time.ts';
+import { DEFAULT_AT_ONCE, type GroupRequest, groupMembers, isDueFor, isInScope, SLOT_TIME } from './group.ts';
+import {
+  currentNamespaces,
+  type Dependency,
+  type Ordered,
+  orderScenarios,
+  scenarioKeyOf,
+  specOf,
+} from './order.ts';
+
+export interface PolicyObject {
+  readonly namespace: string;
+  readonly name: string;
+  readonly spec: DRPolicySpec;
+  readonly status: DRPolicyStatus;
+}
+
+export interface PlannedScenario {
+  readonly key: string;
+  readonly namespaces: readonly string[];
+  readonly after: readonly string[];
+  readonly dependencies: readonly Dependency[];
+  /** Since the start of the operation. */
+  readonly readyMillis: Millis;
+  readonly lossMillis: Millis | undefined;
+  /** Why it is not expected to succeed. It is attempted anyway, unless a dependency fails. */
+  readonly blocker: string | undefined;
+  readonly warnings: readonly string[];
+}
+
+export interface RegionPlan {
+  readonly summary: string;
+  readonly totalMillis: Millis;
+  readonly scenarios: readonly PlannedScenario[];
+  /** Namespaces without a scenario. Empty for a selection. */
+  readonly unprotected: readonly { readonly name: string; readonly message: string }[];
+}
+
+/** With these findings the application returns, only late. */
+const MISSED_OBJECTIVES: readonly FindingReason[] = ['RTOTooShort', 'RPOTooShort'];
+/** These matter only while the source region is down. */
+const OUTAGE_FINDINGS: readonly FindingReason[] = ['StoreInSourceRegion', 'DependsOnSourceRegion'];
+
+export function planRegion(
+  request: GroupRequest,
+  facts: OverviewFacts,
+  policies: readonly PolicyObject[],
+): RegionPlan {
+  const { kind, group } = request;
+  const members = groupMembers(request, facts.scenarios);
+  const ready = readyTimes(members, request);
+  const warningsOf = warningFinder(members, facts.scenarios, request);
+  const blocked = new Set<string>();
+  const scenarios = members.map(({ key, scenario, after, dependencies }): PlannedScenario => {
+    const known = gatherScenarioFacts(scenario, facts);
+    const lacking = after.find((other) => blocked.has(other));
+    const blocker = blockerOf(known, request) ?? (lacking && `it depends on ${lacking}`);
+    if (blocker !== undefined) blocked.add(key);
+    const lossMillis = kind === 'Failover' ? previewFailover(known, 'latest').lossMillis : undefined;
+    return {
+      key,
+      namespaces: currentNamespaces(scenario),
+      after,
+      dependencies,
+      readyMillis: millis(ready.get(key) ?? 0),
+      lossMillis,
+      blocker,
+      warnings: warningsOf(scenario),
+    };
+  });
+  const isWhole = (group.only ?? group.matchLabels) === undefined && kind !== 'Failback';
+  const unprotected = isWhole ? withoutScenario(request, facts.scenarios, policies) : [];
+  const returning = scenarios.filter(({ blocker }) => blocker === undefined);
+  const totalMillis = millis(Math.max(0, ...returning.map(({ readyMillis }) => readyMillis)));
+  const count = (some: readonly PlannedScenario[]): number =>
+    new Set(some.flatMap(({ namespaces }) => namespaces)).size;
+  const share = `${count(scenarios) - count(scenarios.filter(({ key }) => blocked.has(key)))} of ${counted(count(scenarios) + unprotected.length, 'namespace')}`;
+  const untested = members.filter(
+    ({ scenario }) => (scenario.status.rto?.basis ?? 'prior') === 'prior',
+  ).length;
+  const time = `in about ${formatDuration(seconds(Math.round(totalMillis / 1000)))}${untested === 0 ? '' : ` (estimated for ${counted(untested, 'untested scenario')})`}`;
+  const summary =
+    kind === 'Failover'
+      ? `If ${group.region} fails over now, ${share} return ${time}`
+      : `${share} ${kind === 'Test' ? 'can be tested' : 'move'} ${time}`;
+  return { summary, totalMillis, scenarios, unprotected };
+}
+
+function blockerOf(facts: ScenarioFacts, { kind, skipPreflight }: GroupRequest): string | undefined {
+  const { scenario, recovery, now } = facts;
+  if (isDown(recovery, now)) return `its recovery region ${recovery?.name} is down`;
+  if (scenario.status.recoveryPoint === undefined) return 'it has no verified recovery point';
+  const refusal =
+    facts.running === undefined
+      ? expectedRefusal(facts, { kind, skipPreflight, from: activeRegionOf(scenario) })
+      : undefined;
+  const finding = scenario.status.feasibility?.findings.find(
+    ({ reason }) =>
+      !MISSED_OBJECTIVES.includes(reason) && (kind === 'Failover' || !OUTAGE_FINDINGS.includes(reason)),
+  );
+  return refusal?.message ?? (finding && describeFinding(finding));
+}
+
+function warningFinder(
+  members: readonly Ordered[],
+  all: readonly ScenarioObject[],
+  request: GroupRequest,
+): (scenario: ScenarioObject) => readonly string[] {
+  const chosen = new Set(members.map(({ key }) => key));
+  const staying = orderScenarios(all.filter((scenario) => isDueFor(request, scenario))).filter(
+    ({ key }) => !chosen.has(key),
+  );
+  const arrived = request.kind === 'Test' ? [] : all.filter((scenario) => !isDueFor(request, scenario));
+  const present = new Set(
+    [...members.map(({ scenario }) => scenario), ...arrived].flatMap(currentNamespaces),
+  );
+  const leftBehind = groupBy(
+    staying.flatMap(({ key, dependencies }) => dependencies.map((one) => [one.key, key] as const)),
+    ([needed]) => needed,
+  );
+  return (scenario) => {
+    const { atRisk } = summarizePvcData(
+      scenario.status,
+      oriented(specOf(scenario), scenario.status.placement),
+    );
+    const { after = [], ignore = [] } = specOf(scenario).dependencies;
+    const absent = [...(scenario.status.calls ?? []).map(({ namespace }) => namespace), ...after].filter(
+      (name) => !present.has(name) && !ignore.includes(name),
+    );
+    const dependents =
+      request.kind === 'Test' ? [] : (leftBehind.get(scenarioKeyOf(scenario)) ?? []).map(([, key]) => key);
+    return [
+      ...(atRisk.length === 0 ? [] : [describeAtRisk(atRisk)]),
+      ...(absent.length === 0
+        ? []
+        : [`it calls the namespace ${firstFew([...new Set(absent)], 5)}, which is not included`]),
+      ...(dependents.length === 0
+        ? []
+        : [`it is needed by ${firstFew(dependents, 5)}, which is not included`]),
+    ];
+  };
+}
+
+/** Lists each namespace and PVC once, although several policies may report on a region. */
+export function coverageEntries(
+  region: string,
+  policies: readonly PolicyObject[],
+): RegionCoverage['entries'] {
+  const entries = policies
+    .filter(({ spec }) => spec.source.region === region)
+    .flatMap(({ status }) => status.coverage?.entries ?? []);
+  return [...groupBy(entries, ({ name }) => name).values()].flatMap(
+    (same) => same.find(({ state }) => state === 'Unprotected') ?? same.slice(0, 1),
+  );
+}
+
+function withoutScenario(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+  policies: readonly PolicyObject[],
+): RegionPlan['unprotected'] {
+  const { region } = request.group;
+  const covered = new Set(
+    scenarios
+      .map(specOf)
+      .filter(({ suspend, source }) => !suspend && source.region === region)
+      .flatMap(({ resources }) => resources.namespaces),
+  );
+  const suspended = scenarios
+    .filter(isInScope(request))
+    .filter((scenario) => specOf(scenario).suspend && activeRegionOf(scenario) === region)
+    .flatMap((scenario) =>
+      currentNamespaces(scenario).map((name) => ({
+        name,
+        state: 'Unprotected',
+        message: `its scenario ${scenario.name} is suspended`,
+      })),
+    );
+  const entries = new Map(
+    [...suspended, ...coverageEntries(region, policies)].map((entry) => [entry.name, entry]),
+  );
+  return [...entries.values()].filter(
+    ({ name, state }) => state === 'Unprotected' && !name.includes('/') && !covered.has(name),
+  );
+}
+
+/** The admission and the report of an execution, and the passes of the group around it. */
+const OVERHEAD = seconds(2);
+
+function durationOf(scenario: ScenarioObject, kind: GroupRequest['kind']): number {
+  const downtime = isPlannedMove(kind) ? predictDowntime(scenario.status, specOf(scenario)) : undefined;
+  return (
+    OVERHEAD +
+    (downtime === undefined
+      ? (scenario.status.rto?.predictedP50Millis ?? 0)
+      : downtime.capture + downtime.restore)
+  );
+}
+
+/** Simulates the group: each free slot goes to the first scenario whose dependencies are ready. */
+function readyTimes(
+  members: readonly Ordered[],
+  { kind, group: { atOnce = DEFAULT_AT_ONCE } }: GroupRequest,
+): ReadonlyMap<string, number> {
+  const ready = new Map<string, number>();
+  const slots = Array.from({ length: atOnce }, () => 0);
+  const waiting = [...members];
+  const possibleAt = ({ after }: Ordered): number =>
+    Math.max(0, ...after.map((key) => ready.get(key) ?? Infinity));
+  while (waiting.length > 0) {
+    const free = Math.min(...slots);
+    const start = waiting.some((one) => possibleAt(one) <= free)
+      ? free
+      : Math.min(...waiting.map(possibleAt));
+    for (const { key, scenario } of waiting.splice(
+      waiting.findIndex((one) => possibleAt(one) <= start),
+      1,
+    )) {
+      const duration = durationOf(scenario, kind);
+      ready.set(key, start + duration);
+      slots[slots.indexOf(free)] = start + Math.min(duration, SLOT_TIME);
+    }
+  }
+  return ready;
+}
+
+export const parsedPolicies = (objects: readonly KubeObject[]): readonly PolicyObject[] =>
+  objects.flatMap((object) => {
+    const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
+    const { namespace = '', name } = object.metadata;
+    return parsed.kind === 'valid' ? { namespace, name, spec: parsed.spec, status: parsed.status } : [];
+  });
+
+/** Names exactly the scenarios that the user has seen, from the namespace that needs the fewest permissions. */
+export function confirmedGroup(
+  { region, atOnce }: GroupSpec,
+  { scenarios }: RegionPlan,
+  operatorNamespace: string,
+): Pick<GroupRequest, 'namespace' | 'group'> {
+  const only = scenarios.map(({ key }) => key);
+  const [namespace = '', other] = new Set(only.map((key) => key.split('/')[0]));
+  return other === undefined
+    ? { namespace, group: { region, only, atOnce } }
+    : { namespace: operatorNamespace, group: { region, only, atOnce, allNamespaces: true } };
+}
+
+export function groupConsequence(
+  { kind, group: { region } }: GroupRequest,
+  { regions, now }: OverviewFacts,
+): string {
+  if (kind === 'Test') return 'the copies reach each other and nothing else; production is not affected';
+  if (isPlannedMove(kind))
+    return 'each application is down during its move, and lacks its dependencies from their move until its own';
+  return isDown(
+    regions.find(({ name }) => name === region),
+    now,
+  )
+    ? `${region} is down`
+    : `${region} may still be serving. Its new writes are lost, and both regions run the applications until it is fenced (split-brain risk)`;
+}
+
+/** One sentence for each policy of the region. */
+export function describeCoverageOf(region: string, policies: readonly PolicyObject[]): readonly string[] {
+  const counts = (of: RegionCoverage['pvcs'], what: string): string =>
+    `${counted(of.protected, what)} protected, ${of.unprotected} not, ${of.ignored} ignored`;
+  const sentences = policies
+    .filter(({ spec }) => spec.source.region === region)
+    .map(({ namespace, name, status: { coverage, conditions } }) => {
+      const covered = findCondition(conditions, 'Covered');
+      const stale =
+        covered?.status === 'Unknown'
+          ? ` (not read since ${covered.lastTransitionTime}: ${covered.message})`
+          : '';
+      return `DRPolicy ${namespace}/${name}: ${coverage === undefined ? 'unknown' : `${counts(coverage.namespaces, 'namespace')}; ${counts(coverage.pvcs, 'PVC')}`}${stale}`;
+    });
+  return sentences.length === 0
+    ? [`No DRPolicy reports on ${region}, so namespaces without a scenario are not known`]
+    : sentences;
+}
