@@ -94,7 +94,7 @@ test('a user who may only create and list executions downloads a file', { timeou
   await download('team');
 
   expect(await site.run('cat PG_VERSION && rm PG_VERSION')).toBe(
-    await deployment.inServer('cat $DATA/PG_VERSION'),
+    (await deployment.inServer('cat $DATA/PG_VERSION')).trim(),
   );
 });
 

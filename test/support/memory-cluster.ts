@@ -140,7 +140,7 @@ function matches({ metadata }: KubeObject, { namespace, labelSelector = '' }: Li
     (namespace === undefined || metadata.namespace === namespace) &&
     wanted.every((term) => {
       const [label = '', value] = term.split('=');
-      return metadata.labels?.[label] === value;
+      return value === undefined ? label in (metadata.labels ?? {}) : metadata.labels?.[label] === value;
     })
   );
 }
