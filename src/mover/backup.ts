@@ -11,14 +11,13 @@ import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
 import { FileSampler } from './sample-files.ts';
 import { asSource } from './server-folders.ts';
+import { PATTERN_LIMIT, patternFor, Sweeper } from './sweep.ts';
 
 export const POINT_TAG = 'point=';
 export const OWNER_TAG = 'owner=';
 
 /** Up to this size, reading everything is faster than working out what to read. */
 const SMALL = { bytes: 128 * 2 ** 20, files: 5_000 };
-/** restic tests every pattern against every file. */
-const PATTERN_LIMIT = 200;
 
 export interface BackupPlace {
   readonly restic: Restic;
@@ -34,14 +33,11 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
 
   const { exclude = [] } = operation;
   const source = asSource(volume, exclude);
-  const { bytes, sampler, recent } = survey(
-    source,
-    operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY,
-  );
+  const { bytes, sampler, recent, sweeper } = survey(source, operation);
 
   const sample = sampler.sample(volume, place.onWarning);
   const isSmall = bytes <= SMALL.bytes && sample.files <= SMALL.files;
-  const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
+  const parent = isSmall ? undefined : await parentWithout(recent, sweeper?.patterns ?? [], operation, place);
   const damage = await checking;
   if (damage !== undefined) return damage;
   const cwd = topLevel(source).length === 0 ? placeholderIn(place.scratch) : volume;
@@ -67,7 +63,12 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
   const result = await resultOf(run, place, parent === undefined, temporary);
   return result.kind === 'BackedUp'
-    ? { ...result, sample, ...(exclude.length > 0 && { hasExcluded: true }) }
+    ? {
+        ...result,
+        sample,
+        ...(sweeper && { sweptTo: sweeper.position }),
+        ...(exclude.length > 0 && { hasExcluded: true }),
+      }
     : result;
 }
 
@@ -115,10 +116,17 @@ async function resultOf(
   };
 }
 
-function survey(volume: Volume, rereadSince: number) {
-  const found = { bytes: 0, sampler: new FileSampler(), recent: new Set<string>() };
+function survey(volume: Volume, { parent }: BackupOperation) {
+  const { rereadSince = Number.POSITIVE_INFINITY, sweep } = parent ?? {};
+  const found = {
+    bytes: 0,
+    sampler: new FileSampler(),
+    recent: new Set<string>(),
+    sweeper: sweep && new Sweeper(sweep),
+  };
   for (const { path, stats } of walk(volume)) {
     if (!stats.isFile()) continue;
+    found.sweeper?.add(path, found.bytes);
     found.bytes += stats.size;
     found.sampler.add(path, stats);
     if (stats.mtimeMs >= rereadSince) found.recent.add(patternFor(path));
@@ -126,17 +134,15 @@ function survey(volume: Volume, rereadSince: number) {
   return found;
 }
 
-/** Special characters become `*` instead of being escaped: matching too many files only costs time. */
-const patternFor = (path: Buffer): string => path.toString('latin1').replaceAll(/[^\w./-]+/g, '*');
-
 /**
  * A second write through mmap changes no timestamp, so restic would miss it. Files that were modified around
- * the last copy are therefore removed from the parent snapshot, which makes restic read them.
+ * the last copy are therefore removed from the parent snapshot, which makes restic read them. So are the swept ones.
  *
  * @returns the snapshot to compare with, or undefined if every file must be read
  */
 async function parentWithout(
   recent: ReadonlySet<string>,
+  swept: readonly string[],
   { parent }: BackupOperation,
   { restic, scratch }: BackupPlace,
 ): Promise<string | undefined> {
@@ -144,12 +150,12 @@ async function parentWithout(
   while (patterns.size > PATTERN_LIMIT) patterns = new Set([...patterns].map((path) => dirname(path)));
   if (parent === undefined || patterns.has('/')) return undefined;
   // The parent may have been pruned.
-  if (patterns.size === 0)
+  if (patterns.size + swept.length === 0)
     return (await restic(['cat', 'snapshot', parent.snapshot, '--no-lock'])).code === EXIT.ok
       ? parent.snapshot
       : undefined;
   const file = join(scratch, 'reread');
-  writeFileSync(file, [...patterns].join('\n'));
+  writeFileSync(file, [...patterns, ...swept].join('\n'), 'latin1');
   return rewritten(restic, parent.snapshot, file);
 }
 

@@ -60,6 +60,15 @@ export type Connection = z.infer<typeof connection>;
 const slice = z.object({ index: z.int(), count: z.int() });
 export type Slice = z.infer<typeof slice>;
 
+/** The next files of a pass that reads all of them in order. */
+const sweep = z.object({
+  /** The `sweptTo` of the previous copy. Empty: the start. */
+  after: z.string(),
+  /** It stops this far into the volume. Absent: at the end. */
+  untilBytes: z.number().optional(),
+});
+export type Sweep = z.infer<typeof sweep>;
+
 const backup = z.object({
   kind: z.literal('Backup'),
   /** Check: fail if pack files are missing. Repair: read the whole repository, and replace its damaged data. */
@@ -73,6 +82,7 @@ const backup = z.object({
       snapshot: snapshotId,
       /** Files modified after this (epoch milliseconds) are read even if they look unchanged. */
       rereadSince: z.number(),
+      sweep: sweep.optional(),
     })
     .optional(),
   /** Literal paths below the top directory. Earlier images copy them too. */
@@ -202,6 +212,8 @@ export const moverResult = z.discriminatedUnion('kind', [
     bytesUploaded: z.int(),
     sample: contentSample.optional(),
     wasFullRead: z.boolean(),
+    /** Where the sweep stopped. Absent with earlier images. */
+    sweptTo: z.string().optional(),
     wasRepaired: z.boolean().optional(),
     /** The task had paths to exclude, and the image supports that. */
     hasExcluded: z.boolean().optional(),

@@ -93,9 +93,11 @@ export const resticCopy = z.object({
   bytesUploaded: z.int(),
   /** Absent in points of earlier releases. */
   sample: contentSample.optional(),
-  /** When every file was last read regardless of its timestamps (RFC 3339). */
+  /** When the last pass that read every file, regardless of its timestamps, was completed (RFC 3339). */
   fullReadAt: z.string(),
-  /** How long that took, and how much it read. Absent in points of earlier releases. */
+  /** How far the next pass has got. Absent if the mover has not shown that it can spread one over several copies. */
+  sweptTo: z.string().optional(),
+  /** How long the last copy that read every file took, and how much it read. Absent in points of earlier releases. */
   fullRead: z.object({ millis: z.int(), bytes: z.int() }).optional(),
   /** Name of the VolumeSnapshot that was read. With the driver property `keepSnapshot` it stays until the next copy. */
   sourceSnapshot: z.string().optional(),

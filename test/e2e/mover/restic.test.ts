@@ -133,6 +133,14 @@ test('an empty volume is copied, and restoring it empties the target', async () 
   await expectRestored(next, { base: next.snapshot });
 });
 
+const summaryOf = (snapshot: string) =>
+  JSON.parse(
+    execFileSync('restic', ['-r', repository, '--no-cache', 'cat', 'snapshot', snapshot], {
+      env: { PATH, RESTIC_PASSWORD: PASSWORD },
+      encoding: 'utf8',
+    }),
+  ).summary;
+
 test('in a large volume, recently modified files are read although they look unchanged', async () => {
   fs.writeFileSync(join(source, 'large'), '');
   fs.truncateSync(join(source, 'large'), 129 * 2 ** 20);
@@ -142,15 +150,46 @@ test('in a large volume, recently modified files are read although they look unc
   const second = await backUp({ parent: { snapshot: first.snapshot, rereadSince: 2000 } });
 
   expect(second).toMatchObject({ wasFullRead: false, discard: [expect.any(String)] });
-  const restic = (...args: string[]) =>
-    execFileSync('restic', ['-r', repository, '--no-cache', ...args], {
-      env: { PATH, RESTIC_PASSWORD: PASSWORD },
-      encoding: 'utf8',
-    });
-  const { summary } = JSON.parse(restic('cat', 'snapshot', second.snapshot));
-  expect(summary.files_unmodified).toBe(1);
+  expect(summaryOf(second.snapshot).files_unmodified).toBe(1);
   await expectRestored(second);
   expect(fs.statSync(join(target, 'large')).blocks).toBeLessThan(1000);
+});
+
+test('a sweep finds every silent change in steps, also while files behind it are deleted', async () => {
+  source = fresh();
+  fs.mkdirSync(join(source, 'a'));
+  const names = [
+    ...Array.from({ length: 900 }, (_, index) => `a/${String.fromCodePoint(0x4e00 + index)}`),
+    'a.txt',
+    'b [1] $HOME',
+    'c\u3000',
+  ];
+  const write = (text: string) => {
+    for (const name of names) {
+      fs.writeFileSync(join(source, name), text);
+      fs.utimesSync(join(source, name), 1, 1);
+    }
+  };
+  write('1');
+  fs.writeFileSync(join(source, 'large'), '');
+  fs.truncateSync(join(source, 'large'), 129 * 2 ** 20);
+  let copy = await backUp();
+  write('2');
+  const filesReadUntil = async (untilBytes?: number) => {
+    const sweep = { after: copy.sweptTo ?? '', untilBytes };
+    copy = await backUp({
+      hasNewInodes: true,
+      parent: { snapshot: copy.snapshot, rereadSince: Number.MAX_SAFE_INTEGER, sweep },
+    });
+    return summaryOf(copy.snapshot).files_new;
+  };
+
+  const first = await filesReadUntil(300);
+  for (const name of names.slice(0, 250)) fs.rmSync(join(source, name));
+
+  // The names share their prefix in groups of 64.
+  expect([first, await filesReadUntil(550), await filesReadUntil()]).toEqual([320, 576, 104]);
+  await expectRestored(copy);
 });
 
 test('a new volume is seeded from an old one, which stays unchanged', async () => {

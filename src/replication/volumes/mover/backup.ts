@@ -1,6 +1,7 @@
 /** Copies one PVC into its repository with a mover Pod in the source region. */
 import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { afterSweep, dueSweep } from '../../../domain/mover/daily-read.ts';
 import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
 import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
@@ -12,7 +13,7 @@ import {
 } from '../../../domain/mover/source-node.ts';
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
-import { between, elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
+import { between, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -58,7 +59,6 @@ export interface Backup {
 
 /** The kernel updates the mtime of a mapped file again after writeback (30 s); the rest allows for clock skew. */
 const MMAP_WINDOW = minutes(2);
-const FULL_READ_EVERY = minutes(24 * 60);
 
 /** @returns the copy, or the cause and the fix. @throws KubeError, StoreError */
 export function backUp(
@@ -83,10 +83,10 @@ export function backUp(
     if (typeof placement === 'string') return placement;
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
-    const [startedAt, since] = [toRfc3339(mover.clock.now()), mover.clock.tick()];
+    const [startedAt, since] = [mover.clock.now(), mover.clock.tick()];
     const result = await withHealing(mover, repository, signal, (integrity) =>
       withCleanup(access, selector, signal, () =>
-        run({ ...request, integrity }, placement, access, context, signal),
+        run({ ...request, integrity, startedAt }, placement, access, context, signal),
       ),
     );
     if (typeof result === 'string') return result;
@@ -97,10 +97,10 @@ export function backUp(
     if (result.kind !== 'BackedUp') return `the mover answered ${result.kind} to a backup`;
     const { snapshot, root, bytes, bytesUploaded } = result;
     const millis = Math.round(between(since, mover.clock.tick()));
-    const { fullReadAt, fullRead } =
+    const { fullRead, ...pass } =
       result.wasFullRead || parent === undefined
-        ? { fullReadAt: startedAt, fullRead: { millis, bytes } }
-        : parent.restic;
+        ? { fullReadAt: toRfc3339(startedAt), fullRead: { millis, bytes } }
+        : { ...afterSweep(parent.restic, result.sweptTo, startedAt), fullRead: parent.restic.fullRead };
     const restic = {
       repository,
       snapshot,
@@ -109,7 +109,7 @@ export function backUp(
       bytes,
       bytesUploaded,
       ...(result.sample && { sample: result.sample }),
-      fullReadAt,
+      ...pass,
       ...(fullRead && { fullRead }),
       ...(result.hasExcluded === true && { excludedPaths: [...request.exclude] }),
       ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
@@ -119,7 +119,7 @@ export function backUp(
 }
 
 async function run(
-  request: BackupRequest & Pick<BackupOperation, 'integrity'>,
+  request: BackupRequest & Pick<BackupOperation, 'integrity'> & { readonly startedAt: Instant },
   { guard, ...placement }: Placement,
   access: MoverAccess,
   { maker, point, timeout, regions, spec }: CopyContext,
@@ -142,7 +142,7 @@ async function run(
     integrity: request.integrity,
     point,
     owner: maker.owner.uid,
-    parent: parentOf(request, mover.clock.now()),
+    parent: parentOf(request, request.startedAt),
     exclude: [...request.exclude],
     hasNewInodes: clone?.properties.clone === 'FileCopy',
     endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
@@ -174,10 +174,10 @@ async function run(
 }
 
 function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['parent'] {
-  const fullReadAt = parent && fromRfc3339(parent.restic.fullReadAt);
-  if (parent === undefined || fullReadAt === undefined || elapsed(fullReadAt, now) > FULL_READ_EVERY)
-    return undefined;
-  return { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW };
+  const sweep = parent && dueSweep(parent.restic, now);
+  return (
+    parent && sweep && { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW, sweep }
+  );
 }
 
 type Placement = Pick<PodRequest, 'scheduling' | 'seLinuxLevel'> & Pick<Watching, 'guard'>;
