@@ -12,7 +12,9 @@ import type { Readdress } from './rewrite-service-addresses.ts';
 export const mountsPvcs = (object: KubeObject): boolean =>
   arrayAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||
   podTemplatesOf(object).some(({ spec }) =>
-    arrayAt(spec, 'volumes').some((volume) => fieldsAt(volume, 'persistentVolumeClaim') !== undefined),
+    arrayAt(spec, 'volumes').some(
+      (volume) => (fieldsAt(volume, 'persistentVolumeClaim') ?? fieldsAt(volume, 'dataVolume')) !== undefined,
+    ),
   );
 
 /** The kubelet writes the actual namespace into this file. */

@@ -8,6 +8,8 @@ import { groupOf, type KubeObject } from '../../api/object.ts';
 import { type Setting, sideEffectAnnotations, withoutExternalAddress } from '../external-effects.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { podTemplatesOf } from '../graph/pod-template.ts';
+import { VM } from '../kubevirt/kinds.ts';
+import { OWN_VM_VOLUMES, podNetworkOnly, VM_PARTS } from '../kubevirt/test-copy.ts';
 import { withField } from '../standby/field.ts';
 import { untracked } from './test-metadata.ts';
 
@@ -41,6 +43,7 @@ const OWN_VOLUMES: ReadonlySet<string> = new Set([
   'persistentVolumeClaim',
   'projected',
   'secret',
+  ...OWN_VM_VOLUMES,
 ]);
 
 /** CSI drivers that create a private volume per Pod. Other drivers might mount a production share. */
@@ -72,12 +75,18 @@ function reasonToOmit(object: KubeObject, allowed: ReadonlySet<string>): string 
   const kind = kindOf(object);
   const listed = OMITTED_KINDS[kind];
   if (listed !== undefined) return listed;
-  if (isCustom(groupOf(object.apiVersion)) && !allowed.has(kind))
+  if (
+    isCustom(groupOf(object.apiVersion)) &&
+    !allowed.has(kind) &&
+    !(allowed.has(VM) && VM_PARTS.includes(kind))
+  )
     return 'its controller might act outside the DR test, on the same bucket or database as production';
   for (const { spec } of podTemplatesOf(object)) {
     if (spec['hostNetwork'] === true)
       return 'its Pods use the host network, which a NetworkPolicy cannot isolate';
-    if (arrayAt(spec, 'networks').some((network) => fieldsAt(network, 'multus') !== undefined))
+    if (arrayAt(spec, 'domain', 'devices', 'hostDevices').length > 0)
+      return 'it uses host devices, which may be production disks or networks';
+    if (kind !== VM && arrayAt(spec, 'networks').some((network) => fieldsAt(network, 'multus') !== undefined))
       return 'it would join a Multus network with the MAC address of the production VM, which a NetworkPolicy cannot isolate';
     const foreign = arrayAt(spec, 'volumes').flatMap(foreignVolume);
     if (foreign.length > 0) return `its Pods mount volumes that are not cloned: ${foreign.join(', ')}`;
@@ -98,6 +107,7 @@ function settingsFor(object: KubeObject): readonly Setting[] {
   const kind = kindOf(object);
   return [
     ...(kind === 'Service' ? withinCluster(object) : []),
+    ...(kind === VM ? podNetworkOnly(object) : []),
     ...(kind === 'CronJob.batch' ? [{ path: ['spec', 'suspend'], value: true }] : []),
     ...(kind === 'PersistentVolumeClaim'
       ? [{ path: ['spec', 'volumeName'] }, { path: ['spec', 'selector'] }]

@@ -7,6 +7,7 @@
 import { arrayAt, type Fields, fieldsAt, isFields, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { VM } from '../kubevirt/kinds.ts';
+import { instanceId } from '../kubevirt/labels.ts';
 import { runStrategyOf } from '../kubevirt/run-state.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { type Labels, labelsAt } from './labels.ts';
@@ -60,7 +61,7 @@ function findTemplates(object: KubeObject): readonly PodTemplate[] {
   return [{ spec, path: SPEC_PATHS.get(kindOf(object)) ?? '', labels }];
 }
 
-/** A VM's launcher Pod has the labels of its template, and two that KubeVirt adds. */
+/** A VM's launcher Pod has the labels of its template, and three that KubeVirt adds. */
 function launcherTemplates(vm: KubeObject): readonly PodTemplate[] {
   const spec = fieldsAt(vm, 'spec', 'template', 'spec');
   if (spec === undefined) return [];
@@ -68,6 +69,7 @@ function launcherTemplates(vm: KubeObject): readonly PodTemplate[] {
     ...labelsAt(vm, 'spec', 'template', 'metadata', 'labels'),
     'kubevirt.io': 'virt-launcher',
     'vm.kubevirt.io/name': textAt(spec, 'hostname') ?? vm.metadata.name,
+    'vmi.kubevirt.io/id': instanceId(vm.metadata.name),
   };
   return [{ spec, path: 'spec.template.spec', labels }];
 }

@@ -1,10 +1,9 @@
 import { expect, it } from 'vitest';
 import { aLauncherOf, anInstanceOf, aVm } from '../../../test/support/kubevirt.ts';
-import { isolated } from '../dr-test/isolate-object.ts';
+
 import { belongsTo } from '../fencing/pod-membership.ts';
 import { inert } from '../standby/inert.ts';
 import { planStop } from '../standby/stop-patch.ts';
-import { VM } from './kinds.ts';
 
 it.each([
   [{ runStrategy: 'Always' }, { runStrategy: 'Halted' }],
@@ -26,15 +25,5 @@ it('a fence covers the launcher Pods of its member VMs only', () => {
   expect(['db', 'db-2'].map((name) => isMember(aLauncherOf(anInstanceOf(aVm(`shop/${name}`)))))).toEqual([
     true,
     false,
-  ]);
-});
-
-it('a DR test omits a VM on a Multus network, even if its kind is allowed', () => {
-  const kindWith = (network: object) =>
-    isolated(aVm('shop/db', { template: { networks: [network] } }), new Set([VM])).kind;
-
-  expect([kindWith({ multus: { networkName: 'vlan' } }), kindWith({ pod: {} })]).toEqual([
-    'left-out',
-    'isolated',
   ]);
 });

@@ -14,11 +14,13 @@ import { type KubeObject, objectKey } from '../../../src/api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../src/api/ownership.ts';
 import { membersOf, sideOf } from '../../../src/domain/fencing/pod-membership.ts';
 import { POPULATED_FOR, PRE_POPULATED } from '../../../src/domain/kubevirt/disks.ts';
+import { VM } from '../../../src/domain/kubevirt/kinds.ts';
 import { clear, clearingFor } from '../../../src/fencing/divergence/clear-leftovers.ts';
 import { adopt, liveObjects } from '../../../src/fencing/divergence/leftover-objects.ts';
 import { fenceRegion, removeFence } from '../../../src/fencing/fence.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { OpenPoint } from '../../../src/replication/engine.ts';
+import { drTestPoint } from '../../../src/replication/points/dr-test-point.ts';
 import { withRunningTemplates } from '../../../src/replication/points/running-templates.ts';
 import { aDataVolume, aLauncherOf, anInstanceOf, aPvcOf, aVm, MAC } from '../../support/kubevirt.ts';
 import { anObject, controlledBy } from '../../support/objects.ts';
@@ -171,6 +173,50 @@ test('a VM is frozen for its snapshot, and returns running with its disk and ide
   expect(await live(admin.recovery, instance)).toBeUndefined();
   const disk = join(await world.csi.recovery.volumePath(namespace, 'root'), 'disk.img');
   expect(await readFile(disk, 'utf8')).toBe('guest data');
+});
+
+test("a DR test starts the VM on a copy of its disk, without production's MAC address", async () => {
+  const { namespace, vm, root } = await aRunningVm();
+  await writeFile(join(await world.csi.source.volumePath(namespace, 'root'), 'disk.img'), 'guest data');
+  const { manifest } = await verifiedPoint(world, specOf(world, namespace));
+  const point = drTestPoint(
+    await open(manifest.name),
+    { id: '0123abcd', namespaces: [namespace], customResources: [VM] },
+    [],
+  );
+  const [copy = ''] = point.testNamespaces.keys();
+  const copyOf = (object: KubeObject) =>
+    live(admin.recovery, { ...object, metadata: { ...object.metadata, namespace: copy } });
+  await admin.recovery.create(anObject('Namespace', copy), signal);
+  inRecovery.actions.length = 0;
+
+  await restoreAll(point, namespace);
+  await untilDataState(world, point, `PersistentVolumeClaim/${copy}/root`, 'proven');
+
+  expect(inRecovery.actions).toEqual(['virtualmachines/db/start {}']);
+  expect(JSON.stringify(await copyOf(vm))).not.toContain(MAC);
+  expect((await copyOf(root))?.metadata.annotations?.[PRE_POPULATED]).toBe('root');
+  expect(await readFile(join(await world.csi.recovery.volumePath(copy, 'root'), 'disk.img'), 'utf8')).toBe(
+    'guest data',
+  );
+  await admin.lab.recovery.kubectl(['delete', 'namespace', copy]);
+});
+
+test('an instance without a VM returns without the labels that only KubeVirt may set', async () => {
+  const namespace = await admin.namespace();
+  const labels = { app: 'db', 'kubevirt.io/nodeName': 'a' };
+  const instance = await create({
+    ...anInstanceOf(aVm(`${namespace}/db`)),
+    metadata: { namespace, name: 'db', labels },
+  });
+
+  await restoreAll(
+    await open((await verifiedPoint(world, specOf(world, namespace))).manifest.name),
+    namespace,
+  );
+
+  const restored = Object.keys((await live(admin.recovery, instance))?.metadata.labels ?? {});
+  expect(restored.filter((name) => name in labels)).toEqual(['app']);
 });
 
 test('a disk without data is not marked, and is left to the importer', async () => {

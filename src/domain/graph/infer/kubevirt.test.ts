@@ -63,11 +63,14 @@ describe('the references of a VM', () => {
     ]);
   });
 
-  it.each([{ app: 'db' }, { 'vm.kubevirt.io/name': 'db' }])('a Service selects it by %j', (selector) => {
-    const service = anObject('Service', 'shop/ssh', { spec: { selector } });
+  it.each([{ app: 'db' }, { 'vm.kubevirt.io/name': 'db' }, { 'vmi.kubevirt.io/id': 'db' }])(
+    'a Service selects it by %j',
+    (selector) => {
+      const service = anObject('Service', 'shop/ssh', { spec: { selector } });
 
-    expect(buildInventory([vm, service]).workloadsBehind('Service/shop/ssh')).toEqual([objectKey(vm)]);
-  });
+      expect(buildInventory([vm, service]).workloadsBehind('Service/shop/ssh')).toEqual([objectKey(vm)]);
+    },
+  );
 });
 
 describe('the restore order', () => {
