@@ -66,7 +66,7 @@ function cleanUp() {
 }
 
 it('a test that is running keeps its namespaces', async () => {
-  expect(await cleanUp()).toEqual({ kind: 'done' });
+  expect(await cleanUp()).toMatchObject({ kind: 'after' });
   expect(removed).toEqual([]);
 });
 

@@ -15,7 +15,7 @@ describe('the recovery point that a DRExecution names', () => {
     expect(drExecutionSpec.parse({ scenario: 'shop', kind: 'Failover' }).recoveryPoint).toBe('latest');
   });
 
-  it.each([['2026-11-23T13:05:59Z'], ['point-1 '], ['Point-1'], ['../point-1']])(
+  it.each([['2026-11-23 13:05'], ['point-1 '], ['Point-1'], ['../point-1']])(
     'may not be %j, and the error points to the valid names',
     (recoveryPoint) => {
       const result = drExecutionSpec.safeParse({ scenario: 'shop', kind: 'Failover', recoveryPoint });

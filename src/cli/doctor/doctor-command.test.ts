@@ -59,7 +59,7 @@ describe('antipode doctor', () => {
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout.replaceAll(ANTIPODE_VERSION, 'X')).toMatchInlineSnapshot(`
       "ok     versions: CLI X, operator X, Kubernetes v1.35.0
-      ok     definitions: 4 CRDs match this version
+      ok     definitions: 5 CRDs match this version
       ok     operator: antipode-7c9 is the leader
       ok     clocks: the local clock matches that of the API server
       warn   recovery key: none is installed, so recovery points are neither encrypted nor signed

@@ -15,7 +15,7 @@ const withStatus = (status: object) =>
       apiVersion: 'antipode.dev/v1alpha1',
       kind: 'DRExecution',
       metadata: key,
-      spec: { scenario: 'shop', kind: 'Failover', recoveryPoint: '2026-11-23T13:05:59Z' },
+      spec: { scenario: 'shop', kind: 'Failover', recoveryPoint: '2026-11-23 13:05' },
       status,
     }),
   });

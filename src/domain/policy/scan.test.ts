@@ -44,6 +44,9 @@ it('reports data that would be lost', () => {
   const [shop] = scan(
     anObject('PersistentVolumeClaim', 'shop/uploads'),
     aWorkload('Deployment', 'shop/cache', { containers: [{ name: 'main', image: 'redis:8' }] }),
+    aWorkload('Deployment', 'shop/proxy', {
+      containers: [{ image: 'haproxy', ports: [{ containerPort: 6379 }] }],
+    }),
     aWorkload('Deployment', 'shop/files', { volumes: [{ name: 'data', hostPath: { path: '/srv' } }] }),
   ).applications;
 

@@ -1,5 +1,5 @@
 /** Assesses a cluster from its objects alone, with the rules that a scenario would apply. Pure. */
-import { arrayAt, at, textAt } from '../../api/fields.ts';
+import { arrayAt, at, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { covers } from '../access/grant.ts';
@@ -192,8 +192,12 @@ function enginesOf(workload: KubeObject): readonly string[] {
   const containers = kindOf(workload).endsWith('.batch')
     ? []
     : podTemplatesOf(workload).flatMap(({ spec }) => arrayAt(spec, 'containers'));
+  // Without a PVC, a database's port alone suggests a proxy.
+  const specs = containers
+    .filter(isFields)
+    .map((spec) => (mountsPvcs(workload) ? spec : { ...spec, ports: [] }));
   return profilesOf(undefined)
-    .filter((profile) => containers.some((spec) => matchesSpec(profile, { spec })))
+    .filter((profile) => specs.some((spec) => matchesSpec(profile, { spec })))
     .map(({ name }) => name);
 }
 

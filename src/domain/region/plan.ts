@@ -110,11 +110,14 @@ export function planRegion(
   const untested = members.filter(
     ({ scenario }) => (scenario.status.rto?.basis ?? 'prior') === 'prior',
   ).length;
-  const time = `in about ${formatDuration(seconds(Math.round(totalMillis / 1000)))}${untested === 0 ? '' : ` (estimated for ${counted(untested, 'untested scenario')})`}`;
+  const time =
+    returning.length === 0
+      ? ''
+      : ` in about ${formatDuration(seconds(Math.round(totalMillis / 1000)))}${untested === 0 ? '' : ` (estimated for ${counted(untested, 'untested scenario')})`}`;
   const summary =
     kind === 'Failover'
-      ? `If ${group.region} fails over now, ${share} return ${time}`
-      : `${share} ${kind === 'Test' ? 'can be tested' : 'move'} ${time}`;
+      ? `If ${group.region} fails over now, ${share} return${time}`
+      : `${share} ${kind === 'Test' ? 'can be tested' : 'move'}${time}`;
   return { summary, totalMillis, scenarios, unprotected };
 }
 
