@@ -1,6 +1,6 @@
 /** A modal confirmation dialog. Escape closes it. */
 import type { ComponentChildren } from 'preact';
-import { useEffect, useId, useRef } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 
 interface Props {
   readonly title: string;
@@ -13,10 +13,10 @@ interface Props {
 export function Dialog({ title, isWide = false, onLeave, onConfirm, children }: Props) {
   const box = useRef<HTMLDialogElement>(null);
   const id = useId();
-  useEffect(() => {
+  useLayoutEffect(() => {
     const dialog = box.current;
     dialog?.showModal();
-    // Closing the dialog returns the focus to the element that had it.
+    // Closing the dialog before it is removed returns the focus to the element that had it.
     return () => dialog?.close();
   }, []);
   const confirm = (event: Event): void => {
