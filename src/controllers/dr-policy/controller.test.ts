@@ -135,3 +135,21 @@ it('generates nothing from a fenced namespace', async () => {
 
   expect((await pass()).names).toEqual(['wiki']);
 });
+
+it.each([
+  [10, 0, []],
+  [10, 1, ['shop']],
+  [400, 0, ['shop']],
+])(
+  'for a workload of %i seconds with %i ready Pods, generates %j',
+  async (age, availableReplicas, expected) => {
+    const metadata = { creationTimestamp: new Date(manualClock().now() - age * 1000).toISOString() };
+
+    const { pass } = setup(
+      anObject('Namespace', 'shop'),
+      anObject('Deployment', 'shop/web', { metadata, status: { availableReplicas } }),
+    );
+
+    expect((await pass()).names).toEqual(expected);
+  },
+);

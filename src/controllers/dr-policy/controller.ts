@@ -193,7 +193,7 @@ async function trustedSource(
     (tierIndexOf(one, spec) < 0 && cache.inUse.has(one.name));
   let source: PolicySource;
   try {
-    source = await readPolicySource(access.cluster, isKnown, signal);
+    source = await readPolicySource(access.cluster, isKnown, deps.clock.now(), signal);
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     return { reason: 'SourceUnavailable', message: error.message };

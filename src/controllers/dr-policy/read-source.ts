@@ -6,7 +6,8 @@ import { allows, toUse } from '../../domain/access/grant.ts';
 import { isOpenIn } from '../../domain/fencing/epochs.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
-import type { SourceNamespace } from '../../domain/policy/generate.ts';
+import { areStarting, type SourceNamespace } from '../../domain/policy/generate.ts';
+import type { Instant } from '../../domain/time.ts';
 import { placementIn } from '../../fencing/policy.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
@@ -34,7 +35,7 @@ export interface PolicySource {
   readonly pvcs: readonly string[];
 }
 
-const CONTENT = [DEPLOYMENTS, STATEFUL_SETS, PODS, PVCS, CRON_JOBS, SERVICES, CONFIG_MAPS, SECRETS];
+const CONTENT = [PODS, PVCS, CRON_JOBS, SERVICES, CONFIG_MAPS, SECRETS];
 
 /**
  * @param isKnown whether the content of a namespace does not matter, or has been seen
@@ -43,6 +44,7 @@ const CONTENT = [DEPLOYMENTS, STATEFUL_SETS, PODS, PVCS, CRON_JOBS, SERVICES, CO
 export async function readPolicySource(
   cluster: Cluster,
   isKnown: (namespace: Pick<SourceNamespace, 'name' | 'labels'>) => boolean,
+  now: Instant,
   signal: AbortSignal,
 ): Promise<PolicySource> {
   const keep = ({ metadata }: KubeObject): boolean =>
@@ -70,7 +72,7 @@ export async function readPolicySource(
       name,
       labels,
       isFenced: fenced.has(name),
-      isEmpty: !isKnown({ name, labels }) && (await isEmpty(name, cluster, signal)),
+      ...(isKnown({ name, labels }) ? { isEmpty: false } : await contentOf(name, cluster, now, signal)),
     }),
   );
   // Read last, so that no namespace of a new cluster is attributed to the old one.
@@ -78,6 +80,22 @@ export async function readPolicySource(
     namespaces,
     pvcs: pvcs.items.filter(hasOwnData).map(({ metadata }) => keyText(metadata)),
     clusterUid: await readClusterUid(sharedClient(cluster), signal),
+  };
+}
+
+async function contentOf(
+  namespace: string,
+  cluster: Cluster,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<Pick<SourceNamespace, 'isEmpty' | 'isStarting'>> {
+  const lists = await Promise.all(
+    [DEPLOYMENTS, STATEFUL_SETS].map((type) => cluster.list(type, { namespace }, signal)),
+  );
+  const workloads = lists.flatMap(({ items }) => items);
+  return {
+    isEmpty: workloads.length === 0 && (await isEmpty(namespace, cluster, signal)),
+    isStarting: areStarting(workloads, now),
   };
 }
 

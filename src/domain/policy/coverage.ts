@@ -95,7 +95,7 @@ function withoutScenario(namespace: SourceNamespace, spec: DRPolicySpec): Verdic
   return unprotected(
     tierIndexOf(namespace, spec) < 0
       ? 'no scenario or tier selects it: label it, or add it to namespaces.ignore'
-      : 'its scenario has not been created',
+      : `its scenario has not been created${namespace.isStarting === true ? ', because its workloads are starting' : ''}`,
   );
 }
 

@@ -13,10 +13,12 @@ import { covers } from '../access/grant.ts';
 import { DR_TEST_LABEL } from '../dr-test/network-policies.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { type Labels, matches, selectorAt } from '../graph/labels.ts';
+import { replicasOf } from '../graph/readiness/replicas.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
 import type { PolicyObject } from '../region/plan.ts';
+import { type Instant, minutes } from '../time.ts';
 
 const POLICY_LABEL = 'antipode.dev/policy';
 const TIER_LABEL = 'antipode.dev/tier';
@@ -43,7 +45,19 @@ export interface SourceNamespace {
   /** It has no workload, PVC or settings, or is being deleted. */
   readonly isEmpty: boolean;
   readonly isFenced: boolean;
+  readonly isStarting?: boolean;
 }
+
+const START_TIME = minutes(5);
+
+/** A point from before a workload was first ready would record that as its normal state, and no restore would wait for it. */
+export const areStarting = (workloads: readonly KubeObject[], now: Instant): boolean =>
+  workloads.every(
+    ({ metadata }) => Math.abs(now - Date.parse(metadata.creationTimestamp ?? '')) < START_TIME,
+  ) &&
+  workloads
+    .flatMap((workload) => replicasOf(workload) ?? [])
+    .some(({ available, wanted }) => available < wanted);
 
 type NamedAndLabelled = Pick<SourceNamespace, 'name' | 'labels'>;
 
@@ -116,7 +130,11 @@ export function generateScenarios(
   const usable = new Map(source?.filter(({ isFenced }) => !isFenced).map((one) => [one.name, one]));
   const added = groupBy(
     [...usable.values()].filter(
-      (one) => !one.isEmpty && owners(one.name).length === 0 && tierIndexOf(one, spec) >= 0,
+      (one) =>
+        !one.isEmpty &&
+        one.isStarting !== true &&
+        owners(one.name).length === 0 &&
+        tierIndexOf(one, spec) >= 0,
     ),
     (one) => {
       const name = boundedName(applicationOf(one), MAX_SCENARIO_NAME);
