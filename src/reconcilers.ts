@@ -143,10 +143,13 @@ export function createReconcilers(
     resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
   };
 
-  const jobs = createScenarioJobs({ ...common, ...dns, scenarios: queues.scenarios }, deps.declareJob);
+  const regionOrder = createRegionOrder({ watched, clusters, clock, queue: queues.capacity });
+  const jobs = createScenarioJobs(
+    { ...common, ...dns, isGroupBusy: regionOrder.isGroupBusy, scenarios: queues.scenarios },
+    deps.declareJob,
+  );
   const hooks = createHookRuns({ ...queues, clock });
   const workloadThrottle = createWorkloadThrottle(clock);
-  const regionOrder = createRegionOrder({ watched, clusters, clock, queue: queues.capacity });
   const turns = createFailoverQueue({
     order: regionOrder.order,
     ...queues,

@@ -1,5 +1,7 @@
 /** Keeps what only all scenarios together determine: their order, their dependents, and who fits into each region. */
+import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
+import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../api/v1alpha1/draft-name.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
@@ -10,6 +12,7 @@ import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import { groupBy } from '../domain/graph/group-by.ts';
 import { activeRegionOf, directionOf, isMoved, type ScenarioObject } from '../domain/overview/facts.ts';
 import { regionShortages } from '../domain/region/capacity.ts';
+import { isStartingOthers } from '../domain/region/group.ts';
 import {
   currentNamespaces,
   describeDependents,
@@ -38,6 +41,7 @@ export interface RegionOrder {
   readonly order: () => ReadonlyMap<string, Ordered>;
   /** @param demands of the scenario's newest checked point, in the current direction */
   readonly standingOf: (scenario: Key, demands: readonly Demand[] | undefined) => Standing;
+  readonly isGroupBusy: (scenario: Key) => boolean;
   /** Its keys are recovery regions. */
   readonly reconcile: Reconcile;
 }
@@ -82,6 +86,17 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
   const current = (maxAge: Millis) => (known = between(known.at, clock.tick()) < maxAge ? known : compute());
   return {
     order: () => current(seconds(1)).order,
+    isGroupBusy: (scenario) =>
+      watched
+        .executions()
+        .filter((object) => at(object, 'spec', 'group') !== undefined)
+        .some((object) =>
+          isStartingOthers(
+            keyText(scenario),
+            parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }).status,
+            clock.now(),
+          ),
+        ),
     standingOf: (scenario, own) => {
       const key = keyText(scenario);
       const { order, dependents, namespaces } = current(seconds(known.order.has(key) ? 5 : 1));

@@ -36,7 +36,7 @@ export interface ScenarioJobsDeps
   extends RunCaptureDeps,
     ReplicatorDeps,
     Pick<StandbyDeps, 'events'>,
-    Pick<FencingDeps, 'store'>,
+    Pick<FencingDeps, 'store' | 'isGroupBusy'>,
     Pick<DnsChecksDeps, 'authority' | 'resolveHost'> {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ago, NOW } from '../../../test/support/overview/fixtures.ts';
 import { app } from '../../../test/support/overview/region.ts';
-import { dueMembers, groupSteps, unknownPattern } from './group.ts';
+import { dueMembers, groupSteps, isStartingOthers, unknownPattern } from './group.ts';
 import { orderScenarios } from './order.ts';
 
 it.each([
@@ -26,4 +26,18 @@ it('rejects a mistyped exception', () => {
       app('shop'),
     ]),
   ).toContain('shpo');
+});
+
+it.each([
+  ['while it starts others', 'dr/a', 100, 10, true],
+  ['not if it only waits', 'dr/a', 100, 90, false],
+  ['not beyond ten minutes', 'dr/a', 700, 10, false],
+  ["not another team's", 'hr/a', 100, 10, false],
+])("a group delays a member's new protection: %s", (_, key, age, sinceLastStart, expected) => {
+  const steps = groupSteps('Failover', orderScenarios([app('a'), app('b')])).map((step) => ({
+    ...step,
+    appliedAt: ago(sinceLastStart),
+  }));
+
+  expect(isStartingOthers(key, { phase: 'Running', startedAt: ago(age), steps }, NOW)).toBe(expected);
 });

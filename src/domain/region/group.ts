@@ -1,12 +1,12 @@
 /** Decides which scenarios an execution with `group` covers, and when each starts. Pure. */
 
-import type { DRExecutionSpec, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
 import { isOpen } from '../execution/control.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { matches } from '../graph/labels.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
-import { type Instant, seconds } from '../time.ts';
+import { type Instant, minutes, seconds } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
 import { lacksRoom, type Ordered, orderScenarios, scenarioKeyOf, specOf } from './order.ts';
 
@@ -112,4 +112,23 @@ export function dueMembers(
     if (fits) fitting.push(key);
   }
   return due;
+}
+
+const MAX_REPROTECTION_DELAY = minutes(10);
+
+/**
+ * Whether the group that has recovered a scenario is busy starting others. Protecting an application again takes
+ * several times the requests of its failover, so it would keep those down for longer.
+ */
+export function isStartingOthers(
+  key: string,
+  { phase, startedAt = '', steps = [] }: DRExecutionStatus,
+  now: Instant,
+): boolean {
+  return (
+    phase === 'Running' &&
+    now - Date.parse(startedAt) < MAX_REPROTECTION_DELAY &&
+    steps.some((step) => subjectOf(step) === key) &&
+    steps.some(({ appliedAt = '' }) => now - Date.parse(appliedAt) < 2 * SLOT_TIME)
+  );
 }

@@ -91,7 +91,10 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before);
       const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
       const wasChecked = hasChecked(request);
-      if (isRecent && !hasRecovered && wasChecked) return before;
+      // The poller still notices when the lost region returns.
+      const isDeferred =
+        before?.state?.kind === 'PreviousUnreachable' && jobDeps.isGroupBusy?.(request.scenario) === true;
+      if ((isRecent || isDeferred) && !hasRecovered && wasChecked) return before;
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
       const result = await reconcileFences(request, before, deps, signal);
       const isCleanupDue =

@@ -27,6 +27,8 @@ export interface FencingDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly assertLeading: () => void;
+  /** Whether the group that has moved the scenario is still starting other applications. */
+  readonly isGroupBusy?: (scenario: Principal) => boolean;
 }
 
 export interface ObservedFence extends FenceObservation {

@@ -106,7 +106,7 @@ export async function reconcileFences(
       fenceProblem && unfenceProblem
         ? { ...unfenceProblem, message: `${unfenceProblem.message}: ${fenceProblem.message}` }
         : (unfenceProblem ?? fenceProblem);
-    if (state?.kind === 'PreviousUnreachable')
+    if (state?.kind === 'PreviousUnreachable' && deps.isGroupBusy?.(request.scenario) !== true)
       placement = await reverseIfDue(request, placement, observations, deps, signal);
     if (state !== undefined) return toResult({ placement, state });
     if (isEmpty && placement.closedAt === undefined) {
