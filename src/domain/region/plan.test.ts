@@ -13,11 +13,10 @@ const plan = (scenarios: ScenarioObject[], group = {}) =>
 
 it('adds up the times along dependencies and slots', () => {
   const scenarios = [app('login'), app('shop', ['login']), app('wiki')];
-  const one = plan([app('login')]).totalMillis;
 
-  expect([plan(scenarios).totalMillis / one, plan(scenarios, { atOnce: 1 }).totalMillis / one]).toEqual([
-    2, 3,
-  ]);
+  // Each takes 18 s, and half a second for each one that runs at that time.
+  expect(plan(scenarios).totalMillis).toBe(19_000 + 18_500);
+  expect(plan(scenarios, { atOnce: 1 }).totalMillis).toBe(3 * 18_500);
 });
 
 it('counts neither a scenario without a point, nor its dependent, nor a suspended one', () => {

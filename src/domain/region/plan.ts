@@ -219,17 +219,17 @@ function withoutScenario(
   );
 }
 
-/** The admission and the report of an execution, and the passes of the group around it. */
-const OVERHEAD = seconds(2);
+/**
+ * The operator's own work for one execution, as measured by `make bench-cluster`: admission, fences, status and report.
+ * It has one thread, so executions that start together delay each other.
+ */
+const OPERATOR_TIME = millis(500);
 
 function durationOf(scenario: ScenarioObject, kind: GroupRequest['kind']): number {
   const downtime = isPlannedMove(kind) ? predictDowntime(scenario.status, specOf(scenario)) : undefined;
-  return (
-    OVERHEAD +
-    (downtime === undefined
-      ? (scenario.status.rto?.predictedP50Millis ?? 0)
-      : downtime.capture + downtime.restore)
-  );
+  return downtime === undefined
+    ? (scenario.status.rto?.predictedP50Millis ?? 0)
+    : downtime.capture + downtime.restore;
 }
 
 /** Simulates the group: each free slot goes to the first scenario whose dependencies are ready. */
@@ -247,11 +247,14 @@ function readyTimes(
     const start = waiting.some((one) => possibleAt(one) <= free)
       ? free
       : Math.min(...waiting.map(possibleAt));
+    const together =
+      slots.filter((until) => until > start).length +
+      waiting.filter((one) => possibleAt(one) <= start).length;
     for (const { key, scenario } of waiting.splice(
       waiting.findIndex((one) => possibleAt(one) <= start),
       1,
     )) {
-      const duration = durationOf(scenario, kind);
+      const duration = durationOf(scenario, kind) + Math.min(together, atOnce) * OPERATOR_TIME;
       ready.set(key, start + duration);
       slots[slots.indexOf(free)] = start + Math.min(duration, SLOT_TIME);
     }

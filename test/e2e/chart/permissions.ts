@@ -16,6 +16,8 @@ export const operatorPermissions: Permissions = {
   allowed: [
     'watch regionhealths.antipode.dev',
     'list drscenarios.antipode.dev',
+    'create drscenarios.antipode.dev',
+    'patch drpolicies.antipode.dev/status',
     'create drexecutions.antipode.dev',
     'delete drexecutions.antipode.dev',
     // Needed for the fencing finalizer.
@@ -49,6 +51,7 @@ export const operatorPermissions: Permissions = {
     'list secrets',
     'get secrets default',
     'patch regionhealths.antipode.dev',
+    'patch drpolicies.antipode.dev',
     'delete drscenarios.antipode.dev',
     'update leases.coordination.k8s.io default',
     'delete services default',
