@@ -12,8 +12,8 @@ import { currentNamespaces, type Ordered, orderScenarios, scenarioKeyOf } from '
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { describeError } from '../kube/log.ts';
 import { inParallel } from '../kube/parallel.ts';
+import { createSlots } from '../kube/slots.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
-import { createSlots } from '../replication/volumes/mover/slots.ts';
 import type { Store } from '../store/store.ts';
 import { announcement, promptForName } from './confirm.ts';
 import type { CliContext } from './context.ts';

@@ -28,6 +28,7 @@ import type { KubeError } from './errors.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
 import type { ClientObserver } from './observers.ts';
+import { createSlots, type Slots } from './slots.ts';
 import { errorFromFailure, errorFromResponse, isObjectMissing } from './status-error.ts';
 import { ProxyError } from './tunnel.ts';
 import { connectWebSocket } from './websocket.ts';
@@ -110,7 +111,16 @@ export function createTransport(connection: Connection, options: TransportOption
   const proxy = connection.proxyUrl ?? options.proxyFor?.(new URL(connection.server));
   const pool = createConnectionPool(connection, options.maxConnections ?? MAX_CONNECTIONS, proxy);
   const lastAnswer = options.clock.tick();
-  const caller: Caller = { connection, options, pool, proxy, lastAnswer, refusals: 0, renewals: 0 };
+  const caller: Caller = {
+    connection,
+    options,
+    pool,
+    proxy,
+    lastAnswer,
+    slots: createSlots(),
+    refusals: 0,
+    renewals: 0,
+  };
   return {
     cluster: options.cluster,
     host: connection.host,
@@ -138,6 +148,8 @@ interface Caller {
   readonly proxy: string | undefined;
   /** When the server last responded to any request. */
   lastAnswer: Tick;
+  /** One for each connection of the current pool for calls. */
+  slots: Slots;
   refusals: number;
   /** How often the credentials were replaced. */
   renewals: number;
@@ -210,7 +222,7 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
   const { renewals } = caller;
   let answer: { readonly status: number; readonly text: string; readonly after: Millis | undefined };
   try {
-    answer = await exchange(caller, request, signal);
+    answer = await exchangeInTurn(caller, request, signal);
   } catch (failure) {
     // A call that ran out of time or was cancelled has no time for another attempt.
     signal.throwIfAborted();
@@ -234,8 +246,22 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
   throw error;
 }
 
-async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal) {
-  const start = caller.options.clock.tick();
+/**
+ * Calls wait here instead of in undici, which destroys a connection for each queued request that has been aborted.
+ * Under overload, those handshakes would make the next requests time out too, indefinitely.
+ */
+function exchangeInTurn(
+  caller: Caller,
+  request: ApiRequest,
+  signal: AbortSignal,
+): ReturnType<typeof exchange> {
+  const { clock, maxConnections: limit = MAX_CONNECTIONS } = caller.options;
+  const start = clock.tick();
+  const send = (): ReturnType<typeof exchange> => exchange(caller, request, start, signal);
+  return request.isUrgent === true ? send() : caller.slots.run({ key: 'calls', limit }, signal, send);
+}
+
+async function exchange(caller: Caller, request: ApiRequest, start: Tick, signal: AbortSignal) {
   const { dispatcher, headers } = await caller.pool.authenticated(
     request.isUrgent === true ? 'urgent calls' : 'calls',
   );
@@ -252,6 +278,7 @@ async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal
     if (silent && signal.reason instanceof DeadlineExceededError) {
       caller.pool.retire(dispatcher);
       if (request.isUrgent === true) caller.pool.retireCalls();
+      caller.slots = createSlots();
     }
     throw error;
   }

@@ -28,6 +28,7 @@ import type { Cluster, ScenarioClusters } from '../../kube/cluster.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { after, done, keyText, type Reconcile } from '../../kube/reconciler.ts';
+import { createSlots } from '../../kube/slots.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { regionFacts } from '../dr-execution/gather.ts';
 import { parsedScenarios } from '../region-order.ts';
@@ -60,9 +61,10 @@ interface PolicyCache {
   inUse: ReadonlySet<string>;
 }
 
-/** It needs a single worker, so that two policies do not both take a new namespace. */
+/** The policies of a region take turns, so that two do not both take a new namespace. */
 export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
   const caches = new Map<string, PolicyCache>();
+  const turns = createSlots();
   return async (key, signal) => {
     const object = await deps.objective.get(resourceOf(drPolicyKind), key, signal);
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
@@ -75,12 +77,14 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
     const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
     const { problem, ...observed }: Result =
       parsed.kind === 'valid'
-        ? await enforcePolicy(
-            { ...parsed, namespace: key.namespace ?? '', name: key.name },
-            object,
-            cache,
-            deps,
-            signal,
+        ? await turns.run({ key: parsed.spec.source.region, limit: 1 }, signal, () =>
+            enforcePolicy(
+              { ...parsed, namespace: key.namespace ?? '', name: key.name },
+              object,
+              cache,
+              deps,
+              signal,
+            ),
           )
         : { problem: { reason: 'InvalidSpec', message: parsed.message } };
     const conditions = withConditions(

@@ -68,6 +68,22 @@ test('hundreds of requests share at most maxConnections connections', async () =
   await proxy.close();
 });
 
+test('requests that are aborted in the queue cost no connection', async () => {
+  const proxy = await tcpProxy(serverPort(server));
+  const { cluster: busy } = testClient(directKubeconfig(server, proxy.port), { maxConnections: 1 });
+  const late = new AbortController();
+  const ahead = Array.from({ length: 5 }, () => busy.raw('/version', signal));
+  const queued = Promise.allSettled(Array.from({ length: 8 }, () => busy.raw('/version', late.signal)));
+
+  await ahead[0];
+  late.abort();
+  await Promise.all([...ahead, queued, busy.raw('/version', signal)]);
+
+  expect(proxy.accepted()).toBe(1);
+  await busy.close();
+  await proxy.close();
+});
+
 test('an urgent request does not wait behind the calls that are queued', async () => {
   const { cluster: busy } = testClient(directKubeconfig(server), { maxConnections: 1 });
   const order: string[] = [];

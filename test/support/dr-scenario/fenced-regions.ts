@@ -6,6 +6,7 @@ import { reconcileFences } from '../../../src/controllers/dr-scenario/fencing/re
 import { fencingRequestOf } from '../../../src/controllers/dr-scenario/fencing/request.ts';
 import { fencingView } from '../../../src/controllers/dr-scenario/fencing/view.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
+import { createSlots } from '../../../src/kube/slots.ts';
 import { recordingLog } from '../kube/recording-log.ts';
 import { manualClock } from '../manual-clock.ts';
 import { partialCluster, UnexpectedCallError } from '../region.ts';
@@ -70,6 +71,7 @@ export async function viewAfterFencing(
             : { kind: 'available', cluster: clusterOf(name, region) };
         },
       },
+      surveys: createSlots(),
       rights: async ({ name }) => (regions.get(name)?.isReadOnly === true ? 'no permission' : undefined),
       readFence: async ({ cluster }) => regions.get(cluster.name)?.fence,
       announcer: { announce: unexpected },

@@ -21,6 +21,9 @@ import { settleLeftRegion, surveyRegion } from '../../settle-left-region.ts';
 import { type FencingDeps, type ObservedFence, readFences } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
+/** Each lists every kind. Those of a whole region would fill the connections that fencing needs. */
+const SURVEYS_AT_ONCE = 4;
+
 /** Settles the previous region once both regions are reachable. @throws KubeError, StoreError, PointDamagedError */
 export async function settlePlacement(
   { scenario, spec }: FencingRequest,
@@ -37,7 +40,9 @@ export async function settlePlacement(
   const region = { scenario, spec, placement, left, place: inPrevious.place, active: inActive.place.cluster };
   return {
     placement: { ...placement, settled: true },
-    divergence: await settleLeftRegion(region, deps, signal),
+    divergence: await deps.surveys.run({ key: active.region, limit: SURVEYS_AT_ONCE }, signal, () =>
+      settleLeftRegion(region, deps, signal),
+    ),
   };
 }
 
@@ -63,7 +68,9 @@ export async function reverseIfDue(
     reversed === undefined &&
     failover.reprotect !== 'Manual';
   if (!isDue || inActive === undefined || inActive.denied !== undefined) return placement;
-  const strangers = await preexistingObjects(request, placement, inActive.place, deps, signal);
+  const strangers = await deps.surveys.run({ key: active.region, limit: SURVEYS_AT_ONCE }, signal, () =>
+    preexistingObjects(request, placement, inActive.place, deps, signal),
+  );
   return { ...placement, reversed: { home: source.region, away: active.region, strangers } };
 }
 

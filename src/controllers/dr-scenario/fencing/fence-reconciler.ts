@@ -6,6 +6,7 @@ import { readFence } from '../../../fencing/fence.ts';
 import { createFenceIndex } from '../../../fencing/fence-index.ts';
 import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../kube/reconciler.ts';
+import { createSlots } from '../../../kube/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { removeExpiredLeftovers } from './after-fencing.ts';
 import type { ReachabilityPoller } from './reachability-poller.ts';
@@ -20,7 +21,7 @@ export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingR
   isStarting(key: Key): boolean;
 }
 
-interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights' | 'readFence'>, JobQueues {
+interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights' | 'readFence' | 'surveys'>, JobQueues {
   readonly poller: Omit<ReachabilityPoller, 'reconcile'>;
 }
 
@@ -66,7 +67,12 @@ const hasNeverMoved = (request: FencingRequest, result: FencingResult | undefine
 
 export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
   const { clock, clusters, poller } = jobDeps;
-  const direct: FencingDeps = { ...jobDeps, rights: createFencePermissionCheck(clock), readFence };
+  const direct: FencingDeps = {
+    ...jobDeps,
+    rights: createFencePermissionCheck(clock),
+    surveys: createSlots(),
+    readFence,
+  };
   const index = createFenceIndex(clock);
   const indexed = (isPeriodic: boolean): FencingDeps => ({
     ...direct,

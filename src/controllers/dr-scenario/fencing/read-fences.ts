@@ -12,6 +12,7 @@ import type { Cluster, Principal, ScenarioClusters } from '../../../kube/cluster
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
+import type { Slots } from '../../../kube/slots.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import type { Store } from '../../../store/store.ts';
 import type { FencingRegion, FencingRequest } from './request.ts';
@@ -21,6 +22,8 @@ export interface FencingDeps {
   readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
   readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
+  /** Limits how many applications are read at once, by active region. */
+  readonly surveys: Slots;
   readonly rights: FencePermissionCheck;
   readonly readFence: typeof readFence;
   readonly announcer: DnsPublisher;

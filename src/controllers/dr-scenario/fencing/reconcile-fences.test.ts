@@ -5,6 +5,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
 import { readFence } from '../../../fencing/fence.ts';
+import { createSlots } from '../../../kube/slots.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
 import type { FencingRequest } from './request.ts';
@@ -40,6 +41,7 @@ test('a region is not fenced if a DNS record was switched to it since the last r
         cluster: partialCluster(name, { get: async () => undefined }),
       }),
     },
+    surveys: createSlots(),
     rights: async () => undefined,
     readFence,
     announcer: { announce: vi.fn<() => never>() },

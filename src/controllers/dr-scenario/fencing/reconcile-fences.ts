@@ -106,7 +106,12 @@ export async function reconcileFences(
       fenceProblem && unfenceProblem
         ? { ...unfenceProblem, message: `${unfenceProblem.message}: ${fenceProblem.message}` }
         : (unfenceProblem ?? fenceProblem);
-    if (state?.kind === 'PreviousUnreachable' && deps.isGroupBusy?.(request.scenario) !== true)
+    // A run that waits in a long queue could not fence the region if that returned.
+    if (
+      state?.kind === 'PreviousUnreachable' &&
+      !deps.surveys.isAwaited(active) &&
+      deps.isGroupBusy?.(request.scenario) !== true
+    )
       placement = await reverseIfDue(request, placement, observations, deps, signal);
     if (state !== undefined) return toResult({ placement, state });
     if (isEmpty && placement.closedAt === undefined) {

@@ -26,6 +26,7 @@ import type { Clock } from '../../../domain/time.ts';
 import type { Random } from '../../../kube/backoff.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
+import type { Slots } from '../../../kube/slots.ts';
 import { readAzureCredentials } from '../../../store/azure.ts';
 import { readGoogleCredentials } from '../../../store/gcs.ts';
 import { readSettings } from '../../../store/s3-access.ts';
@@ -34,7 +35,6 @@ import type { Store } from '../../../store/store.ts';
 import { CONFIG_MAP, getOne } from '../kinds.ts';
 import type { Transfers } from '../transfers.ts';
 import { readHealth } from './health.ts';
-import type { Slots } from './slots.ts';
 
 /** Shared by the movers of all stores. */
 export interface MoverServices {

@@ -11,10 +11,10 @@ import { aKey, keyringOf } from '../../../../test/support/store/keyring.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseSettings } from '../../../domain/mover/settings.ts';
 import { minutes } from '../../../domain/time.ts';
+import { createSlots } from '../../../kube/slots.ts';
 import { createDriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import { createTransfers } from '../transfers.ts';
 import { backUp } from './backup.ts';
-import { createSlots } from './slots.ts';
 
 const { signal } = new AbortController();
 const spec = drScenarioSpec.parse({

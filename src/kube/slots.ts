@@ -1,5 +1,5 @@
 /** Limits how much work runs at once under a key. Waiting work starts in the order of its deadlines. */
-import { onAbort } from '../../../kube/deadline.ts';
+import { onAbort } from './deadline.ts';
 
 export interface SlotRequest {
   readonly key: string;
