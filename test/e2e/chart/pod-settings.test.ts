@@ -108,7 +108,10 @@ it('The NetworkPolicy restricts egress only if rules are listed, and then still 
   });
 
   expect(at(open, 'spec', 'policyTypes')).toEqual(['Ingress']);
-  expect(at(narrow, 'spec')).toMatchObject({ policyTypes: ['Ingress', 'Egress'], ingress: [{ from }] });
+  expect(at(narrow, 'spec')).toMatchObject({
+    policyTypes: ['Ingress', 'Egress'],
+    ingress: [{ from }, { ports: [{ port: 'downloads' }] }],
+  });
   expect(arrayAt(narrow, 'spec', 'egress')).toEqual([
     { ports: expect.arrayContaining([{ port: 53, protocol: 'UDP' }]) },
     rule,
