@@ -1,7 +1,8 @@
 /**
  * Runs a controller: takes keys from a queue and reconciles several concurrently. A slow reconcile releases its worker
  * slot, and a key whose last reconcile was slow takes no slot at all, so keys that wait for an unreachable cluster
- * never block the others. A reconcile that exceeds its deadline is aborted and retried.
+ * never block the others. While the process itself is overloaded, every reconcile keeps its slot.
+ * A reconcile that exceeds its deadline is aborted and retried.
  */
 import { setImmediate } from 'node:timers/promises';
 import { type Clock, between as elapsedBetween, type Millis, millis, minutes } from '../domain/time.ts';
@@ -41,7 +42,7 @@ export interface Controller {
 export async function runController(controller: Controller, signal: AbortSignal): Promise<void> {
   const { queue, workers } = controller;
   const undo = onAbort(signal, () => queue.shutDown());
-  const runs: Runs = { inProgress: new Set(), slowKeys: new Set() };
+  const runs: Runs = { inProgress: new Set(), slowKeys: new Set(), isOverloaded: false };
   await Promise.all(Array.from({ length: workers }, () => work(controller, runs, signal)));
   await Promise.all(runs.inProgress);
   undo();
@@ -51,15 +52,30 @@ interface Runs {
   readonly inProgress: Set<Promise<void>>;
   /** Keys whose last reconcile took longer than `slowAfter`. */
   readonly slowKeys: Set<string>;
+  /** Whether the last timer was late. */
+  isOverloaded: boolean;
+}
+
+/**
+ * In an overloaded process every reconcile is slow, and starting more would make all of them miss their deadlines.
+ * @throws when the run ends first
+ */
+async function untilWaitingForOthers(
+  { clock, slowAfter = SLOW_AFTER }: Controller,
+  runs: Runs,
+  ended: AbortSignal,
+): Promise<void> {
+  do {
+    const since = clock.tick();
+    await clock.sleep(slowAfter, ended);
+    runs.isOverloaded = elapsedBetween(since, clock.tick()) > 1.5 * slowAfter;
+  } while (runs.isOverloaded);
 }
 
 /** Runs one worker slot. */
-async function work(
-  controller: Controller,
-  { inProgress, slowKeys }: Runs,
-  signal: AbortSignal,
-): Promise<void> {
-  const { queue, clock, slowAfter = SLOW_AFTER } = controller;
+async function work(controller: Controller, runs: Runs, signal: AbortSignal): Promise<void> {
+  const { queue } = controller;
+  const { inProgress, slowKeys } = runs;
   for (;;) {
     const taken = await queue.take();
     if (taken === undefined || signal.aborted) return;
@@ -70,12 +86,12 @@ async function work(
       ended.abort(FINISHED);
     });
     inProgress.add(run);
-    const slowTimer = clock.sleep(slowAfter, ended.signal).then(
+    const slowTimer = untilWaitingForOthers(controller, runs, ended.signal).then(
       () => slowKeys.add(key),
       // Rejects when the run ends first.
       () => slowKeys.delete(key),
     );
-    if (!slowKeys.has(key)) await slowTimer;
+    if (!slowKeys.has(key) || runs.isOverloaded) await slowTimer;
     // Reconciles that only read caches would otherwise drain a long queue while no response or timer is handled.
     if (!slowKeys.has(key) && queue.depth() > 0) await setImmediate();
   }

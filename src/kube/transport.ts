@@ -256,12 +256,17 @@ function exchangeInTurn(
   signal: AbortSignal,
 ): ReturnType<typeof exchange> {
   const { clock, maxConnections: limit = MAX_CONNECTIONS } = caller.options;
-  const start = clock.tick();
-  const send = (): ReturnType<typeof exchange> => exchange(caller, request, start, signal);
+  const turn = { start: clock.tick(), slots: caller.slots };
+  const send = (): ReturnType<typeof exchange> => exchange(caller, request, turn, signal);
   return request.isUrgent === true ? send() : caller.slots.run({ key: 'calls', limit }, signal, send);
 }
 
-async function exchange(caller: Caller, request: ApiRequest, start: Tick, signal: AbortSignal) {
+async function exchange(
+  caller: Caller,
+  request: ApiRequest,
+  { start, slots }: { readonly start: Tick; readonly slots: Slots },
+  signal: AbortSignal,
+) {
   const { dispatcher, headers } = await caller.pool.authenticated(
     request.isUrgent === true ? 'urgent calls' : 'calls',
   );
@@ -275,7 +280,9 @@ async function exchange(caller: Caller, request: ApiRequest, start: Tick, signal
     // No request got a response while this one waited, so the pool's idle connections are probably dead too.
     // Each of them would make a later call wait for its full deadline.
     const silent = caller.lastAnswer < start;
-    if (silent && signal.reason instanceof DeadlineExceededError) {
+    // A call that queued for an earlier pool says nothing about its replacement.
+    const isCurrent = request.isUrgent === true || slots === caller.slots;
+    if (silent && isCurrent && signal.reason instanceof DeadlineExceededError) {
       caller.pool.retire(dispatcher);
       if (request.isUrgent === true) caller.pool.retireCalls();
       caller.slots = createSlots();
