@@ -23,6 +23,7 @@ import type { Log } from './log.ts';
 import type { Key } from './reconciler.ts';
 import type { RenewableCluster } from './renewable-cluster-types.ts';
 import { proxyToService } from './service-proxy.ts';
+import { createSlots } from './slots.ts';
 import { describeCall, malformed } from './status-error.ts';
 import { createTransport, type Transport, type TransportOptions } from './transport.ts';
 import { watchLog } from './watch-log.ts';
@@ -46,11 +47,18 @@ interface Client {
   readonly offload: (object: KubeObject) => KubeObject;
 }
 
+/**
+ * Per kind. Applying a large status costs the API server much CPU time. If it shares that among dozens, all of them miss
+ * their deadlines and are repeated.
+ */
+const STATUS_WRITES_AT_ONCE = 4;
+
 /** Connects lazily: nothing is sent before the first call. */
 export function createCluster(connection: Connection, options: ClusterOptions): RenewableCluster {
   const { name: cluster, pageSize = PAGE_SIZE, offload = (object) => object } = options;
   const transport = createTransport(connection, { ...options, cluster });
   const client: Client = { options, transport, offload, discovery: createDiscovery(transport, options.log) };
+  const statusWrites = createSlots();
   const closed = new AbortController();
   const log = watchLog(options.log, options.clock);
   return {
@@ -63,7 +71,12 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
       const { transform = (object) => object } = selection;
       return listAll(transport, type, selection, pageSize, signal, (object) => transform(offload(object)));
     },
-    apply: (object, applyOptions, signal) => apply(client, object, applyOptions, signal),
+    apply: (object, applyOptions, signal) => {
+      const send = (): Promise<KubeObject> => apply(client, object, applyOptions, signal);
+      return applyOptions.subresource === 'status'
+        ? statusWrites.run({ key: object.kind, limit: STATUS_WRITES_AT_ONCE }, signal, send)
+        : send();
+    },
     create: (object, signal, createOptions) => create(client, object, createOptions?.dryRun === true, signal),
     replace: (object, signal, how) => replace(client, object, how ?? {}, signal),
     mergePatch: (type, key, patch, signal) => mergePatch(client, type, key, patch, signal),

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { recordingLog } from '../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../test/support/manual-clock.ts';
-import { minutes, seconds } from '../domain/time.ts';
+import { millis, minutes, seconds } from '../domain/time.ts';
 import { runController } from './controller-loop.ts';
 import { orAborted } from './deadline.ts';
 import { unobservedReconciles } from './observers.ts';
@@ -13,8 +13,7 @@ import { createWorkQueue } from './work-queue.ts';
 const forever = (signal: AbortSignal): Promise<never> =>
   orAborted(new Promise<never>(() => undefined), signal);
 
-function start(reconcile: Reconcile, workers = 2) {
-  const clock = manualClock();
+function start(reconcile: Reconcile, workers = 2, clock = manualClock()) {
   const stop = new AbortController();
   const queue = createWorkQueue({ name: 'test', clock, random: () => 0, observer: unobservedReconciles });
   const log = recordingLog();
@@ -97,6 +96,29 @@ test('slow keys delay other keys only briefly, and not at all the second time', 
   await round();
   // The first round takes ten keys / two slots * 100 ms. In the second, slow keys take no slot.
   expect(delays).toEqual([500, 0]);
+  stop.abort();
+  await running;
+});
+
+test('slow reconciles keep their slots for as long as timers are late', async () => {
+  const clock = manualClock();
+  let [lag, started] = [200, 0];
+  const { queue, stop, running } = start(
+    (_, signal) => {
+      started += 1;
+      return forever(signal);
+    },
+    2,
+    { ...clock, sleep: (time, signal) => clock.sleep(millis(time + lag), signal) },
+  );
+  for (let index = 0; index < 10; index += 1) queue.add(`key-${index}`);
+
+  await clock.advance(seconds(5));
+  expect(started).toBe(2);
+  lag = 0;
+  await clock.advance(seconds(5));
+
+  expect(started).toBe(10);
   stop.abort();
   await running;
 });
