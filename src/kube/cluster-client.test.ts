@@ -167,3 +167,30 @@ test('a client that was closed stays closed whatever credentials it gets', async
     message: expect.stringContaining('closed'),
   });
 });
+
+test('only four status writes of a kind are in flight, and other writes pass them', async () => {
+  const held: ServerResponse[] = [];
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'shop', name: 'web' } };
+  const api = await server((_, { url = '', method }, response) => {
+    if (url.includes('/status')) held.push(response);
+    else
+      response.end(
+        JSON.stringify(
+          method === 'GET' ? { versions: ['v1'], groups: [], resources: [{ ...PODS, name: 'pods' }] } : pod,
+        ),
+      );
+  });
+  const cluster = clientWith(withToken('0', api));
+  const stop = new AbortController();
+  const writes = Promise.allSettled(
+    Array.from({ length: 40 }, () =>
+      cluster.apply(pod, { fieldManager: 'test', subresource: 'status' }, stop.signal),
+    ),
+  );
+
+  await cluster.apply(pod, { fieldManager: 'test' }, never);
+
+  await expect.poll(() => held.length).toBe(4);
+  stop.abort();
+  await writes;
+});

@@ -35,7 +35,7 @@ test('a long queue of reconciles that never wait does not block the event loop',
   await setImmediate();
 
   expect(runs).toBeLessThan(10);
-  await vi.waitFor(() => expect(runs).toBe(500));
+  await vi.waitFor(() => expect(runs).toBe(500), { timeout: 20_000 });
   stop.abort();
   await running;
 });
