@@ -43,7 +43,9 @@ export const group = z.object({
     .min(1)
     .max(1000)
     .optional()
-    .describe('How many scenarios start together. One that has run for 30s no longer counts. Default: 10.'),
+    .describe(
+      'How many scenarios start together. In a Failover or Test, one that has run for 30s no longer counts. Default: 10.',
+    ),
 });
 export type GroupSpec = z.infer<typeof group>;
 

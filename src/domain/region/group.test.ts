@@ -5,9 +5,10 @@ import { dueMembers, groupSteps, isStartingOthers, unknownPattern } from './grou
 import { orderScenarios } from './order.ts';
 
 it.each([
-  [10, []],
-  [40, ['dr/b', 'dr/c']],
-])('%i seconds after the only slot was taken, starts %j: a cycle is never split', (age, expected) => {
+  ['Failover', 10, []],
+  ['Failover', 40, ['dr/b', 'dr/c']],
+  ['Failback', 40, []],
+] as const)('a %s, %i seconds after its only slot was taken, starts %j', (kind, age, expected) => {
   const order = orderScenarios([app('a'), app('b', ['c']), app('c', ['b']), app('d')]);
   const steps = groupSteps('Failover', order).map((step) => ({
     ...step,
@@ -15,9 +16,16 @@ it.each([
     ...(step.id.endsWith('/a') && { appliedAt: ago(age) }),
   }));
 
-  expect([...dueMembers(steps, new Map(order.map((one) => [one.key, one])), 1, NOW)].toSorted()).toEqual(
-    expected,
-  );
+  expect(
+    [
+      ...dueMembers(
+        steps,
+        new Map(order.map((one) => [one.key, one])),
+        { kind, group: { region: 'west', atOnce: 1 } },
+        NOW,
+      ),
+    ].toSorted(),
+  ).toEqual(expected);
 });
 
 it('rejects a mistyped exception', () => {

@@ -3,6 +3,7 @@
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
 import { isOpen } from '../execution/control.ts';
+import { isPlannedMove } from '../execution/move-kinds.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { matches } from '../graph/labels.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
@@ -19,6 +20,9 @@ export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPrefli
 export const DEFAULT_AT_ONCE = 10;
 /** By then an execution mostly waits for its Pods, which must not delay the others. */
 export const SLOT_TIME = seconds(30);
+/** In a planned move, an application that waits still serves, and every further one prolongs the downtime of the others. */
+export const slotTimeOf = (kind: GroupRequest['kind']): number =>
+  isPlannedMove(kind) ? Infinity : SLOT_TIME;
 
 export const isNamedBy =
   (scenario: Pick<ScenarioObject, 'namespace' | 'name'>) =>
@@ -93,12 +97,12 @@ export const isQueuedMember = ({ kind, phase, appliedAt }: StepStatus): boolean 
 export function dueMembers(
   steps: readonly StepStatus[],
   order: ReadonlyMap<string, Ordered>,
-  atOnce: number,
+  { kind, group: { atOnce = DEFAULT_AT_ONCE } }: Pick<GroupRequest, 'kind' | 'group'>,
   now: Instant,
 ): ReadonlySet<string> {
   const open = steps.filter((step) => step.kind === 'Scenario' && isOpen(step));
   const busy = open.filter(
-    ({ appliedAt }) => appliedAt !== undefined && now - Date.parse(appliedAt) < SLOT_TIME,
+    ({ appliedAt }) => appliedAt !== undefined && now - Date.parse(appliedAt) < slotTimeOf(kind),
   ).length;
   const due = new Set<string>();
   const fitting: string[] = [];

@@ -30,7 +30,14 @@ import { previewFailover } from '../overview/failover-preview.ts';
 import { isDown } from '../overview/returned-region.ts';
 import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
 import { formatDuration, type Millis, millis, seconds } from '../time.ts';
-import { DEFAULT_AT_ONCE, type GroupRequest, groupMembers, isDueFor, isInScope, SLOT_TIME } from './group.ts';
+import {
+  DEFAULT_AT_ONCE,
+  type GroupRequest,
+  groupMembers,
+  isDueFor,
+  isInScope,
+  slotTimeOf,
+} from './group.ts';
 import {
   currentNamespaces,
   type Dependency,
@@ -256,7 +263,7 @@ function readyTimes(
     )) {
       const duration = durationOf(scenario, kind) + Math.min(together, atOnce) * OPERATOR_TIME;
       ready.set(key, start + duration);
-      slots[slots.indexOf(free)] = start + Math.min(duration, SLOT_TIME);
+      slots[slots.indexOf(free)] = start + Math.min(duration, slotTimeOf(kind));
     }
   }
   return ready;

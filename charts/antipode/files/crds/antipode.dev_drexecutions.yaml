@@ -158,7 +158,7 @@ spec:
                       description: Includes the scenarios of all namespaces. Allowed only in the operator's namespace.
                       type: boolean
                     atOnce:
-                      description: 'How many scenarios start together. One that has run for 30s no longer counts. Default: 10.'
+                      description: 'How many scenarios start together. In a Failover or Test, one that has run for 30s no longer counts. Default: 10.'
                       type: integer
                       minimum: 1
                       maximum: 1000

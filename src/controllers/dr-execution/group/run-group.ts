@@ -82,7 +82,7 @@ export async function runGroup(
   const due =
     cancelled || request.paused === true
       ? new Set()
-      : dueMembers(next(), pass.order, group.atOnce ?? DEFAULT_AT_ONCE, clock.now());
+      : dueMembers(next(), pass.order, { kind: spec.kind, group }, clock.now());
   const starting = running.filter((step) => step.appliedAt === undefined && due.has(subjectOf(step)));
   await inParallel(starting, DEFAULT_AT_ONCE, async (step) =>
     observations.set(step.id, await startMember(step, pass, signal)),
