@@ -72,10 +72,10 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
       return listAll(transport, type, selection, pageSize, signal, (object) => transform(offload(object)));
     },
     apply: (object, applyOptions, signal) => {
-      const send = (): Promise<KubeObject> => apply(client, object, applyOptions, signal);
+      const write = (): Promise<KubeObject> => apply(client, object, applyOptions, signal);
       return applyOptions.subresource === 'status'
-        ? statusWrites.run({ key: object.kind, limit: STATUS_WRITES_AT_ONCE }, signal, send)
-        : send();
+        ? statusWrites.run({ key: object.kind, limit: STATUS_WRITES_AT_ONCE }, signal, write)
+        : write();
     },
     create: (object, signal, createOptions) => create(client, object, createOptions?.dryRun === true, signal),
     replace: (object, signal, how) => replace(client, object, how ?? {}, signal),

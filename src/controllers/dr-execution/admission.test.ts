@@ -11,7 +11,7 @@ import { emptyCache } from './deps.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
 
 const { execution } = worldOf([]);
-const TIME = '2026-11-23 13:05';
+const TIME = 'Last Monday';
 const region = { verdict: 'Healthy', since: undefined, message: '' } as const;
 const world: AdmissionWorld = {
   executionUid: 'uid-2',
