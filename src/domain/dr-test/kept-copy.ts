@@ -2,6 +2,7 @@
 import type { DRExecutionSpec, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { isCancelled } from '../execution/control.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
+import { hasSucceeded } from '../execution/pvc-restore.ts';
 import { firstFew } from '../first-few.ts';
 import { fromRfc3339, type Instant, laterBy, parseDuration, toRfc3339 } from '../time.ts';
 import { drTestNamespace } from './namespace-names.ts';
@@ -11,8 +12,7 @@ export function copyKeptUntil(
   { keepFor, keepFailedFor }: Pick<DRExecutionSpec, 'keepFor' | 'keepFailedFor'>,
   steps: readonly StepStatus[] = [],
 ): Instant | undefined {
-  const isPrepared = steps.some(({ kind, phase }) => kind === 'Prepare' && phase === 'Succeeded');
-  if (!isPrepared || steps.some(isCancelled)) return undefined;
+  if (!hasSucceeded(steps, 'Prepare') || steps.some(isCancelled)) return undefined;
   const hasFailed = steps.some(({ kind, phase }) => kind !== 'Cleanup' && phase === 'Failed');
   const period = parseDuration((hasFailed ? keepFailedFor : undefined) ?? keepFor ?? '');
   const endedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Cleanup')?.startedAt ?? '');
