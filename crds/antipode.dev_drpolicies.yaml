@@ -1011,6 +1011,30 @@ spec:
                                     maxLength: 317
                                   maxItems: 128
                                   x-kubernetes-list-type: atomic
+                                blocks:
+                                  description: PVCs (`namespace/name`, `*` matches any text in the name) whose file system is copied as blocks, which suits large databases. They need CSI block storage with snapshots, and the same fsType in both regions. PVCs with volumeMode Block are always copied so.
+                                  type: array
+                                  items:
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                        message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                  maxItems: 128
+                                  x-kubernetes-list-type: atomic
+                                spare:
+                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that get a second pre-filled volume. One keeps the last complete state while the other is refreshed, so a failover to that state need not wait.
+                                  type: array
+                                  items:
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                        message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                  maxItems: 128
+                                  x-kubernetes-list-type: atomic
                                 volatile:
                                   description: PVCs (`namespace/name`, `*` matches any text in the name) that the application routinely empties or rewrites. That is then not reported as a mass deletion.
                                   type: array

@@ -15,12 +15,14 @@ export interface ClaimOptions {
   /** @default STORAGE_CLASS */
   readonly storageClass?: string;
   readonly labels?: Readonly<Record<string, string>>;
+  /** Makes it a block volume of this size. */
+  readonly blockSize?: string | undefined;
   /** The VolumeSnapshot, in the same namespace, from which to create the volume. By default the volume is empty. */
   readonly snapshot?: string;
 }
 
 export function aClaim({ namespace, name }: Key, options: ClaimOptions = {}): object {
-  const { storageClass = STORAGE_CLASS, labels = {}, snapshot } = options;
+  const { storageClass = STORAGE_CLASS, labels = {}, snapshot, blockSize } = options;
   const dataSource = { apiGroup: SNAPSHOT_API, kind: 'VolumeSnapshot', name: snapshot };
   return {
     apiVersion: 'v1',
@@ -29,7 +31,8 @@ export function aClaim({ namespace, name }: Key, options: ClaimOptions = {}): ob
     spec: {
       storageClassName: storageClass,
       accessModes: ['ReadWriteOnce'],
-      resources: { requests: { storage: '1Gi' } },
+      resources: { requests: { storage: blockSize ?? '1Gi' } },
+      ...(blockSize !== undefined && { volumeMode: 'Block' }),
       ...(snapshot === undefined ? {} : { dataSource }),
     },
   };

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type MoverResult, moverResult } from '../../src/domain/mover/task.ts';
+import { type MoverResult, moverResult, PATHS, TOKEN_FILE } from '../../src/domain/mover/task.ts';
 import { addOnPrograms } from './add-on.ts';
 
 const MOVER = join(import.meta.dirname, '..', '..', 'dist', 'mover', 'main.js');
@@ -20,6 +20,9 @@ export interface MoverPlace {
 export interface MoverOptions {
   readonly volume?: string;
   readonly seed?: string;
+  /** Files that stand for block devices. */
+  readonly device?: string;
+  readonly seedDevice?: string;
   readonly environment?: Readonly<Record<string, string>>;
   /** Overrides fields of the task. */
   readonly task?: object;
@@ -30,6 +33,8 @@ export interface MoverOptions {
 }
 
 export interface MoverProcess {
+  /** Also the ID of its session, which restic is in. */
+  readonly pid: number | undefined;
   /** Signals restic too. */
   kill(signal: NodeJS.Signals): Promise<unknown>;
   result(): Promise<MoverResult>;
@@ -39,11 +44,12 @@ export const pathWithRestic = async (): Promise<string> =>
   `${dirname((await addOnPrograms(['restic']))('restic'))}:/usr/bin:/bin`;
 
 export function startMover(place: MoverPlace, operation: object, options: MoverOptions = {}): MoverProcess {
-  const { volume, seed, task, confined, wrapper = [] } = options;
+  const { task, confined, wrapper = [] } = options;
   const cwd = mkdtempSync(join(place.home, 'pod'));
-  for (const name of ['task', 'scratch']) mkdirSync(join(cwd, name));
-  if (volume !== undefined) symlinkSync(volume, join(cwd, 'volume'));
-  if (seed !== undefined) symlinkSync(seed, join(cwd, 'seed'));
+  for (const name of ['task', 'scratch', 'tracking']) mkdirSync(join(cwd, name));
+  writeFileSync(join(cwd, PATHS.tracking, TOKEN_FILE), 'token');
+  for (const name of ['volume', 'seed', 'device', 'seedDevice'] as const)
+    if (options[name] !== undefined) symlinkSync(options[name], join(cwd, PATHS[name]));
   const connection = { url: place.repository, password: PASSWORD };
   writeFileSync(
     join(cwd, 'task/task.json'),
@@ -60,6 +66,7 @@ export function startMover(place: MoverPlace, operation: object, options: MoverO
   });
   const ended = once(child, 'close');
   return {
+    pid: child.pid,
     kill: (signal) => {
       process.kill(-Number(child.pid), signal);
       return ended;

@@ -19,7 +19,7 @@ const S3_PORT = 30900;
  */
 export async function upClusters(
   say: (line: string) => void,
-  storage: 'shared' | 'apart' = 'apart',
+  storage: 'shared' | 'apart' | 'blocks' = 'apart',
 ): Promise<Clusters> {
   await bash(`REGIONS_STORAGE=${storage} ${join(SCRIPTS, 'up.sh')}`, { say });
   const kubectl = await bashWithLibrary('command -v kubectl');

@@ -13,6 +13,7 @@ csi() {
   }
   bundle "$ANTIPODE/hack/lab/csi-driver/main.ts" driver.mjs
   bundle "$HERE/csi/node-plugin.mjs" node-plugin.mjs
+  bundle "$HERE/csi/tracking.ts" tracking.mjs
   cp "$ANTIPODE/hack/lab/csi-driver/csi.proto" "$HERE/csi/registration.proto" "$context"
   image -q -t localhost/antipode-kind/csi:1 -f "$HERE/images/csi.Containerfile" --build-arg NODE="$(from "$NODE_BASE")" \
     --build-arg PROVISIONER="$(from $sidecars/csi-provisioner:v6.3.0)" --build-arg SNAPSHOTTER="$(from $sidecars/csi-snapshotter:v8.6.0)" \

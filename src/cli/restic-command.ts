@@ -4,6 +4,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumeStatus } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../domain/first-few.ts';
+import { SCRIPT_FILE } from '../domain/mover/block-image.ts';
 import {
   keyOfRepository,
   locationVariables,
@@ -99,7 +100,7 @@ const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\'
 
 function describe(
   { replication: { store } }: DRScenarioSpec,
-  { repository = '', snapshot }: Pick<VolumeStatus, 'repository' | 'snapshot'>,
+  { repository = '', snapshot, blocks }: Pick<VolumeStatus, 'repository' | 'snapshot' | 'blocks'>,
   key: Keyring,
 ): Outcome {
   const location = repositoryLocation(store, repository);
@@ -117,6 +118,9 @@ function describe(
         ]
       : []),
     `#   ${restic} restore ${snapshot ?? 'SNAPSHOT'} --sparse --target DIRECTORY`,
+    ...(blocks !== undefined || snapshot === undefined
+      ? [`#   perl DIRECTORY/${SCRIPT_FILE} disk.img    # turns a block copy into a disk image`]
+      : []),
   ];
   return { kind: 'done', text: `${text.join('\n')}\n`, notes: [] };
 }

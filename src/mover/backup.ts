@@ -7,7 +7,7 @@ import { type BackupOperation, failure, type MoverResult } from '../domain/mover
 import { findMissingPacks } from './check.ts';
 import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
-import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
+import { EXIT, failureOf, type Restic, type ResticRun, type RunOptions } from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
 import { FileSampler } from './sample-files.ts';
 import { asSource } from './server-folders.ts';
@@ -42,24 +42,11 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   if (damage !== undefined) return damage;
   const cwd = topLevel(source).length === 0 ? placeholderIn(place.scratch) : volume;
   const args = [
-    'backup',
-    '.',
-    '--json',
-    '--no-scan',
-    '--host=antipode',
-    `--tag=${POINT_TAG}${operation.point}`,
-    `--tag=${OWNER_TAG}${operation.owner}`,
     ...source.skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     parent === undefined ? '--force' : `--parent=${parent}`,
   ];
-  const copy = (): Promise<ResticRun> =>
-    withUnlock(restic, operation.endedHosts, () => restic(args, { cwd, progress: { bytesTotal: bytes } }));
-  let run = await copy();
-  if (run.code === EXIT.noRepository) {
-    run = await restic(['init']);
-    if (run.code === EXIT.ok) run = await copy();
-  }
+  const run = await saveSnapshot(operation, args, restic, { cwd, progress: { bytesTotal: bytes } });
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
   const result = await resultOf(run, place, parent === undefined, temporary);
   return result.kind === 'BackedUp'
@@ -70,6 +57,30 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
         ...(exclude.length > 0 && { hasExcluded: true }),
       }
     : result;
+}
+
+/** Stores the working directory, and creates the repository if there is none. */
+export async function saveSnapshot(
+  { point, owner, endedHosts }: Pick<BackupOperation, 'point' | 'owner' | 'endedHosts'>,
+  flags: readonly string[],
+  restic: Restic,
+  options: RunOptions,
+): Promise<ResticRun> {
+  const args = [
+    'backup',
+    '.',
+    '--json',
+    '--no-scan',
+    '--host=antipode',
+    `--tag=${POINT_TAG}${point}`,
+    `--tag=${OWNER_TAG}${owner}`,
+    ...flags,
+  ];
+  const save = (): Promise<ResticRun> => withUnlock(restic, endedHosts, () => restic(args, options));
+  const run = await save();
+  if (run.code !== EXIT.noRepository) return run;
+  const created = await restic(['init']);
+  return created.code === EXIT.ok ? save() : created;
 }
 
 /** restic refuses to save an empty snapshot. This directory has only the entry that no restore writes. */

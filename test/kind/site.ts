@@ -28,7 +28,10 @@ export interface Site {
  * @param storage whether the regions share their volumes and snapshots
  * @param s3Cluster the cluster whose S3 server the docs' commands use
  */
-export async function makeSite(storage: 'shared' | 'apart', s3Cluster = 'objective'): Promise<Site> {
+export async function makeSite(
+  storage: 'shared' | 'apart' | 'blocks',
+  s3Cluster = 'objective',
+): Promise<Site> {
   const clusters = await upClusters(say, storage);
   if (s3Cluster !== 'objective') await bash(`${join(ROOT, 'hack/kind/s3.sh')} ${s3Cluster}`);
   const cwd = await mkdtemp(join(tmpdir(), 'antipode-kind-'));

@@ -89,6 +89,10 @@ spec:
           (mount.?readOnly.orValue(false) ||
             object.spec.volumes.exists(volume, volume.name == mount.name && has(volume.emptyDir))))
       message: a mover Pod in a source region mounts volumes read-only, below /mover
+    - expression: >-
+        variables.container.?volumeDevices.orValue([]).all(device, device.devicePath == '/mover/device' &&
+          object.spec.volumes.exists(volume, volume.name == device.name && volume.?persistentVolumeClaim.?readOnly.orValue(false)))
+      message: a mover Pod in a source region gets a block device read-only, as /mover/device
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

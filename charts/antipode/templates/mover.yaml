@@ -24,7 +24,7 @@ data:
   {{ $key }}: {{ get $.Values.mover $key | quote }}
   {{- end }}
 ---
-# It has no access to the Kubernetes API.
+# Its Pods get no token for the Kubernetes API.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -79,6 +79,35 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
+---
+# A driver's SnapshotMetadataService reports changed blocks only to those who may get the snapshot.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-tracking
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshots]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-tracking
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-tracking
+subjects:
+  - kind: ServiceAccount
+    name: antipode-mover
+    namespace: antipode-data
 {{- if not (include "antipode.hasFixedIDs" .) }}
 ---
 # The mover runs as root to preserve file ownership. OpenShift has no narrower built-in constraint that also allows

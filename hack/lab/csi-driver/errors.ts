@@ -8,7 +8,9 @@ export const CSI_CODES = [
   'INTERNAL',
   'INVALID_ARGUMENT',
   'NOT_FOUND',
+  'PERMISSION_DENIED',
   'RESOURCE_EXHAUSTED',
+  'UNAUTHENTICATED',
   'UNAVAILABLE',
 ] as const;
 export type CsiCode = (typeof CSI_CODES)[number];

@@ -29,6 +29,8 @@ const faultsSchema = z.object({
   readyAfter: z.union([z.number().nonnegative(), z.literal('never')]).optional(),
   /** How many single snapshots of one volume may be taken within the window. */
   snapshotLimit: z.object({ count: z.number().positive(), windowMillis: z.number().positive() }).optional(),
+  /** Changed block tracking omits the ranges that start at or after this byte. */
+  omitFrom: z.number().optional(),
   /** Deletes a snapshot while a volume is being restored from it. */
   deleteWhileRestoring: z.boolean().optional(),
 });

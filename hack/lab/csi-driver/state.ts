@@ -127,3 +127,6 @@ function readIfExists(file: string): string | undefined {
     throw error;
   }
 }
+
+/** In the contents of a block volume, the only file. */
+export const DISK_FILE = 'disk.img';

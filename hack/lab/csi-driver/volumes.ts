@@ -1,9 +1,11 @@
 /** The CSI handlers that create (empty, from a snapshot or as a clone), expand and delete volumes. */
+import { existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { z } from 'zod';
 import type { Deps, Handlers } from './deps.ts';
 import { CsiError } from './errors.ts';
 import { pointInTimeCopy } from './point-in-time-copy.ts';
-import { idOf, type Volume, volumeSchema } from './state.ts';
+import { DISK_FILE, idOf, type Volume, volumeSchema } from './state.ts';
 
 const DEFAULT_SIZE_BYTES = 2 ** 30;
 
@@ -11,6 +13,8 @@ const rangeSchema = z.object({ required_bytes: z.number() }).nullish();
 const createSchema = z.object({
   name: z.string().min(1),
   capacity_range: rangeSchema,
+  parameters: z.object({ disk: z.string().optional() }).optional(),
+  volume_capabilities: z.array(z.object({ block: z.object({}).nullish() })).default([]),
   volume_content_source: volumeSchema.shape.source.unwrap().nullish(),
 });
 const volumeIdSchema = z.object({ volume_id: z.string() });
@@ -21,7 +25,14 @@ export function volumeHandlers(deps: Deps): Handlers {
   const { volumes } = deps.backend;
   return {
     CreateVolume: async (request) => {
-      const { name, capacity_range: range, volume_content_source: source } = createSchema.parse(request);
+      const {
+        name,
+        capacity_range: range,
+        volume_content_source: source,
+        parameters,
+        volume_capabilities: capabilities,
+      } = createSchema.parse(request);
+      const isDisk = parameters?.disk === 'true' || capabilities.some(({ block }) => block);
       const id = idOf('vol', name);
       const sizeBytes = range?.required_bytes || DEFAULT_SIZE_BYTES;
       return deps.withLock(id, async () => {
@@ -30,7 +41,11 @@ export function volumeHandlers(deps: Deps): Handlers {
           throw new CsiError('ALREADY_EXISTS', `volume ${name} exists with ${existing.sizeBytes} bytes`);
         }
         const volume = existing ?? { id, sizeBytes, ...(source ? { source } : {}) };
-        if (existing === undefined) await volumes.publish(volume, (data) => fill(deps, volume, data));
+        if (existing === undefined)
+          await volumes.publish(volume, async (data) => {
+            await fill(deps, volume, data);
+            if (isDisk) sizeDisk(join(data, DISK_FILE), volume);
+          });
         return { volume: messageOf(deps, volume) };
       });
     },
@@ -66,6 +81,13 @@ export function volumeOf(deps: Deps, id: string): Volume {
   const volume = deps.backend.volumes.get(id);
   if (volume === undefined) throw new CsiError('NOT_FOUND', `there is no volume ${id}`);
   return volume;
+}
+
+function sizeDisk(disk: string, { source, sizeBytes }: Volume): void {
+  if (source === undefined) writeFileSync(disk, '');
+  else if (!existsSync(disk))
+    throw new CsiError('INVALID_ARGUMENT', 'a folder cannot be cloned as a block device');
+  truncateSync(disk, Math.max(sizeBytes, statSync(disk).size));
 }
 
 async function fill(deps: Deps, { source }: Volume, data: string): Promise<void> {

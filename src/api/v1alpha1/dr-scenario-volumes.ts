@@ -29,6 +29,14 @@ const pathInVolume = textMatching(
   { max: 255 },
 );
 
+const pvcPatterns = (meaning: string) =>
+  z
+    .array(pvcPattern)
+    .max(128)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(`PVCs (\`namespace/name\`, \`*\` matches any text in the name) ${meaning}`);
+
 const mover = z.object({
   prefill: z
     .boolean()
@@ -36,22 +44,18 @@ const mover = z.object({
     .describe(
       'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
     ),
-  allowLiveCopy: z
-    .array(pvcPattern)
-    .max(128)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe(
-      'PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.',
-    ),
-  volatile: z
-    .array(pvcPattern)
-    .max(128)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe(
-      'PVCs (`namespace/name`, `*` matches any text in the name) that the application routinely empties or rewrites. That is then not reported as a mass deletion.',
-    ),
+  allowLiveCopy: pvcPatterns(
+    'that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.',
+  ),
+  blocks: pvcPatterns(
+    'whose file system is copied as blocks, which suits large databases. They need CSI block storage with snapshots, and the same fsType in both regions. PVCs with volumeMode Block are always copied so.',
+  ),
+  spare: pvcPatterns(
+    'that get a second pre-filled volume. One keeps the last complete state while the other is refreshed, so a failover to that state need not wait.',
+  ),
+  volatile: pvcPatterns(
+    'that the application routinely empties or rewrites. That is then not reported as a mass deletion.',
+  ),
   exclude: z
     .array(
       z.object({
@@ -243,7 +247,14 @@ const volumeStatus = z.object({
     .describe(
       `For Mover: the first ${MAX_LISTED_PATHS} paths that the copy omits because of mover.exclude or serverFolders.`,
     ),
-  bytes: z.int().optional().describe('For Mover: size of all files.'),
+  blocks: z
+    .enum(['Tracked', 'Compared'])
+    .optional()
+    .describe(
+      'For a block copy. Tracked: the driver reported the changed blocks. Compared: all blocks were read.',
+    ),
+  copyMillis: z.int().optional().describe('For Mover: duration of the last copy, if it was incremental.'),
+  bytes: z.int().optional().describe('For Mover: size of all files, or of the device.'),
   bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
   repositoryBytes: z.int().optional().describe('For Mover: size of its repository after the last prune.'),
   copyError: messageText

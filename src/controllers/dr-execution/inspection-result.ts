@@ -109,6 +109,10 @@ async function* files(
   const point = await open(chosen, reading, signal);
   const restic = point.object(key) && point.manifest.volumes?.find(({ claim }) => claim === key)?.restic;
   if (restic === undefined) throw new InspectError(denialOf(point, key) ?? whyNoFiles(key, point.manifest));
+  if (restic.blocks !== undefined)
+    throw new InspectError(
+      `${pvc} is copied as blocks, so its files cannot be listed: restore it beside the original with kubectl dr restore --copy-to, and mount that PVC`,
+    );
   const keyring = await recoveryKeys(secrets, signal);
   const connect =
     typeof keyring === 'string'

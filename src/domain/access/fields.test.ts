@@ -27,7 +27,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication', 'standby conflicts transforms.namespaces.from transforms.namespaces.to'),
     ...below(
       'replication.volumes',
-      'recoverySnapshotClass mover.prefill volSync.serviceType volSync.serviceAnnotations',
+      'recoverySnapshotClass mover.prefill mover.spare volSync.serviceType volSync.serviceAnnotations',
     ),
     ...below('verification', 'customResources copyFromNamespace withoutIsolation'),
     ...below('gitOps', 'adopt fenceStandby'),
@@ -112,7 +112,10 @@ const SCENARIO: Record<Governor, readonly string[]> = {
       'replication.volumes.drivers',
       'name atomicSnapshots minSnapshotInterval keepSnapshot clone setsOwners',
     ),
-    ...below('replication.volumes.mover', 'allowLiveCopy volatile fullReadOnMove checkPeriod pruneInterval'),
+    ...below(
+      'replication.volumes.mover',
+      'allowLiveCopy blocks volatile fullReadOnMove checkPeriod pruneInterval',
+    ),
     ...below(
       'failover',
       'mode maxDataLoss waitPeriod allowEmptyVolumes reprotect retiredRegions keepDivergence stepTimeout',

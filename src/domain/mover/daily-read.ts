@@ -1,7 +1,7 @@
 /** Spreads the daily read of every file over the copies of the day, so that none of them misses the RPO. Pure. */
 import type { ResticCopy } from '../protection/point.ts';
 import { isAhead } from '../protection/point-age.ts';
-import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../time.ts';
+import { elapsed, fromRfc3339, type Instant, type Millis, minutes, toRfc3339 } from '../time.ts';
 import type { Sweep } from './task.ts';
 
 const DAY = minutes(24 * 60);
@@ -14,11 +14,12 @@ type Pass = Pick<ResticCopy, 'fullReadAt' | 'sweptTo'>;
 export function dueSweep(
   { fullReadAt, sweptTo, bytes }: Pass & Pick<ResticCopy, 'bytes'>,
   now: Instant,
+  period: Millis = DAY,
 ): Sweep | undefined {
   const since = fromRfc3339(fullReadAt);
-  const age = since === undefined ? DAY : elapsed(since, now);
-  if (age >= DAY || isAhead(age)) return sweptTo === undefined ? undefined : { after: sweptTo };
-  return { after: sweptTo ?? '', untilBytes: Math.floor((bytes * age) / DAY / STEP_BYTES) * STEP_BYTES };
+  const age = since === undefined ? period : elapsed(since, now);
+  if (age >= period || isAhead(age)) return sweptTo === undefined ? undefined : { after: sweptTo };
+  return { after: sweptTo ?? '', untilBytes: Math.floor((bytes * age) / period / STEP_BYTES) * STEP_BYTES };
 }
 
 /** @param sweptTo what the mover reported for the sweep that was due at `startedAt` */
@@ -26,10 +27,11 @@ export function afterSweep(
   before: Pass & Pick<ResticCopy, 'bytes'>,
   sweptTo: string | undefined,
   startedAt: Instant,
+  period: Millis = DAY,
 ): Pass {
   const { fullReadAt } = before;
   if (sweptTo === undefined) return { fullReadAt };
-  return dueSweep(before, startedAt)?.untilBytes === undefined
+  return dueSweep(before, startedAt, period)?.untilBytes === undefined
     ? { fullReadAt: toRfc3339(startedAt), sweptTo: '' }
     : { fullReadAt, sweptTo };
 }

@@ -1,5 +1,6 @@
 /** Which snapshots a prune deletes. The answer does not depend on when its Pod runs. Pure. */
-import { minutes } from '../time.ts';
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { type Millis, minutes, parseDuration } from '../time.ts';
 import type { ForgetOperation, PruneOperation } from './task.ts';
 
 /** Another operator that shares the bucket may not have published its recovery point yet. */
@@ -33,3 +34,6 @@ function beforeNewestKept(stored: readonly StoredSnapshot[], keep: ReadonlySet<s
   const asOf = Math.max(0, ...kept.map(({ time }) => time));
   return { asOf, snapshots: stored.filter(({ time }) => time < asOf).map(({ id }) => id) };
 }
+
+export const pruneIntervalOf = ({ mover }: VolumesSpec): Millis =>
+  parseDuration(mover?.pruneInterval ?? '') ?? minutes(60);

@@ -4,6 +4,7 @@
  * trace in the API, so a hand-over also needs a recent comparison with the snapshot. Pure.
  */
 import { fromRfc3339, type Instant, minutes, toRfc3339 } from '../time.ts';
+import { OMITTED_BLOCKS } from './block-copy.ts';
 
 export const HOLDS_ANNOTATION = 'antipode.dev/holds';
 export const FILLING_ANNOTATION = 'antipode.dev/filling';
@@ -14,6 +15,9 @@ export const LACKS_OWNERS_ANNOTATION = 'antipode.dev/lacks-owners';
 
 /** On a PersistentVolume that got an earlier copy because the point's own was damaged: the time of its data. */
 export const OLDER_DATA_ANNOTATION = 'antipode.dev/data-as-of';
+
+/** On a PersistentVolume whose copy relies on tracking that was later found to omit blocks. */
+export const LACKS_BLOCKS_ANNOTATION = 'antipode.dev/may-lack-blocks';
 
 /** A hand-over follows its comparison within seconds, unless the execution was interrupted. */
 const COMPARISON_LIFETIME = minutes(2);
@@ -78,6 +82,7 @@ export const handOverWarnings = (record: Journal): readonly string[] => [
     : [
         `its copy in the recovery point is damaged, so it has the data of ${record[OLDER_DATA_ANNOTATION]}. Check that this fits the data of the other PVCs`,
       ]),
+  ...(record?.[LACKS_BLOCKS_ANNOTATION] === undefined ? [] : [OMITTED_BLOCKS]),
   ...(record?.[COMPARED_ANNOTATION] === 'skip'
     ? [
         "its pre-filled volume was not compared with the recovery point, on request or because the region's mover image is too old. Check its files",

@@ -10,6 +10,7 @@ import {
   type MoverResult,
   moverResult,
   PATHS,
+  TOKEN_FILE,
   WORK_DIRECTORY,
 } from './task.ts';
 
@@ -41,6 +42,10 @@ export interface PodRequest {
     readonly isSourceReadOnly?: boolean;
   };
   readonly seed?: string | undefined;
+  /** How the container gets those PVCs. With `None`, the kubelet neither mounts nor formats them. Default: Mount. */
+  readonly use?: 'Mount' | 'Device' | 'None';
+  /** The Pod gets a token that only the driver's SnapshotMetadataService accepts. */
+  readonly trackingAudience?: string | undefined;
   /** Fields of the Pod spec that choose its node. */
   readonly scheduling?: Fields;
   /** That of the application, if it has a fixed one. */
@@ -52,15 +57,27 @@ export interface PodRequest {
 }
 
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
-  const { name, marks, volume, seed, hostname } = request;
+  const { name, marks, volume, seed, hostname, use = 'Mount', trackingAudience: audience } = request;
   const { ephemeralStorage, priorityClassName } = settings;
   const mounts = [
     { name: PATHS.task, readOnly: true, source: { secret: { secretName: taskSecret } } },
     { name: PATHS.scratch, readOnly: false, source: { emptyDir: { sizeLimit: settings.cacheSize } } },
+    ...(audience === undefined
+      ? []
+      : [
+          {
+            name: PATHS.tracking,
+            readOnly: true,
+            source: { projected: { sources: [{ serviceAccountToken: { audience, path: TOKEN_FILE } }] } },
+          },
+        ]),
+  ];
+  const names = use === 'Device' ? { volume: PATHS.device, seed: PATHS.seedDevice } : PATHS;
+  const claims = [
     ...(volume === undefined
       ? []
-      : [claimMount(PATHS.volume, volume.claim, volume.readOnly, volume.isSourceReadOnly)]),
-    ...(seed === undefined ? [] : [claimMount(PATHS.seed, seed, true, true)]),
+      : [claimMount(names.volume, volume.claim, volume.readOnly, volume.isSourceReadOnly)]),
+    ...(seed === undefined ? [] : [claimMount(names.seed, seed, true, true)]),
   ];
   const container = {
     name: MOVER_CONTAINER,
@@ -83,7 +100,13 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       readOnlyRootFilesystem: true,
       capabilities: { drop: ['ALL'], add: CAPABILITIES },
     },
-    volumeMounts: mounts.map((mount) => ({
+    ...(use === 'Device' && {
+      volumeDevices: claims.map((claim) => ({
+        name: claim.name,
+        devicePath: `${WORK_DIRECTORY}/${claim.name}`,
+      })),
+    }),
+    volumeMounts: [...mounts, ...(use === 'Mount' ? claims : [])].map((mount) => ({
       name: mount.name,
       mountPath: `${WORK_DIRECTORY}/${mount.name}`,
       readOnly: mount.readOnly,
@@ -121,7 +144,7 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
         seccompProfile: { type: 'RuntimeDefault' },
       },
       containers: [container],
-      volumes: mounts.map((mount) => ({ name: mount.name, ...mount.source })),
+      volumes: [...mounts, ...claims].map((mount) => ({ name: mount.name, ...mount.source })),
     },
   };
 }
@@ -204,6 +227,7 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
     'files cannot be read',
     'Repair or delete them. An NFS export must allow root (no_root_squash)',
   ],
+  DeviceFailed: ['the block device cannot be copied', 'Check its storage, and the free space of the node'],
   VolumeFull: ['the volume is too small for the data', 'Request more storage in the PVC, or in a transform'],
   VolumeNotEmpty: [
     'the volume is not new',

@@ -8,9 +8,13 @@ export const PATHS = {
   task: 'task',
   volume: 'volume',
   seed: 'seed',
+  device: 'device',
+  seedDevice: 'seed-device',
+  tracking: 'tracking',
   scratch: 'scratch',
   result: 'result',
 } as const;
+export const TOKEN_FILE = 'token';
 export const TASK_FILE = 'task.json';
 
 /** restic does not restore the metadata of the top directory, so the recovery point stores it. */
@@ -117,6 +121,39 @@ const restore = z.object({
 });
 export type RestoreOperation = z.infer<typeof restore>;
 
+/** How to ask the driver's SnapshotMetadataService. */
+const tracking = z.object({
+  address: z.string(),
+  /** In base64. */
+  caCertificate: z.string(),
+  /** Name of the VolumeSnapshot that the device is a clone of. */
+  snapshot: z.string(),
+  /** Handle of the snapshot that the parent was read from. Absent if there is no parent. */
+  base: z.string().optional(),
+});
+export type Tracking = z.infer<typeof tracking>;
+
+const blockBackup = backup.pick({ integrity: true, point: true, owner: true, endedHosts: true }).extend({
+  kind: z.literal('BackupBlocks'),
+  parent: snapshotId.optional(),
+  /** Absent: every block is read. */
+  tracking: tracking.optional(),
+  /** The blocks that are read to verify the tracking. */
+  sweep: sweep.optional(),
+});
+export type BlockBackupOperation = z.infer<typeof blockBackup>;
+
+const blockRestore = restore.pick({ snapshot: true, hasSeed: true, reread: true, fingerprint: true }).extend({
+  kind: z.literal('RestoreBlocks'),
+  bytes: z.int(),
+  /** Each block of the device is from one of these snapshots. Empty: its content is unknown. */
+  held: z.array(snapshotId),
+});
+export type BlockRestoreOperation = z.infer<typeof blockRestore>;
+
+/** Does nothing. Scheduling its Pod makes a StorageClass with WaitForFirstConsumer create the volume. */
+const provision = z.object({ kind: z.literal('Provision') });
+
 /** Sent by earlier operators. It does not say which snapshots existed when `keep` was read. */
 const prune = z.object({
   kind: z.literal('Prune'),
@@ -146,11 +183,21 @@ const check = z.object({ kind: z.literal('Check'), slice });
 export const moverTask = z.object({
   version: z.literal(1),
   connection,
-  operation: z.discriminatedUnion('kind', [backup, restore, prune, forget, check]),
+  operation: z.discriminatedUnion('kind', [
+    backup,
+    restore,
+    blockBackup,
+    blockRestore,
+    provision,
+    prune,
+    forget,
+    check,
+  ]),
   /** restic is stopped when it makes no progress for this long. */
   stallMillis: z.number(),
   bytesPerSecond: z.number().optional(),
   memoryBytes: z.number().optional(),
+  scratchBytes: z.number().optional(),
 });
 export type MoverTask = z.infer<typeof moverTask>;
 
@@ -187,6 +234,7 @@ const failureReason = z.enum([
   'RepositoryLost',
   'Locked',
   'Unreadable',
+  'DeviceFailed',
   'VolumeFull',
   'VolumeNotEmpty',
   'Stalled',
@@ -207,9 +255,15 @@ export const moverResult = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('BackedUp'),
     snapshot: snapshotId,
-    root: rootDirectory,
+    root: rootDirectory.optional(),
     bytes: z.int(),
     bytesUploaded: z.int(),
+    /** Of a device: the blocks that were stored, apart from merged ones. */
+    bytesChanged: z.int().optional(),
+    /** Why the tracking service gave no answer. */
+    trackingError: z.string().optional(),
+    /** The offset of a changed block that it did not report. */
+    omittedAt: z.int().optional(),
     sample: contentSample.optional(),
     wasFullRead: z.boolean(),
     /** Where the sweep stopped. Absent with earlier images. */
@@ -233,6 +287,8 @@ export const moverResult = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),
   z.object({ kind: z.literal('Checked') }),
+  /** The device does not have the content that the task assumed. */
+  z.object({ kind: z.literal('Differs') }),
   z.object({
     kind: z.literal('Pruned'),
     forgotten: z.int(),
@@ -240,7 +296,14 @@ export const moverResult = z.discriminatedUnion('kind', [
     /** The size of the repository, if it was pruned. */
     bytes: z.int().optional(),
   }),
-  z.object({ kind: z.literal('Failed'), reason: failureReason, detail: z.string(), discard }),
+  z.object({
+    kind: z.literal('Failed'),
+    reason: failureReason,
+    detail: z.string(),
+    discard,
+    /** The device is as it was before. */
+    isUnwritten: z.boolean().optional(),
+  }),
 ]);
 export type MoverResult = z.infer<typeof moverResult>;
 export type MoverFailure = Extract<MoverResult, { kind: 'Failed' }>;

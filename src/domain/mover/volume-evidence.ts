@@ -15,6 +15,9 @@ const volumeEvidence = z.object({
   answeredAt: z.number().optional(),
   /** The volume's fingerprint when it was last equal to a snapshot. */
   equal: z.object({ snapshot: z.string(), fingerprint: z.string() }).optional(),
+  /** Of a device: the snapshots that earlier Pods may have begun to write since then, and that of the last Pod. */
+  attempted: z.array(z.string()).optional(),
+  attempting: z.string().optional(),
 });
 export type VolumeEvidence = z.infer<typeof volumeEvidence>;
 
@@ -57,4 +60,24 @@ export function afterRestored(
     answeredAt: startedAt,
     equal: fingerprint === undefined ? undefined : { snapshot, fingerprint },
   };
+}
+
+/** The snapshots from which the blocks of a device are. Empty if that is not known. */
+export const heldSnapshots = ({ equal, attempted = [], attempting }: VolumeEvidence): string[] =>
+  equal === undefined ? [] : [...new Set([equal.snapshot, ...attempted, attempting ?? equal.snapshot])];
+
+export const withUnknownContent = (evidence: VolumeEvidence): VolumeEvidence => ({
+  ...evidence,
+  equal: undefined,
+  attempted: undefined,
+  attempting: undefined,
+});
+
+const MAX_ATTEMPTS = 32;
+
+export function withAttempt(evidence: VolumeEvidence, snapshot: string): VolumeEvidence {
+  const attempted = heldSnapshots(evidence).slice(1);
+  return attempted.length > MAX_ATTEMPTS
+    ? withUnknownContent(evidence)
+    : { ...evidence, attempted, attempting: snapshot };
 }

@@ -165,8 +165,7 @@ function assess(
       ...pvcs.flatMap((pvc) => {
         if (pvc.metadata.labels?.['cnpg.io/cluster'] !== undefined)
           return `${objectKey(pvc)} belongs to CloudNativePG: add a replicator for its Cluster`;
-        if (at(pvc, 'spec', 'volumeMode') === 'Block')
-          return `${objectKey(pvc)} is a block volume: it needs VolSync, Velero, or snapshots that both regions can read`;
+
         return lacksSnapshots(pvc) && !isOfDatabase(pvc)
           ? `${objectKey(pvc)} has no VolumeSnapshotClass: add one, a held hook, or mover.allowLiveCopy`
           : [];

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { consistency, METHOD_NAMES, preparedBy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { blockCopy } from '../mover/block-copy.ts';
 import { contentSample } from '../mover/content-sample.ts';
 import { rootDirectory } from '../mover/task.ts';
 
@@ -88,7 +89,11 @@ export const resticCopy = z.object({
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
   /** The public half of the recovery key, which identifies the key that decrypts it. */
   key: z.string(),
-  root: rootDirectory,
+  /** A copy of files has `root`, and a copy of a device has `blocks`. Earlier releases thus refuse the latter. */
+  root: rootDirectory.optional(),
+  blocks: blockCopy.optional(),
+  /** How long it took, if it was built on an earlier copy. */
+  millis: z.int().optional(),
   bytes: z.int(),
   bytesUploaded: z.int(),
   /** Absent in points of earlier releases. */

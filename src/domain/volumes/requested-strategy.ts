@@ -1,6 +1,7 @@
 /** Looks up the strategy and the exclusions that a scenario requests for a PVC. */
 import type { VolumeStrategy, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { matchesWildcard } from '../wildcard.ts';
+import { pvcNameFromKey } from './unprotected.ts';
 
 /**
  * Returns the strategy of the first matching entry in `claims`, or else the scenario's default.
@@ -15,3 +16,8 @@ export function requestedStrategy(pvcName: string, spec: VolumesSpec): VolumeStr
 /** @param pvcName `namespace/name` in the source region */
 export const requestedExclusions = (pvcName: string, { mover }: VolumesSpec): readonly string[] =>
   (mover?.exclude ?? []).flatMap(({ claim, paths }) => (matchesWildcard(claim, pvcName) ? paths : []));
+
+/** @param claim key of the PVC in the source region */
+export const hasSpare = (claim: string, { mover }: VolumesSpec): boolean =>
+  mover?.prefill !== false &&
+  (mover?.spare ?? []).some((pattern) => matchesWildcard(pattern, pvcNameFromKey(claim)));

@@ -35,6 +35,8 @@ export interface PvcFacts {
   readonly moverBlocker?: string | undefined;
   /** It is ReadWriteOncePod, and a Pod uses it. */
   readonly isHeldExclusively?: boolean;
+  /** It has a file system and is to be copied as blocks. A node cannot both mount a volume and map its device. */
+  readonly isMountedDevice?: boolean;
   /** No Pod uses it, and a fence keeps new ones from starting. */
   readonly isStopped?: boolean;
 }
@@ -267,6 +269,11 @@ function checkMover(facts: PvcFacts, abilities: ReplicationCapabilities, rejecti
       return { kind: 'mover', reason: `the mover copies a snapshot to the bucket${rejections}`, snapshot };
     }
   }
+  if (facts.isMountedDevice === true)
+    return {
+      kind: 'no',
+      why: 'no mover: a file system is copied as blocks only from a CSI snapshot, so create a VolumeSnapshotClass for it or remove it from mover.blocks',
+    };
   if (facts.isHeldExclusively === true)
     return {
       kind: 'no',
@@ -283,7 +290,7 @@ function whyReadDirectly(
   driver: string,
   { atomicSnapshots, clone }: DriverProperties,
 ): string | undefined {
-  if (facts.isHeldExclusively === true) return undefined;
+  if (facts.isHeldExclusively === true || facts.isMountedDevice === true) return undefined;
   if (facts.isStopped === true) return 'the application is stopped';
   if (!atomicSnapshots) return `snapshots of ${driver} are not atomic`;
   return clone === 'Never' ? `spec.replication.volumes.drivers disables clones for ${driver}` : undefined;

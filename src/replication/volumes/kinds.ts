@@ -1,5 +1,5 @@
 /** The kinds that volume replication uses, the labels and names of the objects it creates, and access helpers. */
-import { at, textAt } from '../../api/fields.ts';
+import { textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import {
   boundedName,
@@ -9,6 +9,7 @@ import {
   SCENARIO_LABEL,
   scenarioLabel,
 } from '../../api/ownership.ts';
+import { isRawBlock } from '../../domain/mover/block-copy.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { Cluster, ListOptions, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
@@ -232,7 +233,7 @@ export async function patchOne(
 
 /** Returns the PVC's volumeMode, which defaults to Filesystem. */
 export function modeOf(pvc: KubeObject): 'Filesystem' | 'Block' {
-  return at(pvc, 'spec', 'volumeMode') === 'Block' ? 'Block' : 'Filesystem';
+  return isRawBlock(pvc) ? 'Block' : 'Filesystem';
 }
 
 /** Returns the name of the PVC's PersistentVolume; undefined while it has none, and so no data. */

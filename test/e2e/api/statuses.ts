@@ -131,6 +131,8 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       snapshot: 'a'.repeat(64),
       bytes: 10 * 2 ** 30,
       excludedPaths: ['cache'],
+      blocks: 'Tracked',
+      copyMillis: 4000,
       bytesUploaded: 4096,
       repositoryBytes: 2 ** 30,
       copyError: 'files cannot be read',

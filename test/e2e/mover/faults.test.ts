@@ -1,4 +1,5 @@
 /** Processes that die during a copy or a refresh, and PVCs that the mover cannot copy. */
+
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
@@ -11,6 +12,8 @@ import { runCli } from '../../../hack/harness/mover.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { textAt } from '../../../src/api/fields.ts';
+import { moverPod } from '../../../src/domain/mover/pod.ts';
+import { parseSettings } from '../../../src/domain/mover/settings.ts';
 import { expectPermissions, moverPermissions } from '../chart/permissions.ts';
 import { getLab } from '../lab.ts';
 import { apply, conditionIn } from '../support/antipode.ts';
@@ -162,6 +165,23 @@ test("the source's ServiceAccount cannot use its mover permissions for anything 
     as,
   ];
   await expect(lab.source.kubectl(run)).rejects.toThrow('antipode-mover-pods');
+  const settings = parseSettings(
+    JSON.parse(await lab.source.kubectl(['-n', 'antipode-data', 'get', 'cm/antipode-mover', '-o', 'json'])),
+  );
+  const withDevice = (isSourceReadOnly: boolean) => {
+    const request = {
+      name: 'device',
+      marks: {},
+      use: 'Device',
+      trackingAudience: 'driver',
+      volume: { claim: 'any', readOnly: true, isSourceReadOnly },
+    } as const;
+    return lab.source.kubectl(['create', '--dry-run=server', '-f', '-', as], {
+      input: JSON.stringify(settings && moverPod(request, settings, 'task')),
+    });
+  };
+  await withDevice(true);
+  await expect(withDevice(false)).rejects.toThrow('antipode-mover-pods');
   const volume = await lab.source.kubectl([
     '-n',
     APP,

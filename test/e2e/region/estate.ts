@@ -55,7 +55,7 @@ export function estateOn(lab: Lab, count: number, store: object) {
   ]);
   const kubectl = (...args: string[]) => lab.objective.kubectl(['-n', TEAM, ...args]);
 
-  const wait = { seconds: 120 + 8 * count, every: 500 + 40 * count };
+  const wait = { seconds: 120 + 14 * count, every: 500 + 40 * count };
   const dr = (command: string, ...args: string[]) =>
     runCli(lab, 'region', command, lab.source.name, '-n', TEAM, ...args);
   const scenarios = async () =>

@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { join } from 'node:path';
 import { z } from 'zod';
 import { textAt } from '../../../../src/api/fields.ts';
+import { DISK_FILE } from '../../csi-driver/state.ts';
 import type { ApiClient } from '../api-client.ts';
 import type { Container, Pod, Volume } from './pod.ts';
 
@@ -33,16 +34,25 @@ function localPath(
 export async function mountVolumes(api: ApiClient, place: ContainerContext): Promise<void> {
   const { spec, metadata } = place.pod;
   mkdirSync(place.directory, { recursive: true });
-  for (const { name, mountPath } of place.container.volumeMounts ?? []) {
+  const { volumeMounts = [], volumeDevices = [] } = place.container;
+  for (const use of [...volumeMounts, ...volumeDevices]) {
+    const [{ name }, isDevice] = [use, 'devicePath' in use];
     const [target, volume] = [
-      localPath(place, mountPath),
+      localPath(place, 'devicePath' in use ? use.devicePath : use.mountPath),
       spec.volumes?.find((candidate) => candidate.name === name),
     ];
-    if (target !== undefined && volume !== undefined) await mount(api, metadata.namespace, volume, target);
+    if (target !== undefined && volume !== undefined)
+      await mount(api, metadata.namespace, volume, target, isDevice);
   }
 }
 
-async function mount(api: ApiClient, namespace: string, volume: Volume, target: string): Promise<void> {
+async function mount(
+  api: ApiClient,
+  namespace: string,
+  volume: Volume,
+  target: string,
+  isDevice: boolean,
+): Promise<void> {
   const get = async (path: string): Promise<unknown> => JSON.parse(await api.ok('GET', `/api/v1/${path}`));
   const { secret, persistentVolumeClaim } = volume;
   if (persistentVolumeClaim !== undefined) {
@@ -54,8 +64,10 @@ async function mount(api: ApiClient, namespace: string, volume: Volume, target: 
     const path =
       textAt(bound, 'spec', 'hostPath', 'path') ?? textAt(bound, 'spec', 'csi', 'volumeAttributes', 'path');
     if (path === undefined) throw new Error(`volume ${volume.name} is not a folder of this machine`);
+    if (isDevice !== (textAt(bound, 'spec', 'volumeMode') === 'Block'))
+      throw new Error(`volume ${volume.name} has the wrong volumeMode`);
     rmSync(target, { force: true });
-    return symlinkSync(path, target);
+    return symlinkSync(isDevice ? join(path, DISK_FILE) : path, target);
   }
   mkdirSync(target, { recursive: true });
   if (secret === undefined) return;

@@ -16,6 +16,7 @@ const containerSchema = z.object({
   terminationMessagePolicy: z.string().optional(),
   terminationMessagePath: z.string().optional(),
   workingDir: z.string().optional(),
+  volumeDevices: z.array(z.object({ name: z.string(), devicePath: z.string() })).optional(),
   volumeMounts: z.array(z.object({ name: z.string(), mountPath: z.string() })).optional(),
 });
 export type Container = z.infer<typeof containerSchema>;

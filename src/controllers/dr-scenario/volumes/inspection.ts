@@ -6,6 +6,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../domain/first-few.ts';
+import { mayLackBlocks, OMITTED_BLOCKS } from '../../../domain/mover/block-copy.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { type Clock, minutes } from '../../../domain/time.ts';
@@ -29,6 +30,8 @@ interface Request extends IntegrityRequest {
 
 interface Copy extends Pick<ResticCopy, 'repository' | 'snapshot'> {
   readonly claim: string;
+  /** Its time, if it relies on changed block tracking. */
+  readonly trackedAt?: number | undefined;
 }
 
 export interface InspectedCopy extends Copy {
@@ -104,7 +107,7 @@ async function inspect(
     const copies = last.get(digest) ?? (await copiesIn(store, name, signal));
     if (copies === undefined) continue;
     const inspected: InspectedCopy[] = [];
-    for (const { claim, repository, snapshot } of copies) {
+    for (const { claim, repository, snapshot, trackedAt } of copies) {
       const key = `${store.location} ${repository}`;
       const found = repositories.get(key) ?? {
         health: await readHealth(store, repository, signal),
@@ -115,8 +118,11 @@ async function inspect(
         claim,
         repository,
         snapshot,
+        trackedAt,
         health: found.health,
-        damage: damageOf(snapshot, found),
+        damage:
+          damageOf(snapshot, found) ??
+          (mayLackBlocks(trackedAt, found.health.omissions) ? OMITTED_BLOCKS : undefined),
       });
     }
     inspection.set(digest, inspected);
@@ -132,8 +138,10 @@ async function copiesIn(
   const { manifest } = (await publishedPoint(store, point, signal)) ?? {};
   return (
     manifest &&
-    (manifest.volumes ?? []).flatMap(({ claim, restic }) =>
-      restic === undefined ? [] : [{ claim, ...restic }],
+    (manifest.volumes ?? []).flatMap((volume) =>
+      volume.restic === undefined
+        ? []
+        : [{ claim: volume.claim, ...volume.restic, trackedAt: volume.restic.blocks?.trackedAt }],
     )
   );
 }

@@ -3,17 +3,10 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { pruneIntervalOf } from '../../../domain/mover/expired-snapshots.ts';
 import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
 import { isBucket } from '../../../domain/store-url.ts';
-import {
-  between,
-  type Millis,
-  minutes,
-  parseDuration,
-  seconds,
-  type Tick,
-  tick,
-} from '../../../domain/time.ts';
+import { between, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
@@ -104,9 +97,6 @@ export function createMaintenance(deps: MaintenanceDeps): Maintenance {
   });
 }
 
-const pruneInterval = ({ replication }: DRScenarioSpec): Millis =>
-  parseDuration(replication.volumes.mover?.pruneInterval ?? '') ?? minutes(60);
-
 async function work(
   request: Request,
   last: MaintenanceResult | undefined,
@@ -131,7 +121,7 @@ async function work(
       `cannot ${task.toLowerCase()} volume data, will retry`,
     );
   return task === 'Prune'
-    ? { ...last, task, pruneAt: tick(clock.tick() + pruneInterval(request.spec)) }
+    ? { ...last, task, pruneAt: tick(clock.tick() + pruneIntervalOf(request.spec.replication.volumes)) }
     : { ...last, task, checkedAt: clock.tick(), checkProblem: problems[0] };
 }
 
@@ -190,7 +180,9 @@ async function restore(
     task: 'Restore',
     checkedAt: last?.checkedAt,
     checkProblem: last?.checkProblem,
-    pruneAt: last?.pruneAt ?? tick(attemptedAt + Math.min(FIRST_PRUNE_DELAY, pruneInterval(spec))),
+    pruneAt:
+      last?.pruneAt ??
+      tick(attemptedAt + Math.min(FIRST_PRUNE_DELAY, pruneIntervalOf(spec.replication.volumes))),
   };
 }
 

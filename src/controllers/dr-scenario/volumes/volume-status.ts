@@ -142,6 +142,8 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     ...(volume.snapshot?.location !== undefined && { snapshotLocation: volume.snapshot.location }),
     ...(restic && {
       ...(restic.excludedPaths && { excludedPaths: restic.excludedPaths.slice(0, MAX_LISTED_PATHS) }),
+      ...(restic.blocks && { blocks: restic.blocks.untracked === undefined ? 'Tracked' : 'Compared' }),
+      ...(restic.millis !== undefined && { copyMillis: restic.millis }),
       bytes: restic.bytes,
       bytesUploaded: restic.bytesUploaded,
       ...(restic.fullRead && { fullRead: restic.fullRead }),

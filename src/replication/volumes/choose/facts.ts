@@ -5,6 +5,7 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { isCopiedAsBlocks, isRawBlock } from '../../../domain/mover/block-copy.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
 import { type DriverProperties, driverOf, driverProperties } from '../../../domain/volumes/drivers.ts';
 import { methodNameOf } from '../../../domain/volumes/methods.ts';
@@ -109,6 +110,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
     const transformed = pvcInRecovery(claim, transforms);
     const targetClass = recoveryClass(transformed, recoveryStorage);
     const wasFilledByMover = recordedRepository(request.maker, object) !== undefined;
+    const isBlockCopy = isCopiedAsBlocks(claim, spec.replication.volumes);
     const facts: PvcFacts = {
       claim: objectKey(claim),
       volume,
@@ -117,7 +119,12 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       wasCopied: copiedBefore.has(objectKey(claim)),
       previous: methods.get(objectKey(claim)) ?? (wasFilledByMover ? ('Mover' as const) : undefined),
       moverBlocker: moverBlockerFor(transformed, targetClass?.driver, spec.recovery.region),
-      isStopped: regions.isSourceFenced === true && users.length === 0,
+      isMountedDevice: isBlockCopy && !isRawBlock(claim),
+      // Tracking needs a snapshot.
+      isStopped:
+        regions.isSourceFenced === true &&
+        users.length === 0 &&
+        !(isBlockCopy && spec.replication.volumes.mover?.fullReadOnMove === false),
       isHeldExclusively:
         users.length > 0 && arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteOncePod'),
     };

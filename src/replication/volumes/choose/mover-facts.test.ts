@@ -5,10 +5,8 @@ import { moverBlockerFor } from './mover-facts.ts';
 const claimWith = (spec: object) =>
   anObject('PersistentVolumeClaim', 'shop/db', { spec: { storageClassName: 'fast', ...spec } });
 
-test('the mover refuses block volumes, and classes that provision nothing', () => {
+test('the mover refuses classes that provision nothing', () => {
   expect(moverBlockerFor(claimWith({}), 'csi.example.com', 'eu-north')).toBeUndefined();
-  expect(moverBlockerFor(claimWith({ volumeMode: 'Block' }), 'csi.example.com', 'eu-north')).toContain(
-    'Block',
-  );
+
   expect(moverBlockerFor(claimWith({}), 'kubernetes.io/no-provisioner', 'eu-north')).toContain('eu-north');
 });

@@ -6,7 +6,6 @@ import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { notEnabledIn } from '../../../domain/mover/settings.ts';
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import type { Regions } from '../../engine.ts';
-import { modeOf } from '../kinds.ts';
 import { type Mover, moverAccess, settingsIn } from '../mover/access.ts';
 
 /** @returns why it cannot be used at all, with the fix. @throws KubeError, StoreError */
@@ -33,8 +32,6 @@ export function moverBlockerFor(
   provisioner: string | undefined,
   recovery: string,
 ): string | undefined {
-  if (modeOf(pvc) === 'Block')
-    return 'it copies files and the PVC has volumeMode Block, so use SnapshotHandle or VolSync';
   const isStatic = storageClassOf(pvc)?.name === '' || at(pvc, 'spec', 'selector') !== undefined;
   return isStatic || provisioner === NO_PROVISIONER
     ? `${recovery} would not provision a volume for the PVC, so give it a StorageClass with a provisioner and no selector in spec.replication.transforms`

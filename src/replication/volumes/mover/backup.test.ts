@@ -79,6 +79,8 @@ async function copyUnused({
       exclude: ['cache'],
       clone: undefined,
       parent: undefined,
+      isBlockCopy: false,
+      isFullRead: false,
       lastNode: undefined,
       bytesPerSecond: undefined,
     },

@@ -1,6 +1,7 @@
 /** Copies one PVC into its repository with a mover Pod in the source region. */
 import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { trackingPeriodOf } from '../../../domain/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../domain/mover/daily-read.ts';
 import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
@@ -11,7 +12,7 @@ import {
   nodeWithFiles,
   podToFollow,
 } from '../../../domain/mover/source-node.ts';
-import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
+import type { BackupOperation, MoverResult, MoverTask } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { between, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
@@ -20,6 +21,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf, NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
+import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
 import { withHealing } from './healing.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
@@ -44,8 +46,11 @@ export interface BackupRequest {
   readonly exclude: readonly string[];
   /** Undefined: the volume itself is read. */
   readonly clone: CloneSource | undefined;
-  /** Only files that changed since are read. Undefined: all are. */
+  readonly isBlockCopy: boolean;
+  /** The previous copy of the same kind. */
   readonly parent: EarlierCopy | undefined;
+  /** Neither timestamps nor tracking are trusted. */
+  readonly isFullRead: boolean;
   /** The node on which this volume was last read, if that matters. */
   readonly lastNode: string | undefined;
   readonly bytesPerSecond: number | undefined;
@@ -83,10 +88,11 @@ export function backUp(
     if (typeof placement === 'string') return placement;
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
+    const plan = request.isBlockCopy ? await planBlocks(request, access, signal) : undefined;
     const [startedAt, since] = [mover.clock.now(), mover.clock.tick()];
     const result = await withHealing(mover, repository, signal, (integrity) =>
       withCleanup(access, selector, signal, () =>
-        run({ ...request, integrity, startedAt }, placement, access, context, signal),
+        run({ ...request, integrity, startedAt, plan }, placement, access, context, signal),
       ),
     );
     if (typeof result === 'string') return result;
@@ -100,12 +106,23 @@ export function backUp(
     const { fullRead, ...pass } =
       result.wasFullRead || parent === undefined
         ? { fullReadAt: toRfc3339(startedAt), fullRead: { millis, bytes } }
-        : { ...afterSweep(parent.restic, result.sweptTo, startedAt), fullRead: parent.restic.fullRead };
+        : {
+            ...afterSweep(
+              parent.restic,
+              result.sweptTo,
+              startedAt,
+              plan && trackingPeriodOf(context.spec.replication.volumes),
+            ),
+            fullRead: parent.restic.fullRead,
+          };
     const restic = {
       repository,
       snapshot,
       key: keyOfRepository(repository, keyring).id,
-      root,
+      ...(plan === undefined
+        ? { root }
+        : { blocks: await recordBlocks(plan, { result, pass, startedAt }, request, mover, signal) }),
+      ...(parent !== undefined && !request.isFullRead && result.wasRepaired !== true && { millis }),
       bytes,
       bytesUploaded,
       ...(result.sample && { sample: result.sample }),
@@ -119,14 +136,18 @@ export function backUp(
 }
 
 async function run(
-  request: BackupRequest & Pick<BackupOperation, 'integrity'> & { readonly startedAt: Instant },
+  request: BackupRequest &
+    Pick<BackupOperation, 'integrity'> & {
+      readonly startedAt: Instant;
+      readonly plan: BlockPlan | undefined;
+    },
   { guard, ...placement }: Placement,
   access: MoverAccess,
   { maker, point, timeout, regions, spec }: CopyContext,
   signal: AbortSignal,
 ): Promise<MoverResult | string> {
   const { mover, region } = access;
-  const { claim, volume, repository, clone, bytesPerSecond } = request;
+  const { claim, volume, repository, clone, bytesPerSecond, plan, startedAt } = request;
   const name = (clone === undefined ? uniqueName : cloneName)(mover, moverId(maker, repository));
   const marks = moverMarks(maker, 'backup', point, repository);
   if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
@@ -137,23 +158,29 @@ async function run(
     if (occupied !== undefined) return `${occupied.cause}: ${occupied.remedy}`;
   }
   const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
-  const operation: BackupOperation = {
-    kind: 'Backup',
+  const operation: MoverTask['operation'] = {
     integrity: request.integrity,
     point,
     owner: maker.owner.uid,
-    parent: parentOf(request, request.startedAt),
-    exclude: [...request.exclude],
-    hasNewInodes: clone?.properties.clone === 'FileCopy',
     endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
+    ...(plan === undefined
+      ? {
+          kind: 'Backup',
+          parent: parentOf(request, startedAt),
+          exclude: [...request.exclude],
+          hasNewInodes: clone?.properties.clone === 'FileCopy',
+        }
+      : blockOperation(plan, name, startedAt, trackingPeriodOf(spec.replication.volumes))),
   };
   // A repair takes exclusive locks, which must not outlive its Pod.
   const host = request.integrity === 'Repair' && { hostname: pruneHost(maker, region) };
 
-  const isSourceReadOnly = clone === undefined || clone.properties.clone === 'ReadOnly';
-  const pod = {
+  const isSourceReadOnly = plan !== undefined || clone === undefined || clone.properties.clone === 'ReadOnly';
+  const pod: PodRequest = {
     name,
     marks,
+    use: plan === undefined ? 'Mount' : 'Device',
+    trackingAudience: typeof plan?.service === 'object' ? plan.service.audience : undefined,
     volume: { claim: name, readOnly: true, isSourceReadOnly },
     ...placement,
     ...host,
@@ -173,7 +200,8 @@ async function run(
   return runPod(access, { pod, repository, operation, timeout, bytesPerSecond }, watching, signal);
 }
 
-function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['parent'] {
+function parentOf({ parent, isFullRead }: BackupRequest, now: Instant): BackupOperation['parent'] {
+  if (isFullRead) return undefined;
   const sweep = parent && dueSweep(parent.restic, now);
   return (
     parent && sweep && { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW, sweep }

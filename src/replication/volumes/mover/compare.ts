@@ -7,6 +7,7 @@ import { inParallel } from '../../../kube/parallel.ts';
 import type { Mover } from './access.ts';
 import { type FillState, fillStep, withStagingLock } from './fill.ts';
 import { readHealth } from './health.ts';
+import { withChosenVolume } from './spare.ts';
 import { type Staging, type StagingProgress, stagedClaims, stagingSelector } from './staging.ts';
 
 export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
@@ -30,7 +31,11 @@ export async function comparePrefilled(
       const claim = point.object(key);
       if (mover === undefined || restic === undefined || claim === undefined) return [];
       const state = await compareOne(
-        { ...request, mover, claim, restic, operation: 'Restore', reread: { since } },
+        await withChosenVolume(
+          { ...request, mover, claim, restic, operation: 'Restore', reread: { since } },
+          false,
+          signal,
+        ),
         signal,
       );
       return state === undefined || state.kind === 'filled'

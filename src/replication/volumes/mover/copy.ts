@@ -1,7 +1,8 @@
 /** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Consistency } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { PointVolume } from '../../../domain/protection/point.ts';
+import { isCopiedAsBlocks } from '../../../domain/mover/block-copy.ts';
+import type { PointVolume, ResticCopy } from '../../../domain/protection/point.ts';
 import {
   fromRfc3339,
   type Instant,
@@ -31,6 +32,8 @@ import { type Backup, backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';
 import { bandwidthShare } from './pods.ts';
 import { removeAbandonedClones } from './remove.ts';
+import { asDevice } from './source-volumes.ts';
+import { untilUnmounted } from './unmounted.ts';
 
 /** @throws KubeError, StoreError */
 export async function prepareCopies(
@@ -47,7 +50,7 @@ export async function prepareCopies(
   const firstPassAt = clock.now();
   const firstPass = await copyAll(quiesced, { at: firstPassAt }, context, signal);
   return {
-    problems: problemsIn(firstPass),
+    problems: new Map([...problemsIn(firstPass), ...(await untilUnmounted(claims, context, signal))]),
     start: async () => {
       const at = clock.now();
       let secondPass: Copies = new Map();
@@ -110,11 +113,19 @@ async function copyAll(
     const { claim, volume, users, isQuiesced, properties } = assignment.surveyed;
     if (volume === undefined) return 'its PersistentVolume is gone';
     const repository = await currentRepository(repositoryFor(context.maker, claim, volume), access, signal);
-    const earlier = earlierCopy(repository, pass, context);
+    const isBlockCopy = isCopiedAsBlocks(claim, spec.replication.volumes);
+    const last = earlierCopy(repository, pass, context);
+    const earlier = (last?.restic.blocks !== undefined) === isBlockCopy ? last : undefined;
     const [wanted, taken] = [snapshotFor(assignment.choice), pass.snapshots?.taken.get(keyOf(assignment))];
     const clone = wanted &&
-      taken && { ...wanted, claim, properties, taken, all: [...(pass.snapshots?.taken.values() ?? [])] };
-    const parent = isFullRead ? undefined : earlier;
+      taken && {
+        ...wanted,
+        claim: isBlockCopy ? asDevice(claim) : claim,
+        properties,
+        taken,
+        all: [...(pass.snapshots?.taken.values() ?? [])],
+      };
+
     const slot = {
       key: isUrgent ? `urgent ${access.region.name} ${context.point}` : `region ${access.region.name}`,
       // First copies can take hours, and leave one Pod for the others.
@@ -132,7 +143,9 @@ async function copyAll(
       repository,
       exclude,
       clone,
-      parent,
+      isBlockCopy,
+      parent: earlier,
+      isFullRead,
       lastNode,
       bytesPerSecond,
     };
@@ -187,14 +200,23 @@ function describe(
   return {
     claim: objectKey(surveyed.claim),
     strategy: 'Mover',
-    reason: choice.reason,
+    reason: describeMethod(choice.reason, restic),
     instant: toRfc3339(taken?.cutAt ?? pass.at),
     consistency: consistency(),
     restic: isRemovable ? { ...restic, sourceSnapshot: taken.name } : restic,
   };
 }
 
-/** Some snapshots are incremental only while an earlier one exists. Those stay until the next is copied. */
+function describeMethod(reason: string, { blocks }: ResticCopy): string {
+  if (blocks === undefined) return reason;
+  const how =
+    blocks.untracked === undefined
+      ? 'with changed block tracking'
+      : `all of which were read, because ${blocks.untracked}`;
+  return `as blocks, ${how}; ${reason}`;
+}
+
+/** Tracking needs the earlier snapshot, and some snapshots are incremental only while one exists. Those stay until the next is copied. */
 async function removeSpentSnapshots(
   claims: readonly Assignment[],
   copies: Copies,
@@ -205,10 +227,13 @@ async function removeSpentSnapshots(
   const earlier = new Map(previous.map(({ claim, restic }) => [claim, restic?.sourceSnapshot]));
   const spent = claims.flatMap(({ surveyed: { claim, properties } }) => {
     const [key, { namespace = '' }] = [objectKey(claim), claim.metadata];
-    const current = taken.get(key);
+    const [current, copy] = [taken.get(key), copies.get(key)];
+    const isBase = typeof copy === 'object' && copy.restic?.blocks?.base !== undefined;
     return [
-      typeof copies.get(key) === 'object' ? earlier.get(key) : undefined,
-      current === undefined || properties.keepSnapshot || isInKeptGroup(current) ? undefined : current.name,
+      typeof copy === 'object' ? earlier.get(key) : undefined,
+      current === undefined || isBase || properties.keepSnapshot || isInKeptGroup(current)
+        ? undefined
+        : current.name,
     ].flatMap((name) => (name === undefined ? [] : [{ namespace, name }]));
   });
   const found = await Promise.all(spent.map((key) => getOne(regions.source, SNAPSHOT, key, signal)));

@@ -20,15 +20,21 @@ type Fallback = z.infer<typeof fallback>;
 /** Returns the volumes of the earlier recovery points that may be used, newest first. */
 export type EarlierVolumes = (signal: AbortSignal) => Promise<readonly PointVolume[]>;
 
+/** Both are set if the data is from an earlier copy. */
+export interface FallenBack {
+  readonly asOf?: string | undefined;
+  readonly earlierCopy?: ResticCopy | undefined;
+}
+
 /**
- * Like `fillStep`. `asOf` is the time of the data if it is from an earlier copy.
+ * Like `fillStep`.
  * @throws KubeError, StoreError
  */
 export async function fillOrFallBack(
   staging: Staging,
   earlier: EarlierVolumes | undefined,
   signal: AbortSignal,
-): Promise<FillState & { readonly asOf?: string | undefined }> {
+): Promise<FillState & FallenBack> {
   if (earlier === undefined) return fillStep(staging, signal);
   const { region, restic, mover } = staging;
   const readStaged = async (): Promise<KubeObject | undefined> =>
@@ -40,7 +46,7 @@ export async function fillOrFallBack(
     noted?.instead === restic.snapshot && noted.restic.repository === restic.repository ? noted : undefined;
   const state = await fillStep({ ...staging, restic: current?.restic ?? restic }, signal);
   const staged = state.kind === 'failed' && state.isDamaged === true ? await readStaged() : undefined;
-  if (staged === undefined) return { ...state, asOf: current?.instant };
+  if (staged === undefined) return { ...state, asOf: current?.instant, earlierCopy: current?.restic };
   // Without a fingerprint, a current volume that could not be compared may well be intact.
   if (
     needsOnlyComparison(staged.metadata.annotations, goalOf(staging)) &&
@@ -62,7 +68,10 @@ function nextFallback(
   volumes: readonly PointVolume[],
 ): Fallback | undefined {
   const copies = volumes.flatMap(({ restic, instant }) =>
-    restic?.repository === own.repository && restic.snapshot !== own.snapshot && instant !== undefined
+    restic?.repository === own.repository &&
+    restic.snapshot !== own.snapshot &&
+    (restic.blocks === undefined) === (own.blocks === undefined) &&
+    instant !== undefined
       ? [{ instead: own.snapshot, restic, instant }]
       : [],
   );

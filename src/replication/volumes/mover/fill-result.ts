@@ -5,10 +5,16 @@ import {
   afterFill,
   afterRejection,
   FILLING_ANNOTATION,
+  HOLDS_ANNOTATION,
   LACKS_OWNERS_ANNOTATION,
 } from '../../../domain/mover/fill-journal.ts';
 import type { MoverFailure, MoverResult } from '../../../domain/mover/task.ts';
-import { afterRestored, evidenceOf, evidencePatch } from '../../../domain/mover/volume-evidence.ts';
+import {
+  afterRestored,
+  evidenceOf,
+  evidencePatch,
+  withUnknownContent,
+} from '../../../domain/mover/volume-evidence.ts';
 import { instant } from '../../../domain/time.ts';
 import { patchOne } from '../kinds.ts';
 import { diagnose, updateHealth } from './health.ts';
@@ -24,17 +30,25 @@ export async function recordInJournal(
   const { mover, region, restic } = staging;
   const { annotations: journal } = staged.metadata;
   if (result.kind === 'Restored') await recordSuccess(result, staged, staging, signal);
-  if (result.kind !== 'Failed') return undefined;
   const evidence = evidenceOf(staged, mover.clock.now());
+  const annotate = (annotations: object): Promise<KubeObject> =>
+    patchOne(region, staged, { metadata: { annotations } }, signal);
+  if (result.kind === 'Differs') {
+    mover.log.warn(
+      { cluster: region.name, claim: objectKey(staging.claim) },
+      'a pre-filled device has changed, so all its blocks are compared',
+    );
+    await annotate({ [HOLDS_ANNOTATION]: null, ...evidencePatch(withUnknownContent(evidence)) });
+  }
+  if (result.kind !== 'Failed') return undefined;
+  if (result.isUnwritten === true) await annotate(evidencePatch({ ...evidence, attempting: undefined }));
   const unchecked = result.reason === 'InvalidTask' ? afterRejection(journal, goalOf(staging)) : undefined;
   if (unchecked !== undefined) {
-    const annotations = { ...unchecked, ...evidencePatch({ ...evidence, answeredAt: evidence.startedAt }) };
-    await patchOne(region, staged, { metadata: { annotations } }, signal);
+    await annotate({ ...unchecked, ...evidencePatch({ ...evidence, answeredAt: evidence.startedAt }) });
     return undefined;
   }
   // Nothing was written, so the next attempt must refuse those files too.
-  if (result.reason === 'VolumeNotEmpty')
-    await patchOne(region, staged, { metadata: { annotations: { [FILLING_ANNOTATION]: null } } }, signal);
+  if (result.reason === 'VolumeNotEmpty') await annotate({ [FILLING_ANNOTATION]: null });
   const snapshot = journal?.[FILLING_ANNOTATION] ?? restic.snapshot;
   return diagnose(
     result,

@@ -44,7 +44,9 @@ const STUCK_AFTER = minutes(2);
  * controller writes to the same objects, so a write conflict only means that the step has to be repeated.
  */
 export async function withStagingLock<T>(
-  staging: Pick<Staging, 'region' | 'maker' | 'restic'> & { readonly mover: Pick<Staging['mover'], 'slots'> },
+  staging: Pick<Staging, 'region' | 'maker' | 'restic' | 'isSpare'> & {
+    readonly mover: Pick<Staging['mover'], 'slots'>;
+  },
   signal: AbortSignal,
   step: () => Promise<T>,
 ): Promise<T | StagingProgress> {
@@ -167,5 +169,9 @@ async function recordResult(
     const isCurrent = staged.metadata.annotations?.[FILLING_ANNOTATION] === staging.restic.snapshot;
     return { kind: 'failed', message, isDamaged: isCurrent && isDamage(failed) };
   }
-  return { kind: 'waiting', message: 'its data is restored', isProgressing: true };
+  return {
+    kind: 'waiting',
+    message: result.kind === 'Restored' ? 'its data is restored' : 'restoring its data',
+    isProgressing: true,
+  };
 }

@@ -11,6 +11,7 @@ import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import {
   HOLDS_ANNOTATION,
   handOverRecord,
+  LACKS_BLOCKS_ANNOTATION,
   OLDER_DATA_ANNOTATION,
 } from '../../../domain/mover/fill-journal.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
@@ -20,11 +21,14 @@ import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, listOf, PVC, patchOne, removeOne, VOLUME } from '../kinds.ts';
-import { type EarlierVolumes, fillOrFallBack } from './fallback.ts';
-import { withStagingLock } from './fill.ts';
+import { type EarlierVolumes, type FallenBack, fillOrFallBack } from './fallback.ts';
+import { type FillState, withStagingLock } from './fill.ts';
+import { isKnownToLackBlocks } from './health.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
+import { withChosenVolume } from './spare.ts';
+import { removeDeviceAlias } from './staged-device.ts';
 import { type Staging, type StagingProgress, stagingSelector } from './staging.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
@@ -53,13 +57,14 @@ export async function handOversIn(
 }
 
 /** Does the next step towards a volume with the snapshot's data that is reserved for the PVC. @throws KubeError, StoreError */
-export const handOverStep = (
-  staging: Staging,
+export async function handOverStep(
+  request: Staging,
   earlier: EarlierVolumes | undefined,
   signal: AbortSignal,
-): Promise<HandOverState> =>
-  withStagingLock(staging, signal, async () => {
-    const { region, restic } = staging;
+): Promise<HandOverState> {
+  const staging = await withChosenVolume(request, false, signal);
+  return withStagingLock(staging, signal, async () => {
+    const { region, restic, isSpare } = staging;
     for (const volume of await handOversIn(region, stagingSelector(staging), signal)) {
       if (!wasBound(volume) && volume.metadata.annotations?.[HOLDS_ANNOTATION] === restic.snapshot)
         return reserve(volume, staging, signal);
@@ -67,15 +72,15 @@ export const handOverStep = (
     }
     const state = await fillOrFallBack(staging, earlier, signal);
     if (state.kind !== 'filled') return state;
+    await removeDeviceAlias(state.staged, staging, signal);
+    if (isSpare !== undefined)
+      await removeStaging(region, stagingSelector({ ...staging, isSpare: !isSpare }), signal);
     return reserve(await mark(state, staging, signal), staging, signal);
   });
+}
 
-function mark(
-  {
-    volume,
-    staged,
-    asOf,
-  }: { readonly volume: KubeObject; readonly staged: KubeObject; readonly asOf?: string | undefined },
+async function mark(
+  { volume, staged, asOf, earlierCopy }: Extract<FillState, { kind: 'filled' }> & FallenBack,
   { region, restic, mover }: Staging,
   signal: AbortSignal,
 ) {
@@ -85,6 +90,9 @@ function mark(
       [HOLDS_ANNOTATION]: restic.snapshot,
       ...handOverRecord(staged.metadata.annotations),
       [OLDER_DATA_ANNOTATION]: asOf ?? null,
+      [LACKS_BLOCKS_ANNOTATION]: (await isKnownToLackBlocks(earlierCopy ?? restic, mover, signal))
+        ? 'true'
+        : null,
       [REPOSITORY_ANNOTATION]: restic.repository,
       [POLICY_ANNOTATION]: textAt(volume, 'spec', 'persistentVolumeReclaimPolicy'),
       [HANDOVER_ANNOTATION]: toRfc3339(mover.clock.now()),

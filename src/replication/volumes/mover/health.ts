@@ -3,10 +3,13 @@
  * in both directions. If it is lost or unreadable, the checks start again and find any damage again.
  */
 import { z } from 'zod';
+import { mayLackBlocks, omission } from '../../../domain/mover/block-copy.ts';
 import { REPOSITORIES, snapshotKey } from '../../../domain/mover/repository.ts';
 import { afterSlice, firstRotation, rotation, WHOLE } from '../../../domain/mover/rotation.ts';
 import { type FailureReason, failure, type MoverFailure, snapshotId } from '../../../domain/mover/task.ts';
-import type { Instant } from '../../../domain/time.ts';
+import type { ResticCopy } from '../../../domain/protection/point.ts';
+import { type Instant, seconds } from '../../../domain/time.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { sha256 } from '../../objects/digest.ts';
 import { parseJson } from '../../points/ownership-marker.ts';
@@ -20,6 +23,8 @@ const repositoryHealth = z.object({
   isLost: z.boolean().optional(),
   /** Epoch milliseconds. */
   repairedAt: z.number().optional(),
+  /** Copies of these times are wrong if they rely on changed block tracking. */
+  omissions: z.array(omission).optional(),
   /** Its size after the last prune. */
   bytes: z.int().optional(),
 });
@@ -147,4 +152,24 @@ export async function diagnose(
     log.warn({ repository, error: error.message }, 'cannot record the state of a repository');
   }
   return cause;
+}
+
+/** A failover to pre-filled volumes must not wait for a store that is down. */
+export async function isKnownToLackBlocks(
+  { repository, blocks }: ResticCopy,
+  { store, clock, log }: Mover,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (blocks?.trackedAt === undefined) return false;
+  try {
+    const { omissions } = await withinDeadline(clock, seconds(3), signal, (bounded) =>
+      readHealth(store, repository, bounded),
+    );
+    return mayLackBlocks(blocks.trackedAt, omissions);
+  } catch (error) {
+    if (signal.aborted || !(error instanceof StoreError || error instanceof DeadlineExceededError))
+      throw error;
+    log.warn({ repository, error: error.message }, 'cannot read the state of a repository');
+    return false;
+  }
 }

@@ -83,6 +83,7 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     stallMillis: job.timeout,
     bytesPerSecond: job.bytesPerSecond,
     memoryBytes: parseQuantity(access.settings.memory),
+    scratchBytes: parseQuantity(access.settings.cacheSize),
   };
   return createPod(manifest, task, access.region, signal);
 }

@@ -15,6 +15,7 @@ import {
   minutes,
   parseDuration,
 } from '../../../domain/time.ts';
+import { hasSpare } from '../../../domain/volumes/requested-strategy.ts';
 import { isOwnInAnyStore, listOf, PVC, selectorOf } from '../kinds.ts';
 import {
   type MaintainContext,
@@ -29,7 +30,8 @@ import { readHealth } from './health.ts';
 import { MOVER_LABEL, moverId } from './marks.ts';
 import { pauseAfter } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
-import { type Staging, stagedClaims, stagingSelector } from './staging.ts';
+import { withChosenVolume } from './spare.ts';
+import { type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 
 /** An execution needs seconds for a hand-over. One that is older was abandoned. */
 const ABANDONED_AFTER = minutes(10);
@@ -74,7 +76,9 @@ export async function prefill(
         fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
         parseDuration(spec.objectives.rpo) ?? millis(0),
       );
-      return refresh(staging, access, deadline, signal).then((result) => [source, result] as const);
+      return withChosenVolume(staging, hasSpare(source.claim, staging.volumes), signal).then(
+        async (chosen) => [source, await refresh(chosen, access, deadline, signal)] as const,
+      );
     }) ?? [],
   );
   if (keepsVolumes)
@@ -140,11 +144,17 @@ async function stepUnlessHandedOver(staging: Staging, signal: AbortSignal): Prom
 async function removeUnwanted(
   wanted: readonly PointVolume[],
   { region }: MoverAccess,
-  { maker }: MaintainContext,
+  { maker, spec }: MaintainContext,
   signal: AbortSignal,
 ): Promise<void> {
   const ids = new Set(
-    wanted.flatMap(({ restic }) => (restic === undefined ? [] : moverId(maker, restic.repository))),
+    wanted.flatMap(({ claim, restic }) =>
+      restic === undefined
+        ? []
+        : [false, hasSpare(claim, spec.replication.volumes)].map((isSpare) =>
+            moverId(maker, stagingKey({ restic, isSpare })),
+          ),
+    ),
   );
   const labelSelector = selectorOf(maker, 'staging');
   const isUnwanted = (object: KubeObject): boolean =>

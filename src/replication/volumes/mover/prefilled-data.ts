@@ -8,7 +8,7 @@ import { instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { getOne, POD, type PointOwner, selectorOf } from '../kinds.ts';
 import { MOVER_LABEL, moverId } from './marks.ts';
-import { stagedClaims } from './staging.ts';
+import { stagedClaims, stagingKey } from './staging.ts';
 
 /** Returns the point's PVCs whose data would have to be downloaded. @throws KubeError */
 export async function notPrefilled(
@@ -27,7 +27,11 @@ export async function notPrefilled(
     ),
   );
   return moved
-    .filter(({ restic }) => held.get(moverId(maker, restic.repository)) !== restic.snapshot)
+    .filter(({ restic }) =>
+      [false, true].every(
+        (isSpare) => held.get(moverId(maker, stagingKey({ restic, isSpare }))) !== restic.snapshot,
+      ),
+    )
     .map(({ claim }) => claim);
 }
 

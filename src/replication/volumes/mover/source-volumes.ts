@@ -15,7 +15,7 @@ import { omit } from '../../objects/editing.ts';
 import { createImport } from '../fill/create-import.ts';
 import type { NameConflict } from '../fill/name-conflict.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
-import { getOne, type OwnerMetadata, VOLUME } from '../kinds.ts';
+import { getOne, modeOf, type OwnerMetadata, VOLUME } from '../kinds.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 
 /** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */
@@ -34,6 +34,12 @@ export const moverClaim = ({ name, marks }: Omit<Workspace, 'region'>, spec: obj
   kind: 'PersistentVolumeClaim',
   metadata: { namespace: MOVER_NAMESPACE, name, ...marks },
   spec,
+});
+
+/** The PVC or PersistentVolume with which its storage is used as a raw device. */
+export const asDevice = (object: KubeObject): KubeObject => ({
+  ...object,
+  spec: { ...omit(fieldsAt(object, 'spec') ?? {}, ['mountOptions']), volumeMode: 'Block' },
 });
 
 const POLL = millis(50);
@@ -78,6 +84,7 @@ export async function createAlias(
     // controller's two workers can conflict, which also costs 15 seconds.
     selector: { matchLabels: { [ALIAS_LABEL]: 'true' } },
     accessModes: arrayAt(volume, 'spec', 'accessModes'),
+    volumeMode: modeOf(volume),
     resources: { requests: fieldsAt(volume, 'spec', 'capacity') },
   });
   await region.create(claim, signal);
@@ -114,7 +121,7 @@ export async function createClone(
 ): Promise<NameConflict | undefined> {
   const { region, name, marks } = workspace;
   const { handle, restoreSize, groupHandle } = taken;
-  const snapshot = { driver, handle, name, restoreSize };
+  const snapshot = { driver, handle, name, restoreSize, sourceVolumeMode: modeOf(claim) };
   const members = all.filter((other) => other.groupHandle === groupHandle).map((other) => other.handle);
   const group = groupHandle === undefined ? undefined : { handle: groupHandle, members };
   const ref = { namespace: MOVER_NAMESPACE, name };

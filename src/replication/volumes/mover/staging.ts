@@ -20,7 +20,7 @@ import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { omit } from '../../objects/editing.ts';
-import { listOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { listOf, modeOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { isProvisionedFor, setReclaimPolicy, volumesInFolderOf } from './remove.ts';
@@ -39,6 +39,8 @@ export interface Staging {
   /** Prefill runs in the background and within the region's limits. For Restore, a DRExecution is waiting. */
   readonly operation: 'Prefill' | 'Restore';
   readonly reread?: Reread | undefined;
+  /** It is the second of the PVC's two volumes; see spare.ts. */
+  readonly isSpare?: boolean;
 }
 
 export type StagingProgress =
@@ -58,8 +60,22 @@ export const rereadOf = (
   { mover: { clock }, reread, restic }: Staging,
 ): Slice | undefined => sliceToReread(evidenceOf(staged, clock.now()), reread, restic.bytes, clock.now());
 
-export const stagingSelector = ({ maker, restic }: Pick<Staging, 'maker' | 'restic'>): string =>
-  moverSelector(maker, 'staging', restic.repository);
+/** Stands for the repository in the labels of a staging volume. */
+export const stagingKey = ({ restic, isSpare }: Pick<Staging, 'restic' | 'isSpare'>): string =>
+  isSpare === true ? `spare:${restic.repository}` : restic.repository;
+
+export const stagingSelector = (staging: Pick<Staging, 'maker' | 'restic' | 'isSpare'>): string =>
+  moverSelector(staging.maker, 'staging', stagingKey(staging));
+
+/** On a staging PVC that is filled as a device. */
+const BLOCKS_ANNOTATION = 'antipode.dev/blocks';
+
+const requestedBytes = (claim: KubeObject): number =>
+  parseQuantity(textAt(claim, 'spec', 'resources', 'requests', 'storage')) ?? 0;
+
+/** Storage rounds sizes up, so a device can be larger than its PVC requests. */
+const neededBytes = ({ claim, restic }: Staging): number =>
+  Math.max(requestedBytes(claim), restic.blocks === undefined ? 0 : restic.bytes);
 
 /** The staging PVCs that match, without those being deleted. @throws KubeError */
 export async function stagedClaims(
@@ -83,16 +99,26 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
   ]);
   const found = storageClassFor(claim, classes, region.name);
   if (found.kind === 'missing') return found.message;
-  const { labels, annotations } = moverMarks(maker, 'staging', point.manifest.name, restic.repository);
+  const { labels, annotations } = moverMarks(maker, 'staging', point.manifest.name, stagingKey(staging));
   const workspace = {
     name: uniqueName(mover, moverId(maker, restic.repository)),
     marks: {
       labels: { ...folderNaming(claim.metadata.labels, found.object), ...labels },
-      annotations: { ...folderNaming(claim.metadata.annotations, found.object), ...annotations },
+      annotations: {
+        ...folderNaming(claim.metadata.annotations, found.object),
+        ...annotations,
+        ...(restic.blocks && { [BLOCKS_ANNOTATION]: 'true' }),
+      },
     },
   };
   const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']);
-  const staged = moverClaim(workspace, { ...spec, storageClassName: found.object.metadata.name });
+  const staged = moverClaim(workspace, {
+    ...spec,
+    storageClassName: found.object.metadata.name,
+    ...(neededBytes(staging) > requestedBytes(claim) && {
+      resources: { requests: { storage: String(neededBytes(staging)) } },
+    }),
+  });
   const unused = unusedVolumeFor({ claim: staged, classes, volumes });
   if (unused !== undefined)
     return `${region.name} would bind it to the unused PersistentVolume ${unused} and overwrite that. Reserve ${unused} with spec.claimRef, or delete it`;
@@ -103,14 +129,18 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
 export async function whyUnsuitable(
   staged: KubeObject,
   volume: KubeObject | undefined,
-  { claim, point, region, operation }: Staging,
+  staging: Staging,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const size = (object: KubeObject): number =>
-    parseQuantity(textAt(object, 'spec', 'resources', 'requests', 'storage')) ?? 0;
+  const { claim, point, region, operation, restic } = staging;
   const className = storageClassOf(claim)?.name;
   const modes = arrayAt(staged, 'spec', 'accessModes');
-  if (size(staged) < size(claim)) return 'the PVC was resized';
+  if (requestedBytes(staged) < neededBytes(staging)) return 'the PVC was resized';
+  if (
+    modeOf(staged) !== modeOf(claim) ||
+    (staged.metadata.annotations?.[BLOCKS_ANNOTATION] === undefined) !== (restic.blocks === undefined)
+  )
+    return 'the PVC has changed between files and blocks';
   if (className !== undefined && className !== storageClassOf(staged)?.name)
     return 'the PVC has another StorageClass';
   if (!arrayAt(claim, 'spec', 'accessModes').every((mode) => modes.includes(mode)))

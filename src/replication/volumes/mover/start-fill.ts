@@ -2,10 +2,18 @@
 
 import { type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
+import { isRawBlock, whyUnfitForBlocks } from '../../../domain/mover/block-copy.ts';
 import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
+import type { PodRequest } from '../../../domain/mover/pod.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { evidenceOf, evidencePatch } from '../../../domain/mover/volume-evidence.ts';
+import type { MoverTask, RestoreOperation } from '../../../domain/mover/task.ts';
+import {
+  evidenceOf,
+  evidencePatch,
+  heldSnapshots,
+  withAttempt,
+} from '../../../domain/mover/volume-evidence.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
 import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
@@ -25,8 +33,18 @@ import {
 import { type MoverAccess, moverAccess } from './access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
 import { bandwidthShare, startPod } from './pods.ts';
-import { createAlias } from './source-volumes.ts';
-import { goalOf, rereadOf, type Staging, type StagingProgress, stagedClaims } from './staging.ts';
+import { volumeOfClaim } from './remove.ts';
+import { asDevice, createAlias } from './source-volumes.ts';
+import { deviceClaim } from './staged-device.ts';
+import {
+  goalOf,
+  rereadOf,
+  type Staging,
+  type StagingProgress,
+  stagedClaims,
+  stagingKey,
+  stagingSelector,
+} from './staging.ts';
 import { workloadIn } from './workloads.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -66,39 +84,68 @@ async function launch(
 ): Promise<StagingProgress> {
   const { mover, maker, region, restic, point } = staging;
   const { name, annotations: before = {} } = staged.metadata;
+  const { snapshot, root, blocks, bytes, repository } = restic;
+  const marks = moverMarks(maker, 'staging', point.manifest.name, stagingKey(staging));
+  const start = async (
+    operation: MoverTask['operation'],
+    claim: string,
+    pod: Pick<PodRequest, 'use' | 'seed'>,
+  ): Promise<StagingProgress> => {
+    const job = {
+      pod: { name, marks, scheduling, volume: { claim, readOnly: false }, ...pod },
+      repository,
+      operation,
+      timeout: snapshotTimeoutOf(staging.volumes),
+      bytesPerSecond: staging.operation === 'Prefill' ? bandwidthShare(access) : undefined,
+    };
+    await startPod(access, job, signal);
+    return { kind: 'waiting', message: 'starting a mover Pod' };
+  };
+  // A device cannot show that it is empty, so nothing is written until the volume is known to be new.
+  if (blocks !== undefined && !hasVolume(staged)) return start({ kind: 'Provision' }, name, { use: 'None' });
+  const target = blocks === undefined ? name : await deviceClaim(staged, blocks, marks, staging, signal);
+  if (typeof target !== 'string') return target;
   const base = before[HOLDS_ANNOTATION];
   const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
   const evidence = evidenceOf(staged, mover.clock.now());
   const annotations = {
     ...beforeFill(before, goalOf(staging)),
-    ...evidencePatch({ ...evidence, startedAt: mover.clock.now() }),
+    ...evidencePatch({
+      ...(blocks === undefined ? evidence : withAttempt(evidence, snapshot)),
+      startedAt: mover.clock.now(),
+    }),
   };
   await patchOne(region, staged, { metadata: { annotations } }, signal);
-  const marks = moverMarks(maker, 'staging', point.manifest.name, restic.repository);
   // Only once: the old volume may be on a node that the new one cannot be on.
   const old = isFirstAttempt ? await oldVolume(staging, signal) : undefined;
   if (old !== undefined)
-    await createAlias(old, { region, name: seedName(staged), marks }, mover.clock, signal);
-  const { snapshot, root, repository } = restic;
-  const job = {
-    pod: { name, marks, scheduling, volume: { claim: name, readOnly: false }, seed: old && seedName(staged) },
-    repository,
-    operation: {
-      kind: base === snapshot ? 'Compare' : 'Restore',
-      snapshot,
-      root,
-      base,
-      mustBeEmpty: isFirstAttempt || !hasVolume(staged),
-      hasSeed: old !== undefined,
-      reread: rereadOf(staged, staging),
-      fingerprint: evidence.equal?.snapshot === snapshot ? evidence.equal.fingerprint : undefined,
-      serverFolders: await serverFoldersOf(staged, staging, signal),
-    } as const,
-    timeout: snapshotTimeoutOf(staging.volumes),
-    bytesPerSecond: staging.operation === 'Prefill' ? bandwidthShare(access) : undefined,
+    await createAlias(
+      blocks === undefined ? old : asDevice(old),
+      { region, name: seedName(staged), marks },
+      mover.clock,
+      signal,
+    );
+  const seed = old && seedName(staged);
+  const common = {
+    snapshot,
+    hasSeed: old !== undefined,
+    reread: rereadOf(staged, staging),
+    fingerprint: evidence.equal?.snapshot === snapshot ? evidence.equal.fingerprint : undefined,
   };
-  await startPod(access, job, signal);
-  return { kind: 'waiting', message: 'starting a mover Pod' };
+  if (root === undefined)
+    return start({ ...common, kind: 'RestoreBlocks', bytes, held: heldSnapshots(evidence) }, target, {
+      seed,
+      use: 'Device',
+    });
+  const operation: RestoreOperation = {
+    ...common,
+    kind: base === snapshot ? 'Compare' : 'Restore',
+    root,
+    base,
+    mustBeEmpty: isFirstAttempt || !hasVolume(staged),
+    serverFolders: await serverFoldersOf(staged, staging, signal),
+  };
+  return start(operation, target, { seed });
 }
 
 async function serverFoldersOf(
@@ -116,14 +163,21 @@ const isClaimedBy = (volume: KubeObject, namespace: string | undefined, name: st
   textAt(volume, 'spec', 'claimRef', 'name') === name;
 
 /** The volume that the PVC had when the application last ran in this region, if no Pod uses it. */
-async function oldVolume({ region, claim }: Staging, signal: AbortSignal): Promise<KubeObject | undefined> {
+async function oldVolume(
+  { region, claim, restic }: Staging,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
   const { namespace = '', name } = claim.metadata;
   const [newest] = (await listOf(region, VOLUME, {}, signal))
     .filter(
       (volume) => isClaimedBy(volume, namespace, name) && volume.metadata.deletionTimestamp === undefined,
     )
     .filter((volume) => textAt(volume, 'status', 'phase') === 'Bound' || isRetained(volume))
-    .filter((volume) => textAt(volume, 'spec', 'volumeMode') !== 'Block')
+    .filter((volume) =>
+      restic.blocks === undefined
+        ? !isRawBlock(volume)
+        : whyUnfitForBlocks(restic.blocks, volume) === undefined,
+    )
     .toSorted((a, b) =>
       (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
     );
@@ -140,7 +194,17 @@ const isRetained = (volume: KubeObject): boolean =>
 async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Promise<Fields | undefined> {
   const { maker, region, point, claim, operation } = staging;
   const workload = workloadIn(point, claim);
-  if (workload.siblings.length + workload.replicas.length === 0)
+  // A spare goes beside the first volume, so that either can be used with the workload's other volumes. A device
+  // goes beside its seed, which the Pod that provisions it does not use.
+  const [first] =
+    staging.isSpare === true
+      ? await stagedClaims(region, stagingSelector({ ...staging, isSpare: false }), signal)
+      : [];
+  const neighbour =
+    first === undefined
+      ? staging.restic.blocks && (await oldVolume(staging, signal))
+      : await volumeOfClaim(first, region, signal);
+  if (neighbour === undefined && workload.siblings.length + workload.replicas.length === 0)
     return nodeConstraints(workload.template?.spec);
   const { namespace = '' } = claim.metadata;
   const allStaged = await stagedClaims(region, selectorOf(maker, 'staging'), signal);
@@ -169,8 +233,9 @@ async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Prom
       staged === undefined ? isHandedOver(volume) : volume.metadata.name === staged,
     );
   };
+  const siblings = workload.siblings.flatMap(volumeFor);
   const relatives = {
-    siblings: workload.siblings.flatMap(volumeFor),
+    siblings: neighbour === undefined || siblings.length > 0 ? siblings : [neighbour],
     replicas: workload.replicas.flatMap(volumeFor),
   };
   return firstPodScheduling(workload, relatives, nodes);

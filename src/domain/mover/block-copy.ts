@@ -1,0 +1,66 @@
+/** Which PVCs the mover copies as blocks, and what a recovery point records about such a copy. Pure. */
+import { z } from 'zod';
+import { at, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { type Instant, type Millis, millis, minutes } from '../time.ts';
+import { matchesWildcard } from '../wildcard.ts';
+import { checkPeriodOf } from './rotation.ts';
+
+export const blockCopy = z.object({
+  /** Absent if the PVC has `volumeMode: Block`. */
+  fileSystem: z.string().optional(),
+  /** The UID of the PersistentVolume and the handle of its snapshot, from which the next copy's changes are tracked. */
+  base: z.object({ volume: z.string(), handle: z.string() }).optional(),
+  /** Every block has been compared with the source since this time, in epoch milliseconds. */
+  verifiedSince: z.number(),
+  /** When it was made, if it relies on tracking. */
+  trackedAt: z.number().optional(),
+  /** Otherwise, why every block was read. */
+  untracked: z.string().optional(),
+});
+export type BlockCopy = z.infer<typeof blockCopy>;
+
+/** For a PVC or a PersistentVolume. */
+export const isRawBlock = (object: KubeObject): boolean => at(object, 'spec', 'volumeMode') === 'Block';
+
+export const isCopiedAsBlocks = (claim: KubeObject, { mover }: VolumesSpec): boolean =>
+  isRawBlock(claim) ||
+  (mover?.blocks ?? []).some((pattern) =>
+    matchesWildcard(pattern, `${claim.metadata.namespace}/${claim.metadata.name}`),
+  );
+
+export const fileSystemOf = (volume: KubeObject): string | undefined =>
+  isRawBlock(volume) ? undefined : textAt(volume, 'spec', 'csi', 'fsType') || 'ext4';
+
+/**
+ * A node must never mount what a tenant wrote to a raw device, nor a file system of another type than it expects.
+ * @returns why the application could not use the copy on this volume, with the fix
+ */
+export function whyUnfitForBlocks({ fileSystem }: BlockCopy, volume: KubeObject): string | undefined {
+  if ((fileSystem === undefined) !== isRawBlock(volume))
+    return 'a transform changes its volumeMode. Remove that transform';
+  if (
+    fileSystem === undefined ||
+    (at(volume, 'spec', 'csi') !== undefined && fileSystemOf(volume) === fileSystem)
+  )
+    return undefined;
+  return `its copy is a disk with ${fileSystem}, which StorageClass ${textAt(volume, 'spec', 'storageClassName')} does not provide. Map it to a class of CSI block storage with that fsType in spec.replication.transforms`;
+}
+
+/** Tracking is verified against the whole device once in this time. */
+export const trackingPeriodOf = (volumes: VolumesSpec): Millis =>
+  millis(Math.min(minutes(24 * 60), checkPeriodOf(volumes)));
+
+/** The times between which copies may lack a block that tracking omitted, in epoch milliseconds. */
+export const omission = z.object({ from: z.number(), until: z.number() });
+export type Omission = z.infer<typeof omission>;
+
+export const isTrackingDistrusted = (omissions: readonly Omission[], now: Instant): boolean =>
+  omissions.some(({ until }) => now - until < minutes(7 * 24 * 60));
+
+export const mayLackBlocks = (trackedAt: number | undefined, omissions: readonly Omission[] = []): boolean =>
+  trackedAt !== undefined && omissions.some(({ from, until }) => from <= trackedAt && trackedAt <= until);
+
+export const OMITTED_BLOCKS =
+  'its copy may lack blocks that the changed block tracking of its CSI driver omitted. Use a newer recovery point, and report the fault to the maker of the driver';

@@ -1,0 +1,130 @@
+/**
+ * Block image format 1. A restic snapshot of a device has a manifest and layers. A layer is a `.data` file of blocks
+ * and an `.index` file that says where they belong. Later layers win, and a block in no layer is zero. Each snapshot
+ * lists all its layers, so it depends on no other snapshot. Pure.
+ */
+import { z } from 'zod';
+
+export const BLOCK = 4096;
+/** A little-endian 32-bit block number, and the block's XXH64 hash. */
+export const INDEX_ENTRY = 12;
+export const MAX_DEVICE_BYTES = 2 ** 32 * BLOCK;
+/** Each 16 GiB have their own layers, so that the hashes of only one zone are in memory. */
+export const ZONE_BLOCKS = 2 ** 22;
+export const LAYER_BLOCKS = 2 ** 16;
+export const MANIFEST_FILE = 'image.json';
+
+const layer = z.object({ id: z.int(), zone: z.int(), blocks: z.int() });
+export type Layer = z.infer<typeof layer>;
+
+export const blockImage = z.object({
+  format: z.literal(1),
+  bytes: z.int(),
+  /** In the order of their IDs. */
+  layers: z.array(layer),
+  lastLayer: z.int(),
+  /** The snapshots that this one was built on, oldest first, by the start of their IDs. */
+  ancestors: z.array(z.object({ snapshot: z.string(), lastLayer: z.int() })),
+  /** By zone: the blocks that were stored since its layers were last considered for a merge. */
+  unmerged: z.record(z.string(), z.int()),
+  /** A digest of some blocks of the device. */
+  fingerprint: z.string(),
+});
+export type BlockImage = z.infer<typeof blockImage>;
+
+export const newImage = (bytes: number): BlockImage => ({
+  format: 1,
+  bytes,
+  layers: [],
+  lastLayer: 0,
+  ancestors: [],
+  unmerged: {},
+  fingerprint: '',
+});
+
+const MAX_ANCESTORS = 100;
+const shortId = (snapshot: string): string => snapshot.slice(0, 16);
+
+export const childOf = (parent: BlockImage, snapshot: string, bytes: number): BlockImage => ({
+  ...parent,
+  bytes,
+  ancestors: [...parent.ancestors, { snapshot: shortId(snapshot), lastLayer: parent.lastLayer }].slice(
+    -MAX_ANCESTORS,
+  ),
+});
+
+/**
+ * The layers that turn a device into this image, if each of its blocks is from one of the snapshots in `held`.
+ * @returns undefined unless the image was built on all of them
+ */
+export function layersSince(image: BlockImage, held: readonly string[]): readonly Layer[] | undefined {
+  const known = new Map(image.ancestors.map(({ snapshot, lastLayer }) => [snapshot, lastLayer]));
+  const since = Math.min(...held.map((snapshot) => known.get(shortId(snapshot)) ?? -1));
+  return since < 0 ? undefined : image.layers.filter(({ id }) => id > since);
+}
+
+export const fileOf = ({ id, zone }: Pick<Layer, 'id' | 'zone'>, part: 'data' | 'index'): string =>
+  `${String(zone).padStart(4, '0')}/${String(id).padStart(10, '0')}.${part}`;
+
+export const blocksIn = (layers: readonly Layer[]): number =>
+  layers.reduce((sum, { blocks }) => sum + blocks, 0);
+
+/** Block numbers. `end` is exclusive. */
+export interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+export const blockCount = (ranges: readonly Range[]): number =>
+  ranges.reduce((sum, { start, end }) => sum + end - start, 0);
+
+export const within = (ranges: readonly Range[], bounds: Range): readonly Range[] =>
+  ranges
+    .filter(({ start, end }) => Math.max(start, bounds.start) < Math.min(end, bounds.end))
+    .map(({ start, end }) => ({ start: Math.max(start, bounds.start), end: Math.min(end, bounds.end) }));
+
+/** Adds a range that starts no earlier than the last one. */
+export function extend(ranges: Range[], { start, end }: Range): void {
+  const last = ranges.at(-1);
+  if (last === undefined || start > last.end) ranges.push({ start, end });
+  else ranges[ranges.length - 1] = { start: last.start, end: Math.max(end, last.end) };
+}
+
+export interface Zone extends Range {
+  readonly number: number;
+}
+
+export function zonesOf(bytes: number): readonly Zone[] {
+  const blocks = Math.ceil(bytes / BLOCK);
+  return Array.from({ length: Math.ceil(blocks / ZONE_BLOCKS) }, (_, number) => ({
+    number,
+    start: number * ZONE_BLOCKS,
+    end: Math.min(blocks, (number + 1) * ZONE_BLOCKS),
+  }));
+}
+
+export const layersIn = ({ layers }: BlockImage, { number }: Zone): readonly Layer[] =>
+  layers.filter(({ zone }) => zone === number);
+
+/** Matches the indexes of the first zone, which on most devices is the only one. */
+export const FIRST_INDEXES = '0000/*.index';
+
+export const SCRIPT_FILE = 'assemble.pl';
+
+/** Stored in every snapshot, so that restic and Perl are enough to restore it. */
+export const assemblyScript = (bytes: number): string => String.raw`# Usage: perl ${SCRIPT_FILE} NEW-FILE
+# Writes the disk image that the layers beside this script describe.
+use strict;
+use Fcntl;
+sysopen(my $image, shift // '', O_WRONLY | O_CREAT | O_EXCL) or die "name a new file: $!\n";
+chdir($0 =~ s{[^/]*$}{.}r) or die $!;
+for my $name (sort glob '*/*.index') {
+  open(my $index, '<:raw', $name) or die "$name: $!";
+  open(my $data, '<:raw', $name =~ s/index$/data/r) or die "$name: $!";
+  while (read $index, my $entry, ${INDEX_ENTRY}) {
+    read($data, my $block, ${BLOCK}) == ${BLOCK} or die "$name: its data is incomplete";
+    sysseek($image, ${BLOCK} * unpack('V', $entry), 0) && syswrite($image, $block) == ${BLOCK} or die $!;
+  }
+}
+truncate($image, ${bytes}) && close($image) or die $!;
+`;

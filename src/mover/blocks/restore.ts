@@ -1,0 +1,120 @@
+/**
+ * Makes a device equal to a block image. If the image was built on what the device holds, only its newer layers are
+ * written. Otherwise every block is compared with its hash.
+ */
+import {
+  BLOCK,
+  blockCount,
+  blocksIn,
+  FIRST_INDEXES,
+  layersIn,
+  layersSince,
+  within,
+  ZONE_BLOCKS,
+  zonesOf,
+} from '../../domain/mover/block-image.ts';
+import { WHOLE } from '../../domain/mover/rotation.ts';
+import {
+  type BlockRestoreOperation,
+  failure,
+  type MoverResult,
+  type Slice,
+} from '../../domain/mover/task.ts';
+import { applyLayers, type Restoring } from './apply-layers.ts';
+import { ImageReader } from './image-reader.ts';
+import type { BlockPlace } from './place.ts';
+import { ZoneTable } from './zone-table.ts';
+
+/** @throws MoverError, and errors of the device */
+export async function restoreBlocks(
+  operation: BlockRestoreOperation,
+  place: BlockPlace,
+  seed: (bytes: number) => Promise<void>,
+): Promise<MoverResult> {
+  const { device } = place;
+  const { snapshot, bytes, held, reread } = operation;
+  if (device.bytes < bytes)
+    return failure('VolumeFull', `it has ${device.bytes} bytes, and the copy ${bytes}`);
+  const others = held.filter((other) => other !== snapshot);
+  if (
+    others.length === 0 &&
+    reread === undefined &&
+    operation.fingerprint === (await device.fingerprint(bytes))
+  )
+    return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint: operation.fingerprint };
+  const files = new ImageReader(snapshot, place);
+  const image = await files.manifest(held.length === 0 ? [FIRST_INDEXES] : []);
+  const restoring = { ...place, files, image };
+  const newer = held.length === 0 ? undefined : layersSince(image, others);
+  if (operation.hasSeed) await seed(bytes);
+  await (newer === undefined ? rewriteDifferences(restoring) : applyLayers(newer, restoring));
+  await device.flush();
+  const fingerprint = await device.fingerprint(bytes);
+  // The operator first records that the content is unknown. If this Pod repaired it and was killed, the next could take it for intact.
+  if (
+    newer !== undefined &&
+    (fingerprint !== image.fingerprint || (reread !== undefined && (await differsIn(reread, restoring))))
+  )
+    return { kind: 'Differs' };
+  return {
+    kind: 'Restored',
+    snapshot,
+    bytesWritten: files.bytesDownloaded,
+    fingerprint,
+    reread: newer === undefined ? WHOLE : reread,
+    wasDownloaded: !operation.hasSeed && files.bytesDownloaded >= blocksIn(image.layers) * BLOCK,
+  };
+}
+
+async function differsIn(
+  { index, count }: Slice,
+  { device, files, image, progress }: Restoring,
+): Promise<boolean> {
+  const boundary = (part: number): number => Math.ceil((image.bytes / BLOCK) * (part / count));
+  const slice = { start: boundary(index), end: boundary(index + 1) };
+  const table = new ZoneTable();
+  progress.expect(blockCount([slice]));
+  for (const zone of zonesOf(image.bytes)) {
+    const ranges = within([slice], zone);
+    if (ranges.length === 0) continue;
+    await table.load(zone, layersIn(image, zone), files);
+    files.discard(layersIn(image, zone));
+    for await (const extent of device.read(ranges, image.bytes)) {
+      if (table.differences(extent).next().done !== true) return true;
+      progress.advance(extent.data.length / BLOCK);
+    }
+  }
+  return false;
+}
+
+/** Even a new volume is read first, because some storage hands out disks with old data. */
+async function rewriteDifferences(restoring: Restoring): Promise<void> {
+  const { device, files, image, progress } = restoring;
+  const [table, isWrong, zeros] = [new ZoneTable(), new Uint8Array(ZONE_BLOCKS), Buffer.alloc(BLOCK)];
+  progress.expect(blockCount(zonesOf(image.bytes)));
+  for (const zone of zonesOf(image.bytes)) {
+    const layers = layersIn(image, zone);
+    await table.load(zone, layers, files);
+    isWrong.fill(0);
+    const counts = new Map<number, number>();
+    for await (const extent of device.read([zone], image.bytes)) {
+      for (const { number } of table.differences(extent)) {
+        isWrong[number - zone.start] = 1;
+        counts.set(table.layerOf(number), (counts.get(table.layerOf(number)) ?? 0) + 1);
+      }
+      progress.advance(extent.data.length / BLOCK);
+    }
+    const current = table.counts();
+    await applyLayers(
+      layers.filter(({ id }) => counts.has(id)),
+      restoring,
+      {
+        isWanted: (block, { id }) => isWrong[block - zone.start] === 1 && table.layerOf(block) === id,
+        isMostlyPresent: ({ id, blocks }) => (current.get(id) ?? 0) - (counts.get(id) ?? 0) > blocks / 2,
+      },
+    );
+    for (let at = isWrong.indexOf(1); counts.has(0) && at >= 0; at = isWrong.indexOf(1, at + 1))
+      if (table.layerOf(zone.start + at) === 0) device.write({ start: zone.start + at, data: zeros });
+    files.discard(layers);
+  }
+}

@@ -1,0 +1,82 @@
+/** Carries out a task on a block device. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { BLOCK, blockCount, type Range, zonesOf } from '../../domain/mover/block-image.ts';
+import {
+  type BlockBackupOperation,
+  type BlockRestoreOperation,
+  failure,
+  type MoverResult,
+  type MoverTask,
+  PATHS,
+  TOKEN_FILE,
+  type Tracking,
+} from '../../domain/mover/task.ts';
+import { repairAround } from '../check.ts';
+import { createRestic, type MoverContext } from '../restic.ts';
+import { backUpBlocks } from './backup.ts';
+import { Device, isZero } from './device.ts';
+import { type BlockPlace, createProgress, MoverError } from './place.ts';
+import { restoreBlocks } from './restore.ts';
+
+/** The rest of the scratch space is for indexes, an unfinished layer and restic's cache. */
+const BATCH_SHARE = 1 / 4;
+
+export async function runBlockTask(
+  operation: BlockBackupOperation | BlockRestoreOperation,
+  task: MoverTask,
+  context: MoverContext,
+): Promise<MoverResult> {
+  const pathOf = (name: keyof typeof PATHS): string => join(context.directory, PATHS[name]);
+  const scratch = pathOf('scratch');
+  const device = await Device.open(pathOf('device'), operation.kind === 'BackupBlocks' ? 'read' : 'write');
+  const place: BlockPlace = {
+    device,
+    scratch,
+    // restic sees one batch at a time, so its progress is not that of the task.
+    restic: createRestic(task, scratch, { ...context, onProgress: () => undefined }),
+    progress: createProgress(context),
+    batchBlocks: Math.ceil((Math.min(task.scratchBytes ?? 2 ** 32, 2 ** 32) * BATCH_SHARE) / BLOCK),
+  };
+  const track = (tracking: Tracking): Promise<readonly Range[] | string> =>
+    import('./snapshot-metadata.ts')
+      .then(({ trackedRanges }) =>
+        trackedRanges(tracking, readFileSync(join(pathOf('tracking'), TOKEN_FILE), 'utf8')),
+      )
+      .catch(String);
+  const seed = (bytes: number): Promise<void> =>
+    copyDevice(pathOf('seedDevice'), bytes, place).catch((error: unknown) =>
+      context.onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
+    );
+  try {
+    if (operation.kind === 'RestoreBlocks') return await restoreBlocks(operation, place, seed);
+    if (operation.integrity !== 'Repair') return await backUpBlocks(operation, place, track);
+    const whole = { ...operation, parent: undefined, tracking: undefined };
+    return await repairAround(() => backUpBlocks(whole, place, track), {
+      ...place,
+      endedHosts: operation.endedHosts,
+    });
+  } catch (error) {
+    return {
+      ...(error instanceof MoverError ? error.failure : failure('DeviceFailed', String(error))),
+      isUnwritten: !device.isWritten,
+    };
+  } finally {
+    await device.close();
+  }
+}
+
+/** Skips zeros, so that thin storage stays thin. */
+async function copyDevice(path: string, bytes: number, { device, progress }: BlockPlace): Promise<void> {
+  const old = await Device.open(path, 'read');
+  try {
+    const zones = zonesOf(Math.min(bytes, old.bytes));
+    progress.expect(blockCount(zones));
+    for await (const extent of old.read(zones)) {
+      if (!isZero(extent.data)) device.write(extent);
+      progress.advance(extent.data.length / BLOCK);
+    }
+  } finally {
+    await old.close();
+  }
+}

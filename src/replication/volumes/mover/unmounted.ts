@@ -1,0 +1,34 @@
+/**
+ * A node unmounts a volume some time after its last Pod has ended. Until then, writes that the application did not
+ * flush may be missing from a snapshot. Nodes report this only for volumes that are attached to them.
+ */
+import { arrayAt, textAt } from '../../../api/fields.ts';
+import { objectKey } from '../../../api/object.ts';
+import { between, seconds } from '../../../domain/time.ts';
+import { listOf, NODE } from '../kinds.ts';
+import type { Assignment, CopyContext, Problems } from '../methods/method.ts';
+
+/** @returns by PVC, why its last copy cannot be made. @throws KubeError */
+export async function untilUnmounted(
+  claims: readonly Assignment[],
+  { regions, clock, timeout }: CopyContext,
+  signal: AbortSignal,
+): Promise<Problems> {
+  const stopped = claims.filter(
+    ({ surveyed }) => surveyed.facts.isMountedDevice === true && surveyed.users.length === 0,
+  );
+  if (regions.isSourceFenced !== true || stopped.length === 0) return new Map();
+  for (const since = clock.tick(); ; await clock.sleep(seconds(1), signal)) {
+    const nodes = await listOf(regions.source, NODE, {}, signal);
+    const problems = stopped.flatMap(({ surveyed: { claim, volume } }) => {
+      const name = `kubernetes.io/csi/${textAt(volume, 'spec', 'csi', 'driver')}^${textAt(volume, 'spec', 'csi', 'volumeHandle')}`;
+      return nodes
+        .filter((node) => arrayAt(node, 'status', 'volumesInUse').includes(name))
+        .map(
+          ({ metadata }) =>
+            [objectKey(claim), `node ${metadata.name} has not unmounted it. Check its kubelet`] as const,
+        );
+    });
+    if (problems.length === 0 || between(since, clock.tick()) > timeout) return new Map(problems);
+  }
+}
