@@ -29,6 +29,9 @@ export const FENCE_LABEL = 'antipode.dev/gate';
 export const SUSPENSION_LABEL_PREFIX = 'suspended.antipode.dev/';
 /** Annotation on objects that fencing has parked: a suspended Job, a Pod saved in a PodTemplate, webhooks set to fail open. */
 export const PARKED_ANNOTATION = 'antipode.dev/parked';
+/** On a VirtualMachine that was running when Antipode stopped its Pod: its generation at that time. */
+export const WAS_RUNNING_ANNOTATION = 'antipode.dev/was-running';
+
 /** Annotation set to the unfencing epoch on Pod controllers, so that they retry creating Pods immediately. */
 export const UNFENCED_ANNOTATION = 'antipode.dev/opened';
 

@@ -18,6 +18,7 @@ import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-typ
 import { normalize } from '../replication/objects/normalize.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
 import { listIn, MAX_FENCING_REQUESTS, removeExactly } from './requests.ts';
+import { markRunningVms, restartVms } from './virtual-machines.ts';
 
 export const isParked = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
@@ -53,6 +54,7 @@ export async function terminatePods(
   signal: AbortSignal,
 ): Promise<void> {
   await parkWebhooks(cluster, side, pods, signal);
+  await markRunningVms(cluster, side, pods, signal);
   const controllerUids = new Set(pods.map((pod) => controllerOf(pod)?.uid));
   const jobs = (await listIn(cluster, JOBS, side, signal)).filter(({ metadata }) =>
     controllerUids.has(metadata.uid),
@@ -110,7 +112,7 @@ export async function unpark(cluster: Cluster, object: KubeObject, signal: Abort
 
 /**
  * Restarts all Pods in the active region after it is unfenced.
- * @returns false while a parked Pod is still terminating
+ * @returns false while a parked Pod or a VM is still terminating
  * @throws KubeError
  */
 export async function wakePods(
@@ -134,7 +136,7 @@ export async function wakePods(
   });
   for (const configuration of await webhookConfigurations(cluster, placement.active, signal))
     if (isParked(configuration)) await unpark(cluster, configuration, signal);
-  return woken.every(Boolean);
+  return (await restartVms(cluster, placement.active, signal)) && woken.every(Boolean);
 }
 
 /**

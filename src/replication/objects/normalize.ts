@@ -10,6 +10,7 @@ import {
   SCENARIO_LABEL,
   SOURCE_UID_ANNOTATION,
   UNFENCED_ANNOTATION,
+  WAS_RUNNING_ANNOTATION,
 } from '../../api/ownership.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
@@ -37,6 +38,7 @@ const STATE_ANNOTATIONS: readonly string[] = [
   DESIRED_DIGEST_ANNOTATION,
   SOURCE_UID_ANNOTATION,
   UNFENCED_ANNOTATION,
+  WAS_RUNNING_ANNOTATION,
   DATA_ANNOTATION,
   NOT_MOVED_ANNOTATION,
   // Velero adds these to a PVC when it takes a snapshot. Settings such as `backup.velero.io/backup-volumes` come from

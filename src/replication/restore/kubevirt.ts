@@ -6,8 +6,7 @@ import { hasAnnotation, PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { needsStartRequest } from '../../domain/kubevirt/instance-state.ts';
 import { CDI_GROUP, controllerNamed, DATA_VOLUME, siblingKey, VM } from '../../domain/kubevirt/kinds.ts';
 import { seconds } from '../../domain/time.ts';
-import { KubeError } from '../../kube/errors.ts';
-import { VM_ACTIONS } from '../../kube/resource-types.ts';
+import { startVm } from '../../kube/start-vm.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { methodOf } from '../volumes/methods/methods.ts';
 import type { DesiredObject, RestoreContext } from './context.ts';
@@ -65,12 +64,7 @@ export async function startIfManual(
   const isWritten = live.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === name;
   if (options.overwrites !== undefined && !isWritten) return live;
   if (!needsStartRequest(live, objects.find((entry) => entry.key === key)?.instance)) return live;
-  try {
-    await cluster.putSubresource(VM_ACTIONS, live.metadata, { subresource: 'start', body: {} }, signal);
-  } catch (error) {
-    // KubeVirt responds with a conflict if the VM is already starting.
-    if (!(error instanceof KubeError && error.code === 'Conflict')) throw error;
-  }
+  await startVm(cluster, live, signal);
   const type = await cluster.typeFor(live, signal);
   return (type && (await cluster.get(type, live.metadata, signal))) ?? live;
 }

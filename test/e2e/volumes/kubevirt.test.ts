@@ -18,6 +18,7 @@ import { VM } from '../../../src/domain/kubevirt/kinds.ts';
 import { clear, clearingFor } from '../../../src/fencing/divergence/clear-leftovers.ts';
 import { adopt, liveObjects } from '../../../src/fencing/divergence/leftover-objects.ts';
 import { fenceRegion, removeFence } from '../../../src/fencing/fence.ts';
+import { terminatePods, wakePods } from '../../../src/fencing/stop-pods.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { OpenPoint } from '../../../src/replication/engine.ts';
 import { drTestPoint } from '../../../src/replication/points/dr-test-point.ts';
@@ -310,3 +311,25 @@ test('a fence stops a VM, whose state survives the final capture and its return 
   expect((await live(admin.source, pvc))?.metadata.annotations?.[POPULATED_FOR]).toBe('root');
   expect(inSource.actions.at(-1)).toBe('virtualmachines/db/start {}');
 });
+
+test.for(['Manual', 'RerunOnFailure', 'Once'])(
+  'a rollback restarts a VM with runStrategy %s that the fence stopped, and no other',
+  async (runStrategy) => {
+    const namespace = await admin.namespace();
+    const vm = await create(aVm(`${namespace}/db`, { spec: { runStrategy } }));
+    await create(aVm(`${namespace}/off`, { spec: { runStrategy } }));
+    const instance = await create(anInstanceOf(vm));
+    const launcher = await create(aLauncherOf(instance));
+    const active = sideOf(admin.source.name, [namespace], membersOf([{ key: objectKey(vm) }], [namespace]));
+    const wake = () => wakePods(admin.source, { active, epoch: 2 }, signal);
+    inSource.actions.length = 0;
+
+    await terminatePods(admin.source, active, [launcher], signal);
+    expect(await wake()).toBe(false);
+    await admin.source.replace({ ...instance, status: { phase: 'Succeeded' } }, signal);
+    expect([await wake(), await wake()]).toEqual([true, true]);
+
+    expect(inSource.actions).toEqual(runStrategy === 'Once' ? [] : ['virtualmachines/db/start {}']);
+    expect((await live(admin.source, instance)) === undefined).toBe(runStrategy === 'Once');
+  },
+);
