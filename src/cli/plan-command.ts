@@ -17,7 +17,9 @@ import { resourceOf } from '../controllers/resources.ts';
 import { hostnamesOf } from '../domain/dns/desired.ts';
 import { measuredDurations } from '../domain/feasibility/durations.ts';
 import { forecast } from '../domain/feasibility/forecast.ts';
+import { monthlyCost } from '../domain/feasibility/monthly-cost.ts';
 import { planFindings } from '../domain/feasibility/plan-findings.ts';
+import { volumeRpos } from '../domain/feasibility/volume-rpo.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import { type Forecast, planDiff } from '../domain/graph/diff/plan-diff.ts';
 import type { Style } from '../domain/graph/render/style.ts';
@@ -64,6 +66,12 @@ export async function plan(
     before: forecastFor(specs.before ?? specs.after, executions),
     after: forecastFor(specs.after, executions),
   };
+  const claims =
+    graphs.kind === 'compared'
+      ? graphs.after.units
+          .flatMap(({ objects }) => objects)
+          .filter((object) => object.startsWith('PersistentVolumeClaim/'))
+      : (present?.status.volumes ?? []).map(({ claim }) => claim);
   const found: Plan = {
     scenario: key,
     isNew: present === undefined,
@@ -77,6 +85,8 @@ export async function plan(
     missingNamespaces: graphs.kind === 'compared' ? graphs.missingNamespaces : [],
     rpo: file.spec.objectives.rpo,
     rto: file.spec.objectives.rto,
+    volumes: volumeRpos(present?.status.volumes),
+    monthly: monthlyCost(specs.after, claims, present?.status),
     lastCaptureMillis: present?.status.replication?.lastCaptureMillis,
   };
   const notes = [

@@ -2,12 +2,15 @@
 
 import { rpoFindings } from '../domain/feasibility/feasibility.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
+import type { MonthlyCost } from '../domain/feasibility/monthly-cost.ts';
+import { describeVolumeRpo, type VolumeRpo } from '../domain/feasibility/volume-rpo.ts';
 import { isEmptyDiff, type PlanDiff, type Prediction } from '../domain/graph/diff/plan-diff.ts';
 import { NAMESPACE_RULE } from '../domain/graph/infer/namespace-rule.ts';
 import { bytesText, count, keyShortener, leftOutText, truncateMiddle } from '../domain/graph/render/names.ts';
 import type { Evidence } from '../domain/graph/render/record.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import { ruleText, wrapText } from '../domain/graph/render/tree.ts';
+import { formatBytes } from '../domain/mover/progress.ts';
 import type { SpecChange } from '../domain/protection/spec-diff.ts';
 import { formatDuration, millis, parseDuration } from '../domain/time.ts';
 import { type TransformReport, transformLines } from './plan-transforms.ts';
@@ -27,6 +30,9 @@ export interface Plan {
   /** Objectives of the new spec, as written. */
   readonly rpo: string;
   readonly rto: string;
+  readonly volumes: readonly VolumeRpo[];
+  /** Undefined if no volume is copied. */
+  readonly monthly: MonthlyCost | undefined;
   readonly lastCaptureMillis: number | undefined;
 }
 
@@ -51,6 +57,7 @@ export function planText(plan: Plan, style: Style): string {
       : [style.warning(`The source has no namespace ${plan.missingNamespaces.join(', ')}.`)],
     plan.findings.map((finding) => style.warning(findingText(finding))),
     objectivesSection(plan, style),
+    plan.monthly === undefined ? [] : costSection(plan.monthly, style),
   ];
   return `${sections
     .filter((lines) => lines.length > 0)
@@ -197,7 +204,32 @@ function pathSection({ longestPath: { before, after } }: PlanDiff, short: Short,
 }
 
 function objectivesSection(plan: Plan, style: Style): readonly string[] {
-  return [style.bold('Objectives'), ...indented(rpoText(plan)), ...indented(rtoText(plan))];
+  return [
+    style.bold('Objectives'),
+    ...indented(rpoText(plan)),
+    ...plan.volumes.map(describeVolumeRpo).flatMap(indented),
+    ...indented(rtoText(plan)),
+  ];
+}
+
+function costSection(
+  { captures, snapshots, pods, requests, bytes }: MonthlyCost,
+  style: Style,
+): readonly string[] {
+  const about = (value: number): string => value.toLocaleString('en', { maximumSignificantDigits: 2 });
+  const transferred =
+    bytes === undefined
+      ? 'unknown until each volume has been copied twice'
+      : `${formatBytes(bytes.uploaded)} up, ${formatBytes(bytes.downloaded)} down`;
+  const ofMover = [
+    ['Mover Pods', about(pods)],
+    ['Bucket requests', about(requests)],
+    ['Bytes', transferred],
+  ];
+  return [
+    style.bold(`Volumes per month, estimated for ${about(captures)} captures`),
+    ...listed([['Snapshots', about(snapshots)], ...(pods === 0 ? [] : ofMover)]),
+  ];
 }
 
 const indented = (text: string): readonly string[] =>

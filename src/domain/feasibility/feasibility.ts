@@ -6,8 +6,8 @@
 import { type FindingReason, findingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import { counted } from '../counted.ts';
 import { firstFew, firstLines } from '../first-few.ts';
-import { nextCapture } from '../protection/capture-schedule.ts';
-import { formatDuration, type Millis, millis, seconds, tick, toSeconds } from '../time.ts';
+import { shortestRpo } from '../protection/capture-schedule.ts';
+import { formatDuration, type Millis, millis, seconds, toSeconds } from '../time.ts';
 import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
 import type { Samples } from './durations.ts';
 import type { Finding } from './feasibility-finding.ts';
@@ -19,6 +19,7 @@ import {
   describeMissingDependency,
   type MissingDependency,
 } from './missing-dependencies/missing-dependency.ts';
+import { describeVolumeRpo, type VolumeRpo } from './volume-rpo.ts';
 
 /** The result of the server-side dry run in the recovery cluster. */
 export type RecoveryDryRun =
@@ -43,6 +44,7 @@ export interface FeasibilityFacts {
   readonly rto: Millis;
   /** The durations of recent captures, from start to verification. */
   readonly captures: Samples;
+  readonly volumes?: readonly VolumeRpo[];
   readonly snapshotLimit?: SnapshotLimit | undefined;
   /** Undefined until there is a recovery point. */
   readonly forecast: Forecast | undefined;
@@ -87,6 +89,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     ...(recovery.kind === 'rehearsed' ? recovery.findings : []),
     ...rtoFindings(facts.rto, facts.forecast),
     ...limitFindings(facts),
+    ...volumeFindings(facts),
     ...rpoFindings(facts.rpo, facts.captures),
   ].toSorted((a, b) => severity.indexOf(a.reason) - severity.indexOf(b.reason));
   const [first] = findings;
@@ -97,6 +100,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   const parts = [
     ...dryRunParts(recovery),
     ...rtoParts(facts.forecast),
+    ...(facts.volumes ?? []).slice(0, MAX_LISTED).map(describeVolumeRpo),
     ...missingDependencyParts(facts.lacks),
   ];
   if (recovery.hasNoNodes === true) {
@@ -198,14 +202,10 @@ export function describeSlowestSteps({ path, queueing }: Estimate): string {
   return [...legs, ...busy].join(', ');
 }
 
-/**
- * Captures are separated by at least the schedule's minimum pause. Just before a capture is verified, the newest
- * verified point is therefore two captures and one pause old.
- */
 export function rpoFindings(rpo: Millis, captures: Samples): readonly Finding[] {
   const capture = nearestRank(captures, 0.95);
   if (capture === undefined) return [];
-  const cycle = millis(2 * capture + minimumPause(capture));
+  const cycle = shortestRpo(capture);
   if (rpo >= cycle) return [];
   return [
     {
@@ -215,6 +215,19 @@ export function rpoFindings(rpo: Millis, captures: Samples): readonly Finding[] 
       remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or select fewer resources`,
     },
   ];
+}
+
+/** Names the volumes that make the captures too slow. One slow copy alone is no finding. */
+function volumeFindings({ rpo, captures, volumes = [] }: FeasibilityFacts): readonly Finding[] {
+  if (rpoFindings(rpo, captures).length === 0) return [];
+  return volumes
+    .filter((volume) => volume.isMeasured && volume.rpo > rpo)
+    .map(({ claim, rpo: held, evidence, advice }) => ({
+      object: claim,
+      reason: 'RPOTooShort',
+      message: `it holds an RPO of ${formatDuration(held)}, not ${formatDuration(rpo)}, because ${evidence}`,
+      remedy: `allow ${formatDuration(roundedUp(held))} or more${advice === undefined ? '' : `, or ${advice}`}`,
+    }));
 }
 
 function limitFindings({ rpo, captures, snapshotLimit }: FeasibilityFacts): readonly Finding[] {
@@ -229,18 +242,6 @@ function limitFindings({ rpo, captures, snapshotLimit }: FeasibilityFacts): read
       remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`,
     },
   ];
-}
-
-/** Returns the minimum pause that the schedule leaves between two captures. */
-function minimumPause(capture: Millis): Millis {
-  return nextCapture({
-    rpo: millis(0),
-    last: { startedAt: tick(0), endedAt: tick(capture), took: capture },
-    durations: [capture],
-    consecutiveFailures: 0,
-    spread: 0,
-    now: tick(capture),
-  }).delay;
 }
 
 /** Adds 10% and rounds up to whole seconds, so that the recommended value also holds on a slower day. */

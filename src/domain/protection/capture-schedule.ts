@@ -172,3 +172,6 @@ export function rpoState(
   if (isAhead(ageOfNewestVerified)) return 'ahead';
   return ageOfNewestVerified <= rpo ? 'held' : 'breached';
 }
+
+/** Just before a capture is verified, the newest verified point is two captures and one pause old. */
+export const shortestRpo = (capture: Millis): Millis => millis(2 * capture + pauseAfter(capture));

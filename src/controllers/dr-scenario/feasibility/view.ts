@@ -17,6 +17,7 @@ import type { MissingDependency } from '../../../domain/feasibility/missing-depe
 import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
 import { route53Notes } from '../../../domain/feasibility/source-region/route-53.ts';
 import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
+import { volumeRpos } from '../../../domain/feasibility/volume-rpo.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
@@ -74,6 +75,7 @@ export function feasibilityView(
     rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
     captures: captures.length > 0 ? captures : lastCapture(inputs.parsed.status),
+    volumes: volumeRpos(volumes),
     snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,
     recovery,
