@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-blocks bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -62,6 +62,9 @@ bench: node_modules/.installed ## Measure the performance figures in the README
 
 bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)
 	@node --import tsx test/bench/timing.ts $(ARGS)
+
+bench-blocks: node_modules/.installed ## Compare block copies of PostgreSQL with file copies and Velero, on kind (ARGS="1 pruning" selects parts)
+	@node --import tsx test/bench/blocks.ts $(ARGS)
 
 bench-cluster: node_modules/.installed ## Protect, test, fail over and fail back 150 namespaces by one policy (ARGS="scan" scans 500)
 	@node --import tsx test/bench/cluster.ts $(ARGS)

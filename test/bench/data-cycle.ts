@@ -129,7 +129,7 @@ async function incrementalCycles({ source }: Clusters, volume: BenchVolume, { fi
 }
 
 /** Samples the resident memory of Node and restic in each region. @returns what ends that, with the peak in MiB */
-async function watchMemory(): Promise<() => Promise<number>> {
+export async function watchMemory(): Promise<() => Promise<number>> {
   const sample = `ps -eo rss,args | awk "\\$2 == \\"restic\\" || \\$3 ~ /mover.main/ { sum += \\$1 } END { print sum + 0 }"`;
   const regions = ['eu-west', 'eu-north'];
   for (const region of regions)

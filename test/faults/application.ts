@@ -9,6 +9,7 @@ import { removeFromRegions } from '../e2e/moves/support.ts';
 import { aNamespace, apply, aScenario, deleteRecoveryPoints } from '../e2e/support/antipode.ts';
 import { dataFaultsOf, interventionsOf, type Sequence } from './sequence.ts';
 import type { Site } from './site.ts';
+import { DISK_SIZE } from './volume.ts';
 
 /** The namespace of the scenarios in the objective cluster. */
 export const NAMESPACE = 'dr';
@@ -17,10 +18,11 @@ export const NAMESPACE = 'dr';
 export const nameOf = ({ seed }: Sequence): string => `seed-${seed}`;
 export const hostnameOf = ({ lab }: Site, name: string): string => `${name}.${lab.dns.zone}`;
 
-export async function deployApplication({ lab }: Site, namespace: string): Promise<void> {
+export async function deployApplication({ lab }: Site, sequence: Sequence): Promise<void> {
+  const namespace = nameOf(sequence);
   await apply(lab.source, [
     aNamespace(namespace),
-    aClaim({ namespace, name: 'db' }),
+    aClaim({ namespace, name: 'db' }, { blockSize: sequence.volumes === 'Blocks' ? DISK_SIZE : undefined }),
     aDatabase(namespace),
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'settings' } },
     {
@@ -36,8 +38,9 @@ export async function protectApplication(site: Site, sequence: Sequence): Promis
   const { lab, store, webhook } = site;
   const name = nameOf(sequence);
   const target = { service: { namespace: name, name: 'db' } };
+  const strategy = sequence.volumes === 'Blocks' ? 'Mover' : sequence.volumes;
   // The mover starts several processes for each copy.
-  const [rpo, stepTimeout] = sequence.volumes === 'Mover' ? ['45s', '60s'] : ['20s', '25s'];
+  const [rpo, stepTimeout] = strategy === 'Mover' ? ['45s', '60s'] : ['20s', '25s'];
   const [harm] = dataFaultsOf(sequence);
   const mover = {
     ...((harm === 'pack damaged' || harm === 'prefill altered') && { checkPeriod: '20s' }),
@@ -47,7 +50,7 @@ export async function protectApplication(site: Site, sequence: Sequence): Promis
     objectives: { rpo, rto: '10m' },
     replication: {
       store: { s3: { ...store.spec, prefix: name } },
-      volumes: { strategy: sequence.volumes, mover },
+      volumes: { strategy, mover },
       keep: 3,
       ...(interventionsOf(sequence).some(
         (action) => action === 'promote replica' || action === 'restore etcd',

@@ -1,5 +1,5 @@
 /** Harms the mover's repository and pre-filled volume, and reads them back with plain restic and the file system. */
-import { readdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '../../hack/harness/wait.ts';
 import type { LabCluster } from '../../hack/lab/types.ts';
@@ -7,10 +7,11 @@ import { arrayAt, at, fieldsAt, textAt } from '../../src/api/fields.ts';
 import { changeSilently, dataPacks, readSnapshot } from '../support/restic-repository.ts';
 import type { ReadBack } from './history.ts';
 import { readStatus } from './observe-objective.ts';
-import { hasLedger, LEDGER } from './observe-region.ts';
+
 import type { Recorder } from './recorder.ts';
 import type { DataFault } from './sequence.ts';
 import type { Site } from './site.ts';
+import { emptyVolume, hasLedger, LEDGER, ledgerFile } from './volume.ts';
 
 interface Target {
   readonly site: Site;
@@ -29,14 +30,14 @@ export async function harmData(fault: DataFault, target: Target): Promise<ReadBa
   if (fault === 'prune delayed') return delayPrune(target);
   const volume = await prefilledVolume(target);
   if (fault === 'prefill emptied') {
-    for (const entry of readdirSync(volume)) rmSync(join(volume, entry), { recursive: true, force: true });
+    emptyVolume(volume);
     return undefined;
   }
   const packs = dataPacks(
     join(site.store.directory, name, 'antipode/volumes', (await newestCopy(target)).repository),
   );
   if (packs.length === 0) throw new Error('the repository has no pack with the ledger');
-  for (const file of fault === 'prefill altered' ? [join(volume, LEDGER.name)] : packs)
+  for (const file of fault === 'prefill altered' ? [ledgerFile(volume)] : packs)
     (fault === 'pack missing' ? rmSync : changeSilently)(file);
   return untilHealed(fault, target);
 }
@@ -132,6 +133,6 @@ async function newestCopy({ site, name }: Target): Promise<Copy> {
 
 const unreadable = (copy: Copy, { site: { store }, name }: Target): Promise<readonly string[]> =>
   readSnapshot({ ...copy, bucket: join(store.directory, name), keyFile: store.keyFile }).then(
-    (files) => (files.includes(LEDGER.content) ? [] : ['the newest copy lacks the ledger']),
+    (files) => (files.includes(LEDGER) ? [] : ['the newest copy lacks the ledger']),
     (error: unknown) => [`restic cannot read the newest copy: ${String(error).trim().split('\n').at(-1)}`],
   );

@@ -2,21 +2,11 @@
  * Reads the application's Pods and data in one region, and writes on behalf of its simulated Pod. Every region that
  * runs the Pod accepts writes, whether or not it is the active one.
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { appendFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { ROWS_FILE, readRows } from '../../hack/harness/writer.ts';
-import { formatRow, nextRow } from '../../hack/harness/writer-rows.ts';
+import { nextRow } from '../../hack/harness/writer-rows.ts';
 import type { ApiClient } from '../../hack/lab/processes/api-client.ts';
 import { arrayAt, at, fieldsAt, textAt } from '../../src/api/fields.ts';
 import type { Data, RegionSample, Write } from './history.ts';
-
-/** A file that never changes, so that only a check can notice damage to its copies. */
-export const LEDGER = { name: 'ledger', content: randomBytes(300_000) };
-
-export const hasLedger = (volume: string): boolean =>
-  existsSync(join(volume, LEDGER.name)) && readFileSync(join(volume, LEDGER.name)).equals(LEDGER.content);
+import { appendRow, hasLedger, rowsIn } from './volume.ts';
 
 export interface WriteRequest {
   readonly rows: number;
@@ -49,7 +39,7 @@ export async function observeRegion(
   const bound = await get(`/api/v1/persistentvolumes/${textAt(pvc, 'spec', 'volumeName')}`);
   const volume = textAt(bound, 'spec', 'csi', 'volumeAttributes', 'path');
   if (volume === undefined) return { pods: pods.length, address };
-  const found = await readRows(volume);
+  const found = await rowsIn(volume);
   const data: Data = {
     volume,
     lastRow: found.last?.checksum,
@@ -64,7 +54,7 @@ export async function observeRegion(
   try {
     for (let previous = found.last; writes.length < request.rows; ) {
       const row = nextRow(previous, Date.now());
-      await appendFile(join(volume, ROWS_FILE), formatRow(row));
+      await appendRow(volume, row);
       writes.push({ kind: 'row', id: row.checksum, parent: previous?.checksum, volume });
       previous = row;
     }

@@ -13,11 +13,11 @@ import { check, unmetGoals } from './check.ts';
 import { comparedMoves } from './check-data.ts';
 import { createFaults } from './faults.ts';
 import type { History } from './history.ts';
-import { LEDGER } from './observe-region.ts';
 import { isOperatorRunning, startRecorder } from './recorder.ts';
 import { describeStep, type Sequence } from './sequence.ts';
 import type { Site } from './site.ts';
 import { perform, type Run } from './steps.ts';
+import { writeLedger } from './volume.ts';
 
 const RESULTS = join(import.meta.dirname, '..', '..', 'test-results', 'faults');
 
@@ -114,12 +114,12 @@ export async function runSequence(
 }
 
 /** Resolves when the application has data, is protected and is served under its hostname. */
-async function prepare({ site, name, recorder }: Run, sequence: Sequence, from: number): Promise<void> {
-  await deployApplication(site, name);
+async function prepare({ site, recorder }: Run, sequence: Sequence, from: number): Promise<void> {
+  await deployApplication(site, sequence);
   const hasData = await recorder.until(120, () => recorder.writes.length > 0);
   const [written] = recorder.writes;
   if (!hasData || written === undefined) throw new Error('the application did not start');
-  await writeFile(join(written.volume, LEDGER.name), LEDGER.content);
+  writeLedger(written.volume);
   await site.lab.objective.kubectl([
     'wait',
     'rh',

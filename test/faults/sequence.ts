@@ -53,7 +53,7 @@ export type Step =
 export interface Sequence {
   readonly seed: number;
   readonly mode: 'Manual' | 'Automatic';
-  readonly volumes: 'SnapshotHandle' | 'Mover';
+  readonly volumes: 'SnapshotHandle' | 'Mover' | 'Blocks';
   readonly steps: readonly Step[];
 }
 
@@ -79,7 +79,7 @@ const SIDE_FAULTS: readonly Fault[] = [
 export function generateSequence(seed: number, method?: Sequence['volumes']): Sequence {
   const dice = diceFrom(seed);
   const mode = dice.chance(0.6) ? 'Automatic' : 'Manual';
-  const drawn = dice.chance(0.15) ? 'Mover' : 'SnapshotHandle';
+  const drawn = dice.chance(0.15) ? (seed % 2 === 0 ? 'Blocks' : 'Mover') : 'SnapshotHandle';
   const volumes = method ?? drawn;
   const switchover: readonly Step[] = dice.chance(0.25)
     ? [{ kind: 'start', operation: 'move' }, { kind: 'await', state: 'finished' }, { kind: 'settle' }]
@@ -87,7 +87,7 @@ export function generateSequence(seed: number, method?: Sequence['volumes']): Se
   const first = episodeOf(seed, dice, mode) ?? incident(dice, mode, true);
   // The second incident begins before Antipode has recovered from the first.
   const second = dice.chance(0.25) && first.at(-1)?.kind !== 'settle' ? incident(dice, mode, false) : [];
-  const harmed = volumes === 'Mover' ? withDataFault(first, dice.pick(DATA_FAULTS)) : first;
+  const harmed = volumes !== 'SnapshotHandle' ? withDataFault(first, dice.pick(DATA_FAULTS)) : first;
   const steps = [...switchover, ...harmed, ...second];
   return {
     seed,

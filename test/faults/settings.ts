@@ -29,7 +29,7 @@ export function parseSettings(environment: NodeJS.ProcessEnv): Settings {
   const seeds = listed.length > 1 ? listed : Array.from({ length: count }, (_, index) => first + index);
   const volumes = environment['VOLUMES'] ?? '';
   if (volumes === '') return { seeds, soakMinutes };
-  if (volumes !== 'Mover' && volumes !== 'SnapshotHandle')
-    throw new Error(`VOLUMES is "${volumes}": write Mover or SnapshotHandle`);
+  if (volumes !== 'Mover' && volumes !== 'Blocks' && volumes !== 'SnapshotHandle')
+    throw new Error(`VOLUMES is "${volumes}": write Mover, Blocks or SnapshotHandle`);
   return { seeds, soakMinutes, volumes };
 }

@@ -179,7 +179,11 @@ async function recover(run: Run): Promise<boolean> {
 /** Waits for the goal of a checkpoint, and follows the notifications whenever Antipode makes no progress. */
 async function reachGoal(run: Run, lost: Checkpoint['lost']): Promise<boolean> {
   const { recorder, administrator } = run;
-  const goal = { from: Date.now(), lost, needsPoints: lost === undefined || run.volumes === 'Mover' };
+  const goal = {
+    from: Date.now(),
+    lost,
+    needsPoints: lost === undefined || run.volumes !== 'SnapshotHandle',
+  };
   const patience = PATIENCE_MILLIS[lost === undefined ? 'healed' : 'lost'];
   let [idleSince, to, isReached] = [goal.from, goal.from, false];
   await recorder.until(CHECKPOINT_SECONDS, async (sample) => {
