@@ -1,5 +1,6 @@
 /** A tenant's cycle with a raw device, a file system that is copied as blocks, and files with a spare volume. */
 import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
@@ -51,10 +52,11 @@ beforeAll(async () => {
   };
   await applyTo(lab.source, [
     aClaim({ namespace: APP, name: 'raw' }, { blockSize: '16Mi' }),
-    ...CLAIMS.slice(1).map((name) => ({ ...aClaim({ namespace: APP, name }), spec })),
+    { ...aClaim({ namespace: APP, name: 'mounted' }), spec },
+    aClaim({ namespace: APP, name: 'files' }),
     anApp(APP, 'app', CLAIMS),
   ]);
-  for (const disk of await disksIn(lab.source)) writeAt(disk, 0, randomBytes(12 * 2 ** 20));
+  for (const disk of await disksIn(lab.source)) writeFileSync(disk, randomBytes(16 * 2 ** 20));
   await lab.source.kubectl(['-n', APP, 'rollout', 'status', 'deployment/app']);
 }, ADD_ON_TIMEOUT_MS);
 

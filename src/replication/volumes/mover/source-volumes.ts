@@ -9,6 +9,7 @@ import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import { type DriverProperties } from '../../../domain/volumes/drivers.ts';
+import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { enforce, grantOf } from '../../../kube/confined-cluster.ts';
 import { omit } from '../../objects/editing.ts';
@@ -51,14 +52,18 @@ const POLLS = 40;
  */
 export async function createAlias(
   volume: KubeObject,
-  workspace: Workspace,
+  workspace: Workspace & {
+    /** The scenario's own PVC in the mover's namespace, if the volume is bound to that. */
+    readonly staged?: KubeObject;
+  },
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> {
   const { region, name, marks } = workspace;
   const grant = grantOf(region);
   const home = textAt(volume, 'spec', 'claimRef', 'namespace') ?? '*';
-  if (grant !== undefined && !mayReadIn(grant, home))
+  const isOwn = workspace.staged !== undefined && isBoundTo(volume, workspace.staged);
+  if (grant !== undefined && !isOwn && !mayReadIn(grant, home))
     enforce(denialOf(grant, toUse(home, 'namespaces')), region);
   const spec = omit(fieldsAt(volume, 'spec') ?? {}, ['volumeAttributesClassName']);
   const alias = {

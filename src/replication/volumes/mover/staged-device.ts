@@ -32,7 +32,7 @@ export async function deviceClaim(
     getOne(region, PVC, { namespace: MOVER_NAMESPACE, name }, signal),
   ]);
   if (parts.every((part) => part === undefined))
-    await createAlias(asDevice(volume), { region, name, marks }, mover.clock, signal);
+    await createAlias(asDevice(volume), { region, name, marks, staged }, mover.clock, signal);
   else if (parts.some((part) => part === undefined || part.metadata.deletionTimestamp !== undefined)) {
     await removeDeviceAlias(staged, staging, signal);
     return { kind: 'waiting', message: 'replacing the alias of its volume' };
