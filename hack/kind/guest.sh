@@ -1,5 +1,5 @@
 #!/bin/bash
-# guest.sh install DISK: puts a small Linux into the first 64 MiB of a disk image. Needs root, Debian and its package extlinux.
+# guest.sh install DISK: puts a small Linux into the first 64 MiB of a disk image. Needs Debian with fdisk, mtools and syslinux.
 # guest.sh boot DISK: runs it under QEMU's software emulation. It counts its boots in a file, prints that, and stops.
 . "$(dirname "$0")/lib.sh"
 disk=$(realpath "$2")
@@ -11,16 +11,17 @@ fi
 mkdir -p "$LAB/guest/root" && cd "$LAB/guest"
 if [ ! -f files/bin/busybox ]; then
   apt-get download -qq busybox-static "$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends/ { print $2 }')"
-  dpkg-deb --fsys-tarfile linux-*.deb | tar -xO --wildcards --occurrence './boot/vmlinuz*' >vmlinuz || [ -s vmlinuz ]
+  dpkg-deb --fsys-tarfile linux-*.deb | tar -xO --wildcards './boot/vmlinuz*' >vmlinuz
   dpkg-deb -x busybox-*.deb files
 fi
-mkfs.ext4 -qF -O ^64bit system.img 64M
-mount -o loop system.img root
-trap '! mountpoint -q root || umount root' EXIT
-cp vmlinuz files/bin/busybox root
+cp files/bin/busybox root
 printf '%s\n' '#!/busybox sh' 'echo >>/boots' 'echo "boot number $(/busybox wc -l </boots)"' '/busybox reboot -f' >root/init
 chmod +x root/init
-echo 'DEFAULT vmlinuz root=/dev/nvme0n1 rootwait rw init=/init console=ttyS0 quiet panic=-1' >root/extlinux.conf
-extlinux --install root
-umount root
+echo 'DEFAULT vmlinuz root=/dev/nvme0n1p2 rootwait rw init=/init console=ttyS0 quiet panic=-1' >syslinux.cfg
+cp /usr/lib/SYSLINUX/mbr.bin system.img && truncate -s 64M system.img
+sfdisk -q system.img <<<$'1MiB,31MiB,e,*\n32MiB,,83'
+mformat -i system.img@@1M -T 63488 -h 64 -s 32 -H 2048 ::
+mcopy -i system.img@@1M vmlinuz syslinux.cfg ::
+syslinux --offset $((1 << 20)) --install system.img
+mkfs.ext4 -qF -d root -E offset=$((32 << 20)) system.img 32M
 dd if=system.img of="$disk" bs=1M conv=notrunc,fsync status=none
