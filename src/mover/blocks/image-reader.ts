@@ -12,8 +12,9 @@ import {
 } from '../../domain/mover/block-image.ts';
 import { failure } from '../../domain/mover/task.ts';
 import { confirmingDamage } from '../damage.ts';
+import { MoverError } from '../error.ts';
 import { EXIT, failureOf, type Restic } from '../restic.ts';
-import { type BlockPlace, MoverError } from './place.ts';
+import type { BlockPlace } from './place.ts';
 
 export interface LayerIndex {
   number(entry: number): number;

@@ -30,8 +30,9 @@ import {
 } from '../../domain/mover/block-image.ts';
 import { type BlockBackupOperation, failure } from '../../domain/mover/task.ts';
 import { saveSnapshot } from '../backup.ts';
+import { MoverError } from '../error.ts';
 import { EXIT, failureOf } from '../restic.ts';
-import { type BlockPlace, MoverError } from './place.ts';
+import type { BlockPlace } from './place.ts';
 import type { Block } from './zone-table.ts';
 
 const LAYER_MTIME_SECONDS = 1_000_000_000;

@@ -1,7 +1,8 @@
-/** What the copy and the restore of a device share: their surroundings, progress and failures. */
+/** What the copy and the restore of a device share: their surroundings and progress. */
 import { BLOCK } from '../../domain/mover/block-image.ts';
-import { failure, type MoverFailure } from '../../domain/mover/task.ts';
+import { failure } from '../../domain/mover/task.ts';
 import { between, seconds } from '../../domain/time.ts';
+import { MoverError } from '../error.ts';
 import type { MoverContext, Restic } from '../restic.ts';
 import { Device } from './device.ts';
 
@@ -12,16 +13,6 @@ export interface BlockPlace {
   /** Layers pass through the scratch directory in batches of this many blocks. */
   readonly batchBlocks: number;
   readonly progress: Progress;
-}
-
-export class MoverError extends Error {
-  override readonly name = 'MoverError';
-  readonly failure: MoverFailure;
-
-  constructor(cause: MoverFailure) {
-    super(cause.detail);
-    this.failure = cause;
-  }
 }
 
 /** Both count blocks. */

@@ -13,10 +13,11 @@ import {
   type Tracking,
 } from '../../domain/mover/task.ts';
 import { repairAround } from '../check.ts';
+import { MoverError } from '../error.ts';
 import { createRestic, type MoverContext } from '../restic.ts';
 import { backUpBlocks } from './backup.ts';
 import { Device, isZero } from './device.ts';
-import { type BlockPlace, createProgress, MoverError } from './place.ts';
+import { type BlockPlace, createProgress } from './place.ts';
 import { restoreBlocks } from './restore.ts';
 
 /** The rest of the scratch space is for indexes, an unfinished layer and restic's cache. */

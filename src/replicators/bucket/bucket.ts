@@ -5,6 +5,8 @@ import { retrievalWarning } from '../../domain/replicators/retrieval.ts';
 import {
   between,
   type Clock,
+  type Instant,
+  instant,
   millis,
   minutes,
   parseDuration,
@@ -20,6 +22,7 @@ export interface BucketObject {
   readonly size: number | undefined;
   readonly etag: string | undefined;
   readonly storageClass: string;
+  readonly modifiedAt: Instant;
 }
 
 /** All methods throw StoreError. */
@@ -28,6 +31,8 @@ export interface Bucket {
   /** @returns undefined if there is no such object */
   readNumber(key: string, signal: AbortSignal): Promise<number | undefined>;
   writeNumber(key: string, value: number, signal: AbortSignal): Promise<void>;
+  /** @returns undefined if the bucket has no versions */
+  versionOf(key: string, signal: AbortSignal): Promise<string | undefined>;
   /** Lists the application's objects. */
   page(
     token: string | undefined,
@@ -53,12 +58,22 @@ export function openBucket(
       return Number(Buffer.from(body ?? []).toString()) || undefined;
     },
     writeNumber: (key, value, signal) => store.put(key, Buffer.from(String(value)), signal),
+    versionOf: async (key, signal) => {
+      const { VersionId } = await requestWith(signal)(({ library, client }) =>
+        client.send(
+          new library.HeadObjectCommand({ Bucket: location.bucket, Key: `${folder.Prefix}${key}` }),
+          { abortSignal: signal },
+        ),
+      );
+      return VersionId === 'null' ? undefined : VersionId;
+    },
     page: async (token, signal) => {
       const { objects, next } = await listPage(folder, token, requestWith(signal), signal);
-      const listed = objects.map(({ Key = '', Size, ETag, StorageClass = 'STANDARD' }) => ({
+      const listed = objects.map(({ Key = '', Size, ETag, LastModified, StorageClass = 'STANDARD' }) => ({
         key: Key.slice(folder.Prefix.length),
         size: Size,
         etag: ETag,
+        modifiedAt: instant(LastModified?.getTime() ?? 0),
         storageClass: StorageClass,
       }));
       return { objects: listed.filter(({ key }) => !key.startsWith(`${REPLICATOR_FOLDER}/`)), next };
@@ -84,8 +99,8 @@ export async function checkReadable(bucket: Bucket, signal: AbortSignal): Promis
   return finished(`${bucket.location} can be listed; the DR test has no copy of it`);
 }
 
-const SCAN_INTERVAL = minutes(60);
-const SCAN_BUDGET = seconds(2);
+export const SCAN_INTERVAL = minutes(60);
+export const SCAN_BUDGET = seconds(2);
 
 /** Looks for archived objects once an hour. Each call continues the listing for a moment. It throws StoreError. */
 export function archiveScanner(

@@ -1,7 +1,8 @@
 /** Measures a server's own bucket replication, by writing a canary object and reading it on the other side. */
 import type { BucketSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { counted } from '../../domain/counted.ts';
 import { REPLICATOR_FOLDER } from '../../domain/mover/task.ts';
-import { instant, seconds } from '../../domain/time.ts';
+import { elapsed, instant, millis, parseDuration, seconds } from '../../domain/time.ts';
 import {
   failed,
   finished,
@@ -12,14 +13,8 @@ import {
   stalled,
   waiting,
 } from '../replicator.ts';
-import {
-  archiveScanner,
-  type Bucket,
-  type BucketObject,
-  checkReadable,
-  openBucket,
-  promoteBucket,
-} from './bucket.ts';
+import { archiveScanner, checkReadable, openBucket, promoteBucket } from './bucket.ts';
+import { firstMissing, gapFinder } from './comparison.ts';
 
 const INTERVAL = seconds(5);
 
@@ -28,6 +23,9 @@ export function watchedBucket(settings: BucketSpec, subject: Subject, deps: Repl
   // One for each direction, so that two-way replication cannot echo it.
   const canary = `${REPLICATOR_FOLDER}/canary-${subject.spec.source.region}`;
   const scan = archiveScanner(to, subject, deps.clock);
+  const findGap = gapFinder(from, to, deps.clock);
+  const rpo = parseDuration(subject.spec.objectives.rpo) ?? 0;
+  let wasComplete = false;
   const noCanary = `no object has arrived in ${to.location} yet. Check the server's replication rule for this direction`;
   return {
     replicate: async (_, signal) => {
@@ -35,11 +33,27 @@ export function watchedBucket(settings: BucketSpec, subject: Subject, deps: Repl
       await from.writeNumber(canary, deps.clock.now(), signal);
       if (arrived === undefined) return { ...initializing(noCanary), again: INTERVAL };
       if (arrived > deps.clock.now()) return stalled(`${canary} has a time in the future`);
+      const gap = await findGap(instant(arrived), signal);
+      // Unlike Initializing, this keeps the lag that was known before a restart.
+      if (gap === undefined)
+        return { ...stalled(`comparing the objects of ${to.location} with the source`), again: millis(100) };
+      const { count, oldest } = gap;
+      wasComplete ||= oldest === undefined;
+      const safeAsOf = oldest?.modifiedAt ?? instant(arrived);
+      if (oldest !== undefined && (!wasComplete || elapsed(safeAsOf, deps.clock.now()) > rpo))
+        return {
+          ...stalled(
+            `${to.location} lacks ${counted(count, 'object')}, such as ${oldest.key}. Copy existing objects with batch replication, and check that the rule covers all prefixes and KMS`,
+          ),
+          safeAsOf,
+          estimated: true,
+          again: INTERVAL,
+        };
       const message = `the server replicates to ${to.location}`;
       return {
         state: 'Replicating',
         message,
-        safeAsOf: instant(arrived),
+        safeAsOf,
         estimated: true,
         warning: await scan(signal),
         again: INTERVAL,
@@ -51,7 +65,7 @@ export function watchedBucket(settings: BucketSpec, subject: Subject, deps: Repl
         : finished(`${to.location} is a replica`),
     // Replication is unordered, so only the listings show that everything has arrived.
     demote: async ({ isRollback }, signal) => {
-      const missing = isRollback ? undefined : await firstMissing(from, to, signal);
+      const missing = isRollback ? undefined : await firstMissing(from, to, deps.clock.now(), signal);
       return missing === undefined
         ? finished(`${to.location} is complete`)
         : waiting(`waiting for the server to replicate ${missing}`);
@@ -59,25 +73,4 @@ export function watchedBucket(settings: BucketSpec, subject: Subject, deps: Repl
     promote: (_, signal) => promoteBucket(to, subject, signal),
     test: (_, signal) => checkReadable(to, signal),
   };
-}
-
-async function* objectsIn(bucket: Bucket, signal: AbortSignal): AsyncGenerator<BucketObject, undefined> {
-  let token: string | undefined;
-  do {
-    const page = await bucket.page(token, signal);
-    yield* page.objects;
-    token = page.next;
-  } while (token !== undefined);
-}
-
-/** S3 lists keys in the order of their bytes, so neither listing has to be held in memory. @throws StoreError */
-async function firstMissing(from: Bucket, to: Bucket, signal: AbortSignal): Promise<string | undefined> {
-  const copies = objectsIn(to, signal);
-  for await (const { key, size, etag } of objectsIn(from, signal)) {
-    let { value: copy } = await copies.next();
-    while (copy !== undefined && Buffer.compare(Buffer.from(copy.key), Buffer.from(key)) < 0)
-      ({ value: copy } = await copies.next());
-    if (copy?.key !== key || copy.size !== size || copy.etag !== etag) return key;
-  }
-  return undefined;
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { PutObjectCommand } from '@aws-sdk/client-s3';
 import { expect, test } from 'vitest';
 import { clientOf, ensureS3 } from '../../../hack/harness/s3.ts';
+import { waitFor } from '../../../hack/harness/wait.ts';
 import { systemClock } from '../../../src/clock.ts';
 import { openReplicator } from '../../../src/replicators/replicators.ts';
 import { memoryCluster } from '../../support/memory-cluster.ts';
@@ -40,14 +41,23 @@ test('the lag is that of the canary, and a planned move waits for objects that a
   );
   const put = (Bucket: string, Body: string) =>
     clientOf(s3).send(new PutObjectCommand({ Bucket, Key: 'invoice', Body }));
-  await Promise.all([put('watched-west', 'new'), put('watched-north', 'old')]);
+  await put('watched-west', 'old');
 
   expect(await replicator?.replicate('Unused', signal)).toMatchObject({ state: 'Initializing' });
   const folderOf = (name: string) => join(s3.directory, name, 'antipode-replicator');
   cpSync(folderOf('watched-west'), folderOf('watched-north'), { recursive: true });
   const copiedAt = Date.now();
-  await replicator?.replicate('Unused', signal);
-  const observed = await replicator?.replicate('Unused', signal);
+  // The rule has skipped the object that is older than it.
+  expect(await replicator?.replicate('Unused', signal)).toMatchObject({
+    state: 'Stalled',
+    message: expect.stringContaining('invoice'),
+  });
+  await put('watched-north', 'old');
+  const observed = await waitFor({ what: 'the next comparison', seconds: 60 }, async () => {
+    const next = await replicator?.replicate('Unused', signal);
+    return next?.state === 'Stalled' ? undefined : next;
+  });
+  await put('watched-west', 'new');
 
   expect(observed).toMatchObject({ state: 'Replicating', estimated: true });
   expect(observed?.safeAsOf).toBeLessThanOrEqual(copiedAt);

@@ -1,0 +1,158 @@
+/**
+ * Copies a bucket with rclone. Deletions are a separate step: `rclone sync --max-delete` would delete up to its limit
+ * in every pass, and `--backup-dir` removes an object before its new version has arrived.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DEFAULT_MAX_DELETIONS } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import {
+  type BucketTask,
+  EPOCH_KEY,
+  failure,
+  type MoverResult,
+  REPLICATOR_FOLDER,
+} from '../../domain/mover/task.ts';
+import { toRfc3339 } from '../../domain/time.ts';
+import { MoverError } from '../error.ts';
+import type { MoverContext } from '../restic.ts';
+import {
+  type Buckets,
+  change,
+  compareBuckets,
+  hasSameChecksum,
+  listObjects,
+  PAIRS_KEY,
+  pairOf,
+} from './compare.ts';
+import { createRclone, succeeding } from './rclone.ts';
+import { lineOf, Spool } from './spool.ts';
+
+/** rclone holds a list of files in memory. */
+const BATCH = 20_000;
+/** These show whether the source's ETags are checksums, before much is transferred in vain. */
+const TRIAL_OBJECTS = 16;
+const ATTEMPTS = 3;
+
+export async function copyBucket(
+  task: BucketTask,
+  scratch: string,
+  context: MoverContext,
+): Promise<MoverResult> {
+  const buckets = {
+    rclone: createRclone(task, scratch, context),
+    from: `from:${task.from.path}`,
+    to: `to:${task.to.path}`,
+    scratch,
+  };
+  try {
+    return await runPass(task, buckets, toRfc3339(context.clock.now()).replaceAll(/[-:]|\.\d+/g, ''));
+  } catch (error) {
+    if (error instanceof MoverError) return error.failure;
+    throw error;
+  }
+}
+
+async function runPass(task: BucketTask, buckets: Buckets, time: string): Promise<MoverResult> {
+  const { rclone, from, to, scratch } = buckets;
+  const folder = `${to}/${REPLICATOR_FOLDER}`;
+  const read = async (path: string): Promise<string> => {
+    let text = '';
+    await succeeding(
+      rclone(['cat', path], (line) => {
+        text ||= line.trim();
+      }),
+    );
+    return text;
+  };
+  const upload = (lines: Spool, path: string): Promise<void> => {
+    lines.flush();
+    return succeeding(rclone(['copyto', lines.path, path, '--no-check-dest']));
+  };
+  const setAside = async (command: 'copy' | 'move', keys: Spool, name: string): Promise<void> => {
+    for await (const lines of keys.batches(BATCH))
+      await succeeding(
+        rclone([
+          command,
+          to,
+          `${folder}/${name}/${time}`,
+          ...only(
+            lines.map((line) => String(JSON.parse(line))),
+            scratch,
+          ),
+        ]),
+      );
+  };
+  const marker = await read(`${to}/${EPOCH_KEY}`);
+  if (Number(marker) > task.epoch) return failure('BucketPromoted', `epoch ${marker}`);
+  const promoted = task.epoch === 0 ? '' : await read(`${from}/${EPOCH_KEY}`);
+  const isReversed = promoted !== '' && promoted !== (await read(`${folder}/compared`));
+  const { changed, replaced, extra, pairs, unchanged } = await compareBuckets(buckets, isReversed);
+  // After a move, the target may have edits that were never replicated.
+  if (isReversed) {
+    await setAside('copy', replaced, 'replaced');
+    if (pairs.count > 0) await upload(pairs, `${to}/${PAIRS_KEY}`);
+    const epoch = new Spool(scratch, 'epoch');
+    epoch.add(promoted);
+    await upload(epoch, `${folder}/compared/epoch`);
+  }
+  const known = pairs.count;
+  const error = await copyChanges(changed, pairs, buckets);
+  if (pairs.count > known) await upload(pairs, `${to}/${PAIRS_KEY}`);
+  if (error !== undefined) return failure('RcloneFailed', error);
+  if (areDeletionsHeld(extra.count, unchanged, task))
+    return { kind: 'BucketCopied', heldDeletions: extra.count };
+  await setAside('move', extra, 'deleted');
+  return { kind: 'BucketCopied', heldDeletions: 0 };
+}
+
+/** A small bucket never reaches the limit, so losing nine tenths of it counts too, unless the user has raised the limit. */
+const areDeletionsHeld = (deleted: number, unchanged: number, { maxDeletions }: BucketTask): boolean =>
+  deleted > maxDeletions || (maxDeletions <= DEFAULT_MAX_DELETIONS && deleted >= Math.max(10, 9 * unchanged));
+
+/** The flags with which rclone lists nothing, and skips the keys that no longer exist. */
+function only(keys: readonly string[], scratch: string): readonly string[] {
+  writeFileSync(join(scratch, 'keys'), keys.map((key) => `${key}\n`).join(''));
+  return ['--no-traverse', `--files-from-raw=${join(scratch, 'keys')}`];
+}
+
+/**
+ * A copy fails if its object is deleted or replaced meanwhile, or if the server rejects an ETag as its Content-MD5.
+ * Those that have not arrived are tried again.
+ * @returns the error, if some still have not
+ */
+async function copyChanges(
+  changed: Spool,
+  pairs: Spool,
+  { rclone, from, to, scratch }: Buckets,
+): Promise<string | undefined> {
+  let source = from;
+  let problem: string | undefined;
+  for await (const lines of changed.batches(BATCH))
+    for (const some of [lines.slice(0, TRIAL_OBJECTS), lines.slice(TRIAL_OBJECTS)]) {
+      const waiting = new Map(
+        some.map((line) => change.parse(JSON.parse(line))).map((both) => [both[0][0], both]),
+      );
+      for (let attempt = 1; waiting.size > 0 && attempt <= ATTEMPTS; attempt += 1) {
+        const selection = only([...waiting.keys()], scratch);
+        const error = await rclone([
+          'copy',
+          source,
+          to,
+          '--metadata',
+          '--no-check-dest',
+          '--s3-no-head',
+          ...selection,
+        ]);
+        await listObjects(rclone, [to, ...selection], (copy) => {
+          const [object, before] = waiting.get(copy[0]) ?? [];
+          if (object === undefined || lineOf(copy) === lineOf(before)) return;
+          waiting.delete(copy[0]);
+          if (!hasSameChecksum(object, copy) && object[1] === copy[1]) pairs.add(pairOf(object, copy));
+        });
+        if (error === undefined) break;
+        if (attempt === ATTEMPTS) problem = error;
+        if (/Digest/i.test(error)) source = from.replace('from:', 'opaque:');
+      }
+    }
+  return problem;
+}
