@@ -1,5 +1,5 @@
 /** Reads the role and topology of a CloudNativePG Cluster, and builds the patches that change them. Pure. */
-import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
+import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { fromRfc3339, type Instant, toRfc3339 } from '../time.ts';
@@ -46,6 +46,20 @@ export const describePhase = (cluster: KubeObject): string =>
 export const hasArchive = (cluster: KubeObject): boolean =>
   at(cluster, 'spec', 'backup', 'barmanObjectStore') !== undefined ||
   arrayAt(cluster, 'spec', 'plugins').some((plugin) => at(plugin, 'isWALArchiver') === true);
+
+/** The entry of `externalClusters` that a replica follows. */
+export const sourceEntryOf = (cluster: KubeObject): unknown =>
+  arrayAt(cluster, 'spec', 'externalClusters').find(
+    (entry) => textAt(entry, 'name') === textAt(cluster, 'spec', 'replica', 'source'),
+  );
+
+export const readsArchive = (replica: KubeObject): boolean =>
+  ['plugin', 'barmanObjectStore'].some((field) => at(sourceEntryOf(replica), field) !== undefined);
+
+/** CloudNativePG requires the tag of an image to start with the version. */
+export const majorVersionOf = (cluster: KubeObject): number | undefined =>
+  numberAt(cluster, 'spec', 'imageCatalogRef', 'major') ??
+  (Number(/:(\d+)[^/:]*$/.exec(textAt(cluster, 'spec', 'imageName')?.split('@')[0] ?? '')?.[1]) || undefined);
 
 export const isFenceExempt = (cluster: KubeObject): boolean =>
   textAt(cluster, 'spec', 'inheritedMetadata', 'labels', FENCE_EXEMPT_LABEL) === 'true';

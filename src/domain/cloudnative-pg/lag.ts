@@ -11,6 +11,7 @@ export const instanceStatus = z.object({
   systemID: z.string(),
   currentLsn: z.string().optional(),
   receivedLsn: z.string().optional(),
+  replayLsn: z.string().optional(),
   isWalReceiverActive: z.boolean().optional(),
   pendingRestart: z.boolean().optional(),
   /** True while the instance manager restarts PostgreSQL. */
@@ -27,6 +28,24 @@ export function parseLsn(text: string | undefined): bigint | undefined {
     ? undefined
     : (BigInt(`0x${high}`) << 32n) + BigInt(`0x${low}`);
 }
+
+/** WAL from an archive is replayed without being received. */
+export function positionOf({ receivedLsn, replayLsn }: InstanceStatus): bigint {
+  const [received, replayed] = [parseLsn(receivedLsn) ?? -1n, parseLsn(replayLsn) ?? -1n];
+  return received > replayed ? received : replayed;
+}
+
+/** The name of a WAL file starts with it. */
+export const currentTimeline = ({ currentWAL }: InstanceStatus): number | undefined =>
+  currentWAL ? Number.parseInt(currentWAL.slice(0, 8), 16) : undefined;
+
+/**
+ * A point-in-time recovery or a failover keeps the system ID and starts a new timeline, possibly at a lower position.
+ * Positions can be compared only on one timeline, or while the primary accepts the replica.
+ */
+export const hasSameHistory = (primary: InstanceStatus, replica: InstanceStatus): boolean =>
+  replica.isWalReceiverActive === true ||
+  (replica.timeLineID !== undefined && replica.timeLineID === currentTimeline(primary));
 
 export interface Sample {
   /** No later than when the position was read. */

@@ -5,6 +5,7 @@ import { asNewReplica, clusterReferences, linkFields, testClone } from './manife
 
 const spec = {
   instances: 3,
+  primaryUpdateStrategy: 'supervised',
   bootstrap: { initdb: { database: 'shop', owner: 'clerk', secret: { name: 'clerk' } } },
   backup: {
     barmanObjectStore: { destinationPath: 's3://wal', s3Credentials: { accessKeyId: { name: 'aws' } } },
@@ -48,6 +49,21 @@ test('a replica gets the Secrets of its owner, its roles and its archive', () =>
 
 test('the clone of a DR test has nothing that reaches production', () => {
   expect(JSON.stringify(testClone(replica, 'drill'))).not.toMatch(
-    /s3:|role-arn|services|db\.example\.com|fence-exempt/,
+    /supervised|s3:|role-arn|services|db\.example\.com|fence-exempt/,
   );
+});
+
+const used = { name: 'used' };
+test.for([
+  { env: [{ valueFrom: { secretKeyRef: used } }] },
+  { env: [{ valueFrom: { configMapKeyRef: used } }] },
+  { envFrom: [{ secretRef: used }] },
+  { envFrom: [{ configMapRef: used }] },
+  { projectedVolumeTemplate: { sources: [{ secret: used }] } },
+  { projectedVolumeTemplate: { sources: [{ configMap: used }] } },
+  { backup: { barmanObjectStore: { endpointCA: used } } },
+  { postgresql: { ldap: { bindSearchAuth: { bindPassword: used } } } },
+  { monitoring: { customQueriesSecret: [used] } },
+])('a replica gets what %j names', (fields) => {
+  expect(clusterReferences({ ...cluster, spec: fields }).map(({ name }) => name)).toContain('used');
 });

@@ -6,7 +6,7 @@ import { addressPeer } from '../dr-test/network-policies.ts';
 import { operatorRules } from '../graph/infer/operators.ts';
 import { buildInventory } from '../graph/inventory.ts';
 import type { NamespacedName } from '../replicators/subjects.ts';
-import { CLUSTER_LABEL, selfOf } from './cluster.ts';
+import { CLUSTER_LABEL, selfOf, sourceEntryOf } from './cluster.ts';
 
 const PORT = 5432;
 const PREFIX = 'antipode-';
@@ -133,8 +133,9 @@ function withArchiveName(spec: Fields, serverName: string): Fields {
 /** Turns a Cluster that already names its peer in `spec.replica.source` into a new replica of that peer. */
 export function asNewReplica(cluster: KubeObject, archiveName: string): KubeObject {
   const source = textAt(cluster, 'spec', 'replica', 'source');
-  const peer = arrayAt(cluster, 'spec', 'externalClusters').find((entry) => textAt(entry, 'name') === source);
-  const method = fieldsAt(peer, 'connectionParameters') === undefined ? 'recovery' : 'pg_basebackup';
+
+  const method =
+    fieldsAt(sourceEntryOf(cluster), 'connectionParameters') === undefined ? 'recovery' : 'pg_basebackup';
   const inherited = fieldsAt(cluster, 'spec', 'inheritedMetadata');
   const spec = {
     ...withArchiveName(fieldsAt(cluster, 'spec') ?? {}, archiveName),
@@ -159,6 +160,8 @@ export function testClone(replica: KubeObject, namespace: string): KubeObject {
     'serviceAccountTemplate',
     'serviceAccountName',
     'priorityClassName',
+    // CloudNativePG refuses `supervised` for one instance.
+    'primaryUpdateStrategy',
     'minSyncReplicas',
     'maxSyncReplicas',
   ]);

@@ -7,7 +7,7 @@ import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { elapsed, fromRfc3339, type Instant, seconds } from '../time.ts';
-import type { InstanceStatus } from './lag.ts';
+import { currentTimeline, type InstanceStatus } from './lag.ts';
 
 /** A restart that has not begun by then is held up, and the database is usable in the meantime. */
 const RESTART_TIMEOUT = seconds(60);
@@ -35,8 +35,6 @@ function unreadySince(cluster: KubeObject): Instant | undefined {
   return ready?.status === 'False' ? fromRfc3339(ready.lastTransitionTime ?? '') : undefined;
 }
 
-/** The settings are reloaded only after a checkpoint on the new timeline. A WAL file's name starts with its timeline. */
-const isBeforeFirstCheckpoint = ({ currentWAL, timeLineID }: InstanceStatus): boolean =>
-  currentWAL !== undefined &&
-  timeLineID !== undefined &&
-  timeLineID < Number.parseInt(currentWAL.slice(0, 8), 16);
+/** The settings are reloaded only after a checkpoint on the new timeline. */
+const isBeforeFirstCheckpoint = (primary: InstanceStatus): boolean =>
+  primary.timeLineID !== undefined && primary.timeLineID < (currentTimeline(primary) ?? 0);

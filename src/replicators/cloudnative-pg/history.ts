@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { hasArchive } from '../../domain/cloudnative-pg/cluster.ts';
 import { counted } from '../../domain/counted.ts';
+import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { type Instant, minutes, parseDuration } from '../../domain/time.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../kube/resource-types.ts';
@@ -32,10 +33,23 @@ const noHistory = (cause: string): History => ({
 export async function keepHistory(
   primary: KubeObject,
   replica: KubeObject,
-  { to, settings, subject }: Pair,
+  { from, to, settings, subject }: Pair,
   now: Instant,
   signal: AbortSignal,
 ): Promise<History> {
+  for (const [cluster, { title }] of [
+    [primary, from],
+    [replica, to],
+  ] as const) {
+    const archiving = conditionOf(cluster, 'ContinuousArchiving');
+    if (hasArchive(cluster) && archiving?.status === 'False')
+      return {
+        warning: {
+          reason: 'NoHistory',
+          message: `${title} cannot archive its WAL, which fills its disk (${archiving.message}). Check its object store`,
+        },
+      };
+  }
   if (hasArchive(primary) || hasArchive(replica)) return { history: 'the WAL archive' };
   const { every = '', keep = 24 } = settings.history ?? {};
   if (keep === 0) return {};

@@ -4,7 +4,7 @@ import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { EPOCH_ANNOTATION } from '../../domain/cloudnative-pg/cluster.ts';
+import { EPOCH_ANNOTATION, majorVersionOf } from '../../domain/cloudnative-pg/cluster.ts';
 import {
   asNewReplica,
   isLinkable,
@@ -12,6 +12,7 @@ import {
   linkService,
   sharedSettings,
 } from '../../domain/cloudnative-pg/manifests.ts';
+import type { Instant } from '../../domain/time.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import { PVCS } from '../../kube/resource-types.ts';
@@ -37,7 +38,12 @@ export interface Pair {
 const SETTINGS_ANNOTATION = 'antipode.dev/settings';
 
 /** @returns what is being done or waited for. @throws KubeError, InvalidTransformsError */
-export async function createReplica(primary: KubeObject, pair: Pair, signal: AbortSignal): Promise<string> {
+export async function createReplica(
+  primary: KubeObject,
+  pair: Pair,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<string> {
   const { from, to, subject } = pair;
   if ((await to.api().typeFor(primary, signal)) === undefined)
     return `${to.region} does not serve ${primary.apiVersion}: install CloudNativePG there`;
@@ -71,7 +77,7 @@ export async function createReplica(primary: KubeObject, pair: Pair, signal: Abo
     replica = { ...replica, spec: { ...fieldsAt(replica, 'spec'), ...link } };
   }
   const annotations = { ...replica.metadata.annotations, [EPOCH_ANNOTATION]: String(subject.epoch) };
-  const archiveName = `${to.name}-${to.region}-${subject.epoch}`;
+  const archiveName = `${to.name}-${to.region}-${subject.epoch}-${Math.floor(now / 1000)}`;
   await createIfAbsent(
     asNewReplica({ ...replica, metadata: { ...replica.metadata, annotations } }, archiveName),
     to.api(),
@@ -187,6 +193,9 @@ async function followSettings(
   if (typeof wanted === 'string') return wanted;
   if (wanted.metadata.annotations?.[SETTINGS_ANNOTATION] === annotations[SETTINGS_ANNOTATION])
     return undefined;
+  // CloudNativePG would stop the only replica for an upgrade that a replica cannot run.
+  if (majorVersionOf(wanted) !== majorVersionOf(replica))
+    return `${pair.to.title} keeps its major version. Once the upgrade of the primary has succeeded, delete that Cluster, and Antipode clones the primary again`;
   const shared = sharedSettings(replica);
   const own = Object.entries(fieldsAt(replica, 'spec') ?? {}).filter(([field]) => !(field in shared));
   const metadata = { ...replica.metadata, annotations: { ...annotations, ...wanted.metadata.annotations } };

@@ -7,12 +7,18 @@ import {
   epochOf,
   exemption,
   FENCE_INSTANCES,
-  hasArchive,
   isFenceExempt,
   isPair,
   isReplica,
+  readsArchive,
 } from '../../domain/cloudnative-pg/cluster.ts';
-import { measureLag, parseLsn, type Sample } from '../../domain/cloudnative-pg/lag.ts';
+import {
+  hasSameHistory,
+  measureLag,
+  parseLsn,
+  positionOf,
+  type Sample,
+} from '../../domain/cloudnative-pg/lag.ts';
 import { isLinkable } from '../../domain/cloudnative-pg/manifests.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -58,13 +64,28 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
     if (typeof ahead === 'string') return stalled(`${from.title}: ${ahead}`);
     if (behind.systemID !== ahead.systemID)
       return initializing(`${to.title} has another database than the primary. ${RECLONE}`);
-    const { safeAsOf, pending } = measureLag(samples, parseLsn(behind.receivedLsn) ?? -1n);
-    samples = pending;
     if (behind.isPrimary || lsn === undefined) return stalled('the Clusters are still changing their roles');
-    if (behind.isWalReceiverActive === true || safeAsOf !== undefined || hasArchive(primary))
+    const position = positionOf(behind);
+    // The primary has usually just moved on since it was asked.
+    const since = position > lsn ? await from.instance(primary, signal) : ahead;
+    if (typeof since === 'string') return stalled(`${from.title}: ${since}`);
+    if (position > (parseLsn(since.currentLsn) ?? lsn)) {
+      samples = [];
+      return stalled(
+        `${to.title} has WAL that the primary lacks, so their histories have diverged. Save what you need from it. ${RECLONE}`,
+      );
+    }
+    const isFollowing = hasSameHistory(ahead, behind);
+    const { safeAsOf, pending } = measureLag(samples, isFollowing ? position : -1n);
+    samples = pending;
+    if (
+      behind.isWalReceiverActive === true ||
+      safeAsOf !== undefined ||
+      (isFollowing && readsArchive(replica))
+    )
       return { state: 'Replicating', message: `replicating to ${to.region}`, safeAsOf };
     return stalled(
-      `${to.title} is not streaming. Check its route to the primary. If its log says that WAL has been removed: ${RECLONE}`,
+      `${to.title} is not streaming. Check its route to the primary. If its log says that WAL has been removed, or that the timelines have forked: ${RECLONE}`,
     );
   };
 
@@ -101,7 +122,7 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
       );
     if (isFenceExempt(primary)) primary = await from.patch(primary, { spec: exemption(false) }, signal);
     let replica = await to.read(signal);
-    if (replica === undefined) return initializing(await createReplica(primary, pair, signal));
+    if (replica === undefined) return initializing(await createReplica(primary, pair, clock.now(), signal));
     if (!isReplica(replica))
       return replaceFormerPrimary({ primary, former: replica, standby }, pair, deps, signal);
     if (!isPair(primary, replica) && !(isLinkable(primary) && isLinkable(replica)))

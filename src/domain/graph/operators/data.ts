@@ -86,6 +86,27 @@ export const dataReferences: readonly OperatorReference[] = [
     to: ['ConfigMap'],
     description: 'A PostgreSQL cluster is monitored with the queries in a ConfigMap.',
   },
+  ...(
+    [
+      ['env-secret', 'env[*].valueFrom.secretKeyRef', 'Secret'],
+      ['env-config', 'env[*].valueFrom.configMapKeyRef', 'ConfigMap'],
+      ['env-from-secret', 'envFrom[*].secretRef', 'Secret'],
+      ['env-from-config', 'envFrom[*].configMapRef', 'ConfigMap'],
+      ['projected-secret', 'projectedVolumeTemplate.sources[*].secret', 'Secret'],
+      ['projected-config', 'projectedVolumeTemplate.sources[*].configMap', 'ConfigMap'],
+      ['archive-ca', 'backup.barmanObjectStore.endpointCA', 'Secret'],
+      ['ldap-password', 'postgresql.ldap.bindSearchAuth.bindPassword', 'Secret'],
+      ['monitoring-secret', 'monitoring.customQueriesSecret[*]', 'Secret'],
+    ] as const
+  ).map(
+    ([rule, path, kind]): OperatorReference => ({
+      rule: `cnpg-${rule}`,
+      from: ['Cluster.postgresql.cnpg.io'],
+      path: `spec.${path}`,
+      to: [kind],
+      description: `The instances of a PostgreSQL cluster read a ${kind}.`,
+    }),
+  ),
   {
     rule: 'cnpg-cluster',
     from: [

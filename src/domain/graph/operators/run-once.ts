@@ -73,6 +73,8 @@ export const runOnceKinds: readonly RunOnce[] = [
     kinds: ['PerconaServerMongoDBRestore.psmdb.percona.com'],
     ends: [{ path: ['state'], is: ['ready', 'error', 'rejected'] }],
   },
+  // Without its status, this one is a request for a new backup.
+  { kinds: ['Backup.postgresql.cnpg.io'], ends: [{ path: ['phase'], is: ['completed', 'failed'] }] },
   { kinds: ['Restore.k8s.mariadb.com'], ends: trueConditions('Complete') },
   {
     kinds: ['Restore.velero.io'],
