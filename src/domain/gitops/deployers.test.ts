@@ -99,3 +99,19 @@ test.each<[Fields, string | undefined]>([
   const tracker = trackerOf(web(1, metadata));
   expect(tracker && describeTracker(tracker)).toBe(expected);
 });
+
+test.for([
+  [{ group: undefined }, true],
+  [{ name: 'w*' }, true],
+  [{ group: '*', kind: '*', name: 'web' }, false],
+  [{ jsonPointers: [], jqPathExpressions: ['.spec.replicas'] }, false],
+] as const)('Argo CD with the ignore rule changed by %j stops the workload: %s', ([change, isUndone]) => {
+  const application = deployer('Application', {
+    ignoreDifferences: [{ ...ARGO_RULE.ignoreDifferences[0], ...change }],
+    syncPolicy: { automated: {}, syncOptions: ['RespectIgnoreDifferences=true'] },
+  });
+  expect(
+    interferenceWith(application, { captured: web(2), existing: web(0, setBy('argocd-controller')) }) !==
+      undefined,
+  ).toBe(isUndone);
+});

@@ -128,9 +128,7 @@ function missingIgnoreRule(deployer: KubeObject, object: KubeObject, pointer: st
   if (deployer.kind === 'Application') {
     const isIgnored =
       arrayAt(deployer, 'spec', 'syncPolicy', 'syncOptions').includes('RespectIgnoreDifferences=true') &&
-      arrayAt(deployer, 'spec', 'ignoreDifferences').some(
-        (rule) => arrayAt(rule, 'jsonPointers').includes(pointer) && isTarget(rule, object),
-      );
+      arrayAt(deployer, 'spec', 'ignoreDifferences').some((rule) => ignoresField(rule, object, pointer));
     return isIgnored || !isAutomated(deployer)
       ? undefined
       : `add { group: ${group}, kind: ${kind}, jsonPointers: [${pointer}] } to its spec.ignoreDifferences and RespectIgnoreDifferences=true to its spec.syncPolicy.syncOptions`;
@@ -145,7 +143,20 @@ function missingIgnoreRule(deployer: KubeObject, object: KubeObject, pointer: st
   );
   return isIgnored || !correctsDrift
     ? undefined
-    : `add { paths: [${pointer}], target: { kind: ${kind} } } to its ${path.join('.')}`;
+    : `add { paths: [${pointer}], target: { kind: ${kind} } } to its ${path.join('.')}${isRelease ? '' : ` (before kustomize-controller 1.9, annotate the ${kind} with ${DEPLOYER_GROUPS.Kustomization}/ssa: IfNotPresent instead)`}`;
+}
+
+/** In Argo CD an omitted group is the core group, and only the group and the kind may have wildcards. */
+function ignoresField(rule: unknown, object: KubeObject, pointer: string): boolean {
+  const ref = refOf(object);
+  return (
+    (arrayAt(rule, 'jsonPointers').includes(pointer) ||
+      arrayAt(rule, 'jqPathExpressions').some(
+        (path) => String(path).trim().replace(/\?$/, '') === pointer.replaceAll('/', '.'),
+      )) &&
+    (['group', 'kind'] as const).every((field) => matchesWildcard(textAt(rule, field) ?? '', ref[field])) &&
+    (['namespace', 'name'] as const).every((field) => ['', ref[field]].includes(textAt(rule, field) ?? ''))
+  );
 }
 
 function isExemptFromFlux({ metadata }: KubeObject): boolean {
