@@ -26,12 +26,13 @@ async function withMemory(mover: MoverProcess) {
   return { memory, snapshot: result.snapshot };
 }
 
-/** Without tracking, so the copy and the first fill both read all of it. */
+/** The copy reads the allocated ranges, and the first fill all of the device. */
 export async function measureSparse(): Promise<readonly Figure[]> {
   const { source, startCopy, startFill, aDisk, end } = await blockMover(1e12, { memoryBytes: 512 * MIB });
   try {
-    for (let part = 0; part < 8; part += 1) writeAt(source, part * 125e9, randomBytes(64 * MIB));
-    const copy = await withMemory(startCopy());
+    const ranges = Array.from({ length: 8 }, (_, part) => ({ offset: part * 125e9, size: 64 * MIB }));
+    for (const { offset, size } of ranges) writeAt(source, offset, randomBytes(size));
+    const copy = await withMemory(startCopy(undefined, ranges));
     const fill = await withMemory(startFill(aDisk(), copy.snapshot));
     return [
       { what: 'sparse 1 TB: memory of the copy', value: copy.memory, unit: 'MiB', limit: 512 },

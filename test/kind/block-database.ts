@@ -19,6 +19,7 @@ export async function blockSite(): Promise<Site> {
   await site.follow('getting-started/quick-start', '1');
   await site.follow('getting-started/quick-start', '2');
   await applyAll(site.clusters.objective, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'dr' } });
+  await site.run(`kubectl patch rh eu-west --type=merge -p '{"spec":{"failure":{"recoverAfter":"10s"}}}'`);
   return site;
 }
 

@@ -128,6 +128,8 @@ test('a range that tracking omits is found within the period, and the points tha
   writeFaults(storageOf(source, 'faults.json'), {});
 
   await app.protect({ ...MOVER, checkPeriod: '10s' });
+  await app.until('the new period', ({ acceptedGeneration }) => acceptedGeneration === 2);
+  await app.succeed('Capture');
   await app.until('the omission', (status) => methods(status)?.[1] === 'Compared');
   await app.protect(MOVER);
   await capture();

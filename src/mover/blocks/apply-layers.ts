@@ -9,7 +9,7 @@ import {
   type Layer,
   type Range,
 } from '../../domain/mover/block-image.ts';
-import { damaged, ImageReader, type LayerIndex } from './image-reader.ts';
+import { damaged, type ImageReader, type LayerIndex } from './image-reader.ts';
 import type { BlockPlace } from './place.ts';
 import { blocksOf } from './zone-table.ts';
 

@@ -155,6 +155,8 @@ export class ImageWriter {
     const options = [
       '--ignore-inode',
       '--verbose=2',
+      // It would decrypt and hash everything once more. The refresh and the checks do that anyway.
+      '--no-extra-verify',
       this.#parent === undefined ? '--force' : `--parent=${this.#parent}`,
     ];
     const run = await saveSnapshot({ ...this.#operation, point }, options, this.#place.restic, {

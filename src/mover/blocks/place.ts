@@ -4,7 +4,7 @@ import { failure } from '../../domain/mover/task.ts';
 import { between, seconds } from '../../domain/time.ts';
 import { MoverError } from '../error.ts';
 import type { MoverContext, Restic } from '../restic.ts';
-import { Device } from './device.ts';
+import type { Device } from './device.ts';
 
 export interface BlockPlace {
   readonly restic: Restic;

@@ -3,7 +3,7 @@
 import xxhash from 'xxhash-wasm';
 import { BLOCK, extend, type Layer, type Range, ZONE_BLOCKS } from '../../domain/mover/block-image.ts';
 import { type Extent, isZero } from './device.ts';
-import { ImageReader } from './image-reader.ts';
+import type { ImageReader } from './image-reader.ts';
 
 const hasher = await xxhash();
 export const hashOf = (block: Buffer): bigint => hasher.h64Raw(block);

@@ -6,7 +6,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import { clientOf, ensureS3, type LabS3 } from '../../../hack/harness/s3.ts';
-import type { Lab } from '../../../hack/lab/types.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { checksumOf, scribble } from '../../support/disk.ts';
 import { getLab } from '../lab.ts';
 import { anApp, type MoverWorld, moverWorld, pathOf } from '../mover/support.ts';
 import { listTree, writeTree } from '../mover/tree.ts';
@@ -20,6 +21,7 @@ let lab: Lab;
 let world: MoverWorld;
 let s3: LabS3;
 let files: string;
+const diskIn = async (region: LabCluster) => join(await pathOf(region, APP, 'disk'), 'disk.img');
 
 function protect(bucket: object) {
   const store = { s3: { ...bucket, objectLock: { period: '1h' } } };
@@ -48,10 +50,12 @@ beforeAll(async () => {
   ]);
   await apply(lab.source, [
     aClaim({ namespace: APP, name: 'files' }, { storageClass: 'standard' }),
+    aClaim({ namespace: APP, name: 'disk' }, { blockSize: '4Mi' }),
     anApp(APP, 'app', ['files']),
   ]);
   files = await pathOf(lab.source, APP, 'files');
   writeTree(files);
+  scribble(await diskIn(lab.source), [0, 1, 500]);
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => world?.end());
 
@@ -71,6 +75,7 @@ test('points are locked, and pruned all the same', async () => {
   );
   writeFileSync(join(files, 'later'), 'shares its other data with the pruned point');
 
+  scribble(await diskIn(lab.source), [7]);
   const deleted = async () => (await versions()).DeleteMarkers?.map(({ Key }) => Key);
   await expect
     .poll(deleted, { ...POLLING, timeout: 180_000 })
@@ -114,6 +119,7 @@ test('the newest point restores after every file was overwritten, deleted or pur
   await cli.succeed('recover', ...args);
 
   expect(listTree(await pathOf(lab.recovery, APP, 'files'))).toBe(tree);
+  expect(checksumOf(await diskIn(lab.recovery))).toBe(checksumOf(await diskIn(lab.source)));
 });
 
 test('an operator without permission to fence keeps the move too, and says that the old region still runs', async () => {
