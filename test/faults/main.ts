@@ -1,4 +1,4 @@
-/** Implements `make test-faults`. docs/operate/failure-modes.md describes the method. */
+/** Implements `make test-faults`. README.md describes the method. */
 import { judgeMemory } from './memory.ts';
 import { type Outcome, runSequence } from './run-sequence.ts';
 import {
