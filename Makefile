@@ -57,7 +57,7 @@ test-faults: node_modules/.installed ## Random sequences of actions and overlapp
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)
 	@npx vitest run --project kind
 
-bench: node_modules/.installed ## Measure the performance figures in the README
+bench: node_modules/.installed ## Measure complete failovers
 	@node --expose-gc --import tsx test/bench/failover.ts
 
 bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)

@@ -49,7 +49,7 @@ function clusterOf(name: string, kubectl: string): Cluster {
     kubectl: (args, options) =>
       runKubectl(kubectl, [`--kubeconfig=${kubeconfig}`, `--cache-dir=${home}/kubectl`, ...args], options),
     kill: async () => {
-      await bashWithLibrary(`"$RUNTIME" kill ${name}-control-plane`);
+      await bashWithLibrary(`unlock_devices ${name}; "$RUNTIME" kill ${name}-control-plane`);
     },
   };
 }

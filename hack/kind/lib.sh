@@ -46,6 +46,12 @@ say() { printf '== %s  %s\n' "$(date +%T)" "$*"; }
 k() { local cluster=$1; shift; kubectl --kubeconfig="$LAB/kubeconfig/$cluster" "$@"; }
 # address CLUSTER: prints the address at which the other clusters reach its node
 address() { "$RUNTIME" inspect -f "{{.NetworkSettings.Networks.$NETWORK.IPAddress}}" "$1-control-plane"; }
+# unlock_devices CLUSTER: the kubelet locks each block volume with a loop device, which would outlive its node
+unlock_devices() {
+  mountpoint -q "$LAB/storage/$1" && [ "$("$RUNTIME" inspect -f '{{.State.Running}}' "$1-control-plane")" = true ] || return 0
+  "$RUNTIME" exec "$1-control-plane" sh -c \
+    'for file in /var/lib/kubelet/plugins/kubernetes.io/csi/volumeDevices/*/dev/*; do losetup -nO NAME -j "$file"; done | xargs -r losetup -d'
+}
 # load IMAGE CLUSTER...: loads the image into each cluster that lacks it
 load() {
   local archive image=$1 cluster job jobs=() failed=0; shift
