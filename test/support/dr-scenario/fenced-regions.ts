@@ -30,6 +30,7 @@ const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'shop', name
 
 const clusterOf = (name: string, { hasPods }: FakeRegion) =>
   partialCluster(name, {
+    discover: async () => [],
     get: async ({ kind }, key) =>
       kind === 'Namespace' ? { apiVersion: 'v1', kind, metadata: { ...key, uid: `in-${name}` } } : undefined,
     list: async ({ kind }) => ({
