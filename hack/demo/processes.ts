@@ -130,8 +130,8 @@ async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Pr
         identity: 'demo',
         storeDir: join(lab.objective.directory, 'points'),
       };
-      const path = engine === 'velero' ? [] : ['env', `PATH=${await pathWithRestic()}`];
-      const { logFile } = await lab.run('operator', [...path, ...operatorCommand(operator)]);
+      const environment = engine === 'velero' ? {} : { PATH: await pathWithRestic() };
+      const { logFile } = await lab.run('operator', operatorCommand(operator), environment);
       say(`operator log: ${logFile}`);
       await waitFor({ what: 'the operator to be ready', seconds: 30 }, async () =>
         (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
