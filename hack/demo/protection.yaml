@@ -32,7 +32,8 @@ spec:
       - { before: StatefulSet/shop-data/db, after: Deployment/shop/orders }
       - { before: StatefulSet/shop-data/queue, after: Deployment/shop/orders }
       - { before: Deployment/shop/orders, after: Deployment/shop/web }
-  failover: { mode: Automatic }
+  # A busy machine can miss the RPO, which by default would block the failover.
+  failover: { mode: Automatic, maxDataLoss: 5m }
   verification:
     checks:
       - name: orders are there
