@@ -28,6 +28,7 @@ function protect(bucket: object) {
   const replication = {
     store,
     keep: 1,
+    retention: { hourly: 0, daily: 0 },
     volumes: { strategy: 'Mover', mover: { allowLiveCopy: [`${APP}/files`] } },
   };
   const spec = { replication, objectives: { rpo: '1m', rto: '10m' } };
