@@ -54,7 +54,20 @@ export async function terminatePods(
   signal: AbortSignal,
 ): Promise<void> {
   await parkWebhooks(cluster, side, pods, signal);
-  await markRunningVms(cluster, side, pods, signal);
+  try {
+    await markRunningVms(cluster, side, pods, signal);
+  } finally {
+    // KubeVirt's webhook may be down in a region that has just returned. That must not keep Pods running.
+    await deletePods(cluster, side, pods, signal);
+  }
+}
+
+async function deletePods(
+  cluster: Cluster,
+  side: Side,
+  pods: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<void> {
   const controllerUids = new Set(pods.map((pod) => controllerOf(pod)?.uid));
   const jobs = (await listIn(cluster, JOBS, side, signal)).filter(({ metadata }) =>
     controllerUids.has(metadata.uid),
