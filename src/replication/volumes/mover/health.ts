@@ -1,6 +1,6 @@
 /**
  * What is known about a repository's data. The record is in the store, so that it survives the operator and applies
- * in both directions. If it is lost or unreadable, the checks start again and find any damage again.
+ * in both directions. If it is lost or unreadable, the checks start again and find any damage again, except omissions.
  */
 import { z } from 'zod';
 import { mayLackBlocks, omission } from '../../../domain/mover/block-copy.ts';
