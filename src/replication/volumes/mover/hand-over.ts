@@ -20,16 +20,15 @@ import { toRfc3339 } from '../../../domain/time.ts';
 import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { getOne, listOf, PVC, patchOne, removeOne, VOLUME } from '../kinds.ts';
+import { getOne, PVC, patchOne, removeOne } from '../kinds.ts';
 import { type EarlierVolumes, type FallenBack, fillOrFallBack } from './fallback.ts';
 import { type FillState, withStagingLock } from './fill.ts';
 import { isKnownToLackBlocks } from './health.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
-import { ALIAS_LABEL } from './source-volumes.ts';
 import { withChosenVolume } from './spare.ts';
 import { removeDeviceAlias } from './staged-device.ts';
-import { type Staging, type StagingProgress, stagingSelector } from './staging.ts';
+import { handOversIn, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
 export const HANDOVER_ANNOTATION = 'antipode.dev/handover-started';
@@ -45,16 +44,6 @@ const claimRef = (volume: KubeObject, field: string): string | undefined =>
 /** Once a PVC of the application has been bound to it, it may have been written to. */
 const wasBound = (volume: KubeObject): boolean =>
   claimRef(volume, 'namespace') !== MOVER_NAMESPACE && claimRef(volume, 'uid') !== undefined;
-
-/** The PersistentVolumes whose hand-over has started and not finished. @throws KubeError */
-export async function handOversIn(
-  region: Cluster,
-  labelSelector: string,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const volumes = await listOf(region, VOLUME, { labelSelector }, signal);
-  return volumes.filter(({ metadata }) => metadata.labels?.[ALIAS_LABEL] === undefined);
-}
 
 /** Does the next step towards a volume with the snapshot's data that is reserved for the PVC. @throws KubeError, StoreError */
 export async function handOverStep(

@@ -25,13 +25,13 @@ import {
 } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { type FillState, fillStep, withStagingLock } from './fill.ts';
-import { abandon, HANDOVER_ANNOTATION, handOversIn, removeStaging } from './hand-over.ts';
+import { abandon, HANDOVER_ANNOTATION, removeStaging } from './hand-over.ts';
 import { readHealth } from './health.ts';
 import { MOVER_LABEL, moverId } from './marks.ts';
 import { pauseAfter } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
 import { withChosenVolume } from './spare.ts';
-import { type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import { handOversIn, type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 
 /** An execution needs seconds for a hand-over. One that is older was abandoned. */
 const ABANDONED_AFTER = minutes(10);

@@ -4,9 +4,7 @@
  */
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
-import { listOf, VOLUME } from '../kinds.ts';
-import { ALIAS_LABEL } from './source-volumes.ts';
-import { type Staging, stagedClaims, stagingSelector } from './staging.ts';
+import { handOversIn, type Staging, stagedClaims, stagingSelector } from './staging.ts';
 
 /**
  * Chooses the volume to work on. The choice stays the same while that work goes on.
@@ -22,13 +20,7 @@ export async function withChosenVolume(
   if ((volumes?.mover?.spare ?? []).length === 0) return staging;
   const rank = async (isSpare: boolean): Promise<number> => {
     const labelSelector = stagingSelector({ ...staging, isSpare });
-    const marked = await listOf(
-      region,
-      VOLUME,
-      { labelSelector: `${labelSelector},!${ALIAS_LABEL}` },
-      signal,
-    );
-    if (marked.length > 0) return Number.POSITIVE_INFINITY;
+    if ((await handOversIn(region, labelSelector, signal)).length > 0) return Number.POSITIVE_INFINITY;
     const [staged] = await stagedClaims(region, labelSelector, signal);
     if (staged === undefined) return 0;
     const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};

@@ -24,7 +24,7 @@ import { listOf, modeOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } fro
 import type { Mover } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { isProvisionedFor, setReclaimPolicy, volumesInFolderOf } from './remove.ts';
-import { moverClaim } from './source-volumes.ts';
+import { ALIAS_LABEL, moverClaim } from './source-volumes.ts';
 import { workloadIn } from './workloads.ts';
 
 export interface Staging {
@@ -88,6 +88,16 @@ export async function stagedClaims(
   return claims.filter(
     (claim) => claim.metadata.deletionTimestamp === undefined && storageClassOf(claim)?.name !== '',
   );
+}
+
+/** The PersistentVolumes whose hand-over has started and not finished. @throws KubeError */
+export async function handOversIn(
+  region: Cluster,
+  labelSelector: string,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const volumes = await listOf(region, VOLUME, { labelSelector }, signal);
+  return volumes.filter(({ metadata }) => metadata.labels?.[ALIAS_LABEL] === undefined);
 }
 
 /** @returns why no new volume can be provisioned for it. @throws KubeError */
