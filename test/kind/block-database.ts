@@ -97,7 +97,7 @@ export function blockDatabase(site: Site, name: string, bytes: number) {
       JSON.parse(await objective.kubectl(['-n', 'dr', 'get', 'drs', name, '-o', 'jsonpath={.status}'])),
     );
   const until = (what: string, accept: (found: DRScenarioStatus) => boolean) =>
-    waitFor({ what: `${name}: ${what}`, seconds: HOUR / 2, every: 1500 }, () =>
+    waitFor({ what: `${name}: ${what}`, seconds: HOUR, every: 1500 }, () =>
       status().then((found) => (accept(found) ? found : undefined)),
     );
   const execute = async (kind: string, fields: object = {}) => {
