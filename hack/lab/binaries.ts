@@ -32,6 +32,7 @@ export const BINARY_NAMES = [
   'prometheus',
   'source-controller',
   'kustomize-controller',
+  'helm-controller',
 ] as const;
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
@@ -51,6 +52,7 @@ const ADD_ON_NAMES: readonly BinaryName[] = [
   'prometheus',
   'source-controller',
   'kustomize-controller',
+  'helm-controller',
 ];
 /** The programs that every lab needs. */
 export const CORE_NAMES: readonly BinaryName[] = BINARY_NAMES.filter((name) => !ADD_ON_NAMES.includes(name));
@@ -259,14 +261,15 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   csiSidecar('external-snapshotter/v8', 'snapshot-controller', '8.6.0', 'binds snapshots to their contents'),
   prometheusProgram('promtool', 'tests alerts'),
   prometheusProgram('prometheus', 'evaluates the dashboard queries'),
-  fluxController('source-controller', 'fetches Git repositories for Flux'),
-  fluxController('kustomize-controller', 'applies manifests for Flux'),
+  fluxController('source-controller', '1.9.6', 'fetches Git repositories for Flux'),
+  fluxController('kustomize-controller', '1.9.6', 'applies manifests for Flux'),
+  fluxController('helm-controller', '1.6.4', 'installs charts for Flux'),
 ];
 
-function fluxController(name: 'source-controller' | 'kustomize-controller', purpose: string): BinaryModule {
+function fluxController(name: BinaryName, version: string, purpose: string): BinaryModule {
   return {
     module: 'flux',
-    version: '1.9.6',
+    version,
     purpose,
     package: `github.com/fluxcd/${name}`,
     executable: name,
