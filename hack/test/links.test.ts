@@ -6,7 +6,7 @@ const ROOT = join(import.meta.dirname, '../..');
 
 const pages = [
   ...readdirSync(ROOT),
-  ...['docs', 'examples', 'hack'].flatMap((folder) =>
+  ...['docs', 'examples', 'hack', 'test/bench', 'test/faults'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file)),
   ),
 ].filter((file) => file.endsWith('.md'));

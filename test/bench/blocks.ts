@@ -1,6 +1,6 @@
 /**
  * `make bench-blocks [ARGS="1 10 sparse pruning"]`: block copies of PostgreSQL on kind, beside the file mover and Velero.
- * Numbers are sizes in GB. docs/reference/performance.md has the method.
+ * Numbers are sizes in GB. README.md has the method.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { bundle } from '../../hack/bundle.ts';

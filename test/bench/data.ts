@@ -1,6 +1,6 @@
 /**
  * `make bench-data [ARGS="live peers"]`: volume data with real Pods on kind. Without ARGS all parts
- * run. It ends with 1 when a figure is over its limit. docs/reference/performance.md has the method.
+ * run. It ends with 1 when a figure is over its limit. README.md has the method.
  */
 import { bundle } from '../../hack/bundle.ts';
 import { bash } from '../../hack/kind/bash.ts';

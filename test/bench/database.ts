@@ -1,6 +1,6 @@
 /**
  * `make bench-database [ARGS=ROUNDS]`: fails over CloudNativePG on kind, and promotes a second replica of the same
- * primary with kubectl. It exits with 1 if a figure is over its limit. docs/reference/performance.md has the method.
+ * primary with kubectl. It exits with 1 if a figure is over its limit. README.md has the method.
  */
 import { waitFor } from '../../hack/harness/wait.ts';
 import { addressOf, startNode } from '../../hack/kind/clusters.ts';
