@@ -416,7 +416,7 @@ spec:
                 - scenario
                 - kind
             status:
-              description: Observed state, written by Antipode.
+              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
               type: object
               properties:
                 observedGeneration:
@@ -486,7 +486,7 @@ spec:
                   required:
                     - port
                 plan:
-                  description: Inputs frozen at the start. A Switchover or Failback updates them after its final capture.
+                  description: 'Internal: inputs frozen at the start. A Switchover or Failback updates them after its final capture.'
                   type: object
                   properties:
                     scenarioUid:
@@ -2261,7 +2261,7 @@ spec:
                         maxItems: 2048
                         x-kubernetes-list-type: atomic
                       aside:
-                        description: 'For Restore steps: the unit runs to completion, like a Job. Only its dependents wait for it; DNS steps do not.'
+                        description: 'Internal: for Restore steps: the unit runs to completion, like a Job. Only its dependents wait for it; DNS steps do not.'
                         type: boolean
                       objects:
                         description: Number of objects that the step applies.
@@ -2298,7 +2298,7 @@ spec:
                           - DependencyNotMet
                           - Cancelled
                       token:
-                        description: 'For a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution.'
+                        description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution.'
                         type: string
                         maxLength: 4096
                       waived:
@@ -2320,7 +2320,7 @@ spec:
                   maxItems: 2048
                   x-kubernetes-list-type: atomic
                 retries:
-                  description: The last `control.retry` value that was processed.
+                  description: 'Internal: the last `control.retry` value that was processed.'
                   type: integer
                   format: int64
                 progress:

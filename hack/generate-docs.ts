@@ -1,5 +1,5 @@
 /**
- * Generates docs/reference: a page for each kind, the reasons page, the readiness page and the JSON schema
+ * Generates docs/reference: a page for each kind, the pages of commands, reasons and readiness, and the JSON schema
  * of reports. It also embeds the database profiles. With --check, it writes nothing and exits with 1 if a committed page is stale.
  */
 
@@ -17,6 +17,8 @@ import { kindReadiness } from '../src/domain/graph/readiness.ts';
 import { executionReport, REPORT_FORMAT } from '../src/report/report.ts';
 import { builtInProfilesModule } from './generate/built-in-profiles.ts';
 import { catalogues } from './generate/catalogues.ts';
+import { commonOptions, program } from './generate/cli-definition.ts';
+import { commandsPage } from './generate/commands-page.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 import { readinessPage } from './generate/readiness-page.ts';
 import { reasonsPage } from './generate/reasons-page.ts';
@@ -40,6 +42,7 @@ process.exitCode = await writeOrCheck(
   [
     ...kindPages(),
     { path: 'src/domain/databases/built-in.ts', text: builtInProfilesModule(path.join(ROOT, 'profiles')) },
+    { path: `${PAGES}/commands.md`, text: commandsPage(program, commonOptions) },
     { path: `${PAGES}/reasons.md`, text: reasonsPage(catalogues) },
     {
       path: `${PAGES}/readiness.md`,

@@ -1,4 +1,5 @@
 /** Generates the Markdown reference of one kind: its fields with type, default, description and limits. Pure. */
+import { STATUS_DESCRIPTION } from '../../src/api/crd.ts';
 import type { StructuralSchema } from '../../src/api/structural-schema.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import type { KindDefinition } from '../../src/api/v1alpha1/kind-definition.ts';
@@ -22,7 +23,7 @@ export function referencePage(definition: KindDefinition, { spec, status }: Sche
       ? []
       : ['Other validation errors:', rules.map(({ message }) => `- ${message}`).join('\n')]),
     '## Status',
-    'Written only by Antipode.',
+    STATUS_DESCRIPTION,
     fieldTable(status, spec, false),
     '## Columns',
     table(

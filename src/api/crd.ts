@@ -11,6 +11,10 @@ import type { KindDefinition } from './v1alpha1/kind-definition.ts';
 /** Lets `kubectl get antipode` list everything. */
 const CATEGORY = 'antipode';
 
+/** A field is marked as internal by starting its description with `Internal:`. */
+export const STATUS_DESCRIPTION =
+  'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.';
+
 export type CrdResult =
   | { readonly kind: 'crd'; readonly name: string; readonly crd: object }
   /** Paths begin with the kind: `DRScenario.spec.source.region`. */
@@ -78,7 +82,7 @@ function wholeObject(definition: KindDefinition, spec: StructuralSchema, status:
       kind: { type: 'string' },
       metadata: { type: 'object' },
       spec: { description: 'Desired state.', ...spec },
-      status: { description: 'Observed state, written by Antipode.', ...status, ...unobserved },
+      status: { description: STATUS_DESCRIPTION, ...status, ...unobserved },
     },
   };
 }

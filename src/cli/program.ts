@@ -85,6 +85,19 @@ interface PlanOptions extends CommonOptions {
   readonly operatorNamespace: string;
 }
 
+/** Defines all commands. docs/reference/commands.md is generated from the result. */
+export function createProgram(cli: CliContext, ended: (outcome: Outcome) => void): Command {
+  const program = new Command(cli.name)
+    .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back.')
+    .version(ANTIPODE_VERSION, '--version', 'Print the version')
+    .exitOverride()
+    .configureOutput({ writeOut: cli.stdout, writeErr: cli.stderr });
+  for (const add of COMMANDS) add(program, cli, ended);
+  addGraphCommand(program, cli, async (scenario, options) => ended(await runGraph(scenario, options, cli)));
+  addPlanCommand(program, async (options) => ended(await runPlan(options, cli)));
+  return program;
+}
+
 /**
  * Runs one command.
  * @param args without the program's own name
@@ -92,20 +105,8 @@ interface PlanOptions extends CommonOptions {
  */
 export async function runProgram(args: readonly string[], cli: CliContext): Promise<number> {
   let outcome: Outcome | undefined;
-  const program = new Command(cli.name)
-    .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back.')
-    .version(ANTIPODE_VERSION, '--version', 'Print the version')
-    .exitOverride()
-    .configureOutput({ writeOut: cli.stdout, writeErr: cli.stderr });
-  for (const add of COMMANDS)
-    add(program, cli, (ended) => {
-      outcome = ended;
-    });
-  addGraphCommand(program, cli, async (scenario, options) => {
-    outcome = await runGraph(scenario, options, cli);
-  });
-  addPlanCommand(program, async (options) => {
-    outcome = await runPlan(options, cli);
+  const program = createProgram(cli, (ended) => {
+    outcome = ended;
   });
   if (args[0] === COMPLETE) {
     cli.stdout(await complete(program, args.slice(1), cli));

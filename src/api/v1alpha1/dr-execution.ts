@@ -245,7 +245,7 @@ const step = z.object({
     .boolean()
     .optional()
     .describe(
-      'For Restore steps: the unit runs to completion, like a Job. Only its dependents wait for it; DNS steps do not.',
+      'Internal: for Restore steps: the unit runs to completion, like a Job. Only its dependents wait for it; DNS steps do not.',
     ),
   objects: z.int().optional().describe('Number of objects that the step applies.'),
   attempts: z.int().optional().describe('Number of attempts.'),
@@ -262,7 +262,7 @@ const step = z.object({
   token: messageText
     .optional()
     .describe(
-      "For a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution.",
+      "Internal: for a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution.",
     ),
   waived: messageText
     .optional()
@@ -291,7 +291,9 @@ export const drExecutionStatus = z.object({
   download: download.optional().describe('Internal: where the client of a running Inspect gets its result.'),
   plan: plan
     .optional()
-    .describe('Inputs frozen at the start. A Switchover or Failback updates them after its final capture.'),
+    .describe(
+      'Internal: inputs frozen at the start. A Switchover or Failback updates them after its final capture.',
+    ),
   steps: z
     .array(step)
     .max(2048)
@@ -299,7 +301,7 @@ export const drExecutionStatus = z.object({
     // The list has one writer. As a map, it would make the API server track an owner for every field of every step.
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('The journal. Each step is recorded before it runs.'),
-  retries: z.int().optional().describe('The last `control.retry` value that was processed.'),
+  retries: z.int().optional().describe('Internal: the last `control.retry` value that was processed.'),
   progress: z.string().max(32).optional().describe('Finished steps out of all steps, e.g. `7/23`.'),
   findings: findings
     .optional()

@@ -253,7 +253,10 @@ const volumeStatus = z.object({
     .describe(
       'For a block copy. Tracked: the driver reported the changed blocks. Compared: all blocks were read.',
     ),
-  copyMillis: z.int().optional().describe('For Mover: duration of the last copy, if it was incremental.'),
+  copyMillis: z
+    .int()
+    .optional()
+    .describe('Internal: for Mover: duration of the last copy, if it was incremental.'),
   bytes: z.int().optional().describe('For Mover: size of all files, or of the device.'),
   bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
   repositoryBytes: z.int().optional().describe('For Mover: size of its repository after the last prune.'),
@@ -267,7 +270,9 @@ const volumeStatus = z.object({
       bytes: z.int().describe('Size of all files at that time.'),
     })
     .optional()
-    .describe('For Mover: the last copy that read every file. It predicts the downtime of a planned move.'),
+    .describe(
+      'Internal: for Mover: the last copy that read every file. It predicts the downtime of a planned move.',
+    ),
   restored: z
     .object({
       region: z.string().max(253).describe('The region that restored it.'),

@@ -74,7 +74,7 @@ export const drScenarioStatus = z.object({
   activeRegion: z.string().max(253).optional().describe('The region where the application runs now.'),
   placement: placement
     .optional()
-    .describe('Where the last failover, switchover or failback placed the application.'),
+    .describe('Internal: where the last failover, switchover or failback placed the application.'),
   attemptedPlacement: attemptedPlacement.optional(),
   gates: fencesStatus.optional().describe('State of the fence in each region.'),
   fencingState: fencingState.optional(),
@@ -114,7 +114,7 @@ export const drScenarioStatus = z.object({
   vanished: massDeletionStatus
     .optional()
     .describe(
-      'A mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.',
+      'Internal: a mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.',
     ),
   failoverDeniedBy: z
     .string()
@@ -132,7 +132,9 @@ export const drScenarioStatus = z.object({
     .max(512)
     .optional()
     .describe('The scenarios that depend on this one. Those in other namespaces are only counted.'),
-  rpoHistory: rpoHistory.optional().describe('When the RPO was not met, for `kubectl dr region audit`.'),
+  rpoHistory: rpoHistory
+    .optional()
+    .describe('Internal: when the RPO was not met, for `kubectl dr region audit`.'),
   replicators: replicatorsStatus.optional().describe('State and lag of each replicator.'),
   transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus

@@ -75,7 +75,7 @@ export const movedBy = z
   .max(MAX_REMEMBERED_MOVES)
   .meta(ATOMIC)
   .describe(
-    'Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
+    'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
   );
 
 export const placement = z.object({
@@ -113,7 +113,7 @@ export const attemptedPlacement = placement
     fromStore: flag.describe('Only the store records this move. No region has confirmed that it completed.'),
   })
   .describe(
-    'The target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.',
+    'Internal: the target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.',
   );
 export type AttemptedPlacement = z.infer<typeof attemptedPlacement>;
 

@@ -52,7 +52,7 @@ export const recoveryPointStatus = z.object({
     .string()
     .max(1024)
     .optional()
-    .describe('The value of spec.keep that was last recorded in the store.'),
+    .describe('Internal: the value of spec.keep that was last recorded in the store.'),
   message: messageText.optional().describe('Why the deletion is pending.'),
 });
 export type RecoveryPointStatus = z.infer<typeof recoveryPointStatus>;

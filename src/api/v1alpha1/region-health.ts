@@ -188,19 +188,21 @@ export const regionHealthStatus = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .describe(
-      'Probes that have passed at least once with their current settings. Failures of other probes are ignored.',
+      'Internal: probes that have passed at least once with their current settings. Failures of other probes are ignored.',
     ),
   clusterUid: z
     .string()
     .max(128)
     .optional()
-    .describe("UID of the kube-system namespace of the cluster in which the region's nodes were last seen."),
+    .describe(
+      "Internal: UID of the kube-system namespace of the cluster in which the region's nodes were last seen.",
+    ),
   kubeconfigDigest: z
     .string()
     .max(64)
     .optional()
     .describe(
-      'Digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.',
+      'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.',
     ),
   objective: z
     .literal(true)
@@ -222,7 +224,9 @@ export const regionHealthStatus = z.object({
     .describe("This cluster's own observation."),
   view: sharedView
     .optional()
-    .describe('The view that this cluster shares with others, when it is an observer or has a quorum.'),
+    .describe(
+      'Internal: the view that this cluster shares with others, when it is an observer or has a quorum.',
+    ),
   quorum: quorumStatus.optional().describe('The voters and their verdicts.'),
   conditions: conditions.optional(),
 });

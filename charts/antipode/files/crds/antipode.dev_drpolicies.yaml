@@ -2475,7 +2475,7 @@ spec:
                 - recovery
                 - tiers
             status:
-              description: Observed state, written by Antipode.
+              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
               type: object
               properties:
                 observedGeneration:

@@ -2768,7 +2768,7 @@ spec:
                 - objectives
                 - resources
             status:
-              description: Observed state, written by Antipode.
+              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
               type: object
               properties:
                 observedGeneration:
@@ -2791,7 +2791,7 @@ spec:
                   type: string
                   maxLength: 253
                 placement:
-                  description: Where the last failover, switchover or failback placed the application.
+                  description: 'Internal: where the last failover, switchover or failback placed the application.'
                   type: object
                   properties:
                     epoch:
@@ -3356,7 +3356,7 @@ spec:
                       description: The objective cluster was restored from before this move, and its DNS records have yet to follow.
                       type: boolean
                     movedBy:
-                      description: Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.
+                      description: 'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.'
                       type: array
                       items:
                         type: string
@@ -3399,7 +3399,7 @@ spec:
                     - startedAt
                     - active
                 attemptedPlacement:
-                  description: The target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.
+                  description: 'Internal: the target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.'
                   type: object
                   properties:
                     epoch:
@@ -3637,7 +3637,7 @@ spec:
                     - file
                     - keptUntil
                 movedBy:
-                  description: Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.
+                  description: 'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.'
                   type: array
                   items:
                     type: string
@@ -6535,7 +6535,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 vanished:
-                  description: A mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.
+                  description: 'Internal: a mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.'
                   type: object
                   properties:
                     point:
@@ -6771,7 +6771,7 @@ spec:
                   type: string
                   maxLength: 512
                 rpoHistory:
-                  description: When the RPO was not met, for `kubectl dr region audit`.
+                  description: 'Internal: when the RPO was not met, for `kubectl dr region audit`.'
                   type: object
                   properties:
                     since:
@@ -7032,7 +7032,7 @@ spec:
                           - Tracked
                           - Compared
                       copyMillis:
-                        description: 'For Mover: duration of the last copy, if it was incremental.'
+                        description: 'Internal: for Mover: duration of the last copy, if it was incremental.'
                         type: integer
                         format: int64
                       bytes:
@@ -7076,7 +7076,7 @@ spec:
                             type: string
                             maxLength: 4096
                       fullRead:
-                        description: 'For Mover: the last copy that read every file. It predicts the downtime of a planned move.'
+                        description: 'Internal: for Mover: the last copy that read every file. It predicts the downtime of a planned move.'
                         type: object
                         properties:
                           millis:

@@ -93,7 +93,7 @@ spec:
               required:
                 - scenario
             status:
-              description: Observed state, written by Antipode.
+              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
               type: object
               properties:
                 sequence:
@@ -336,7 +336,7 @@ spec:
                   description: The point is incomplete or missing in the store although Antipode did not delete it. Its remaining data is kept until this object is deleted.
                   type: boolean
                 kept:
-                  description: The value of spec.keep that was last recorded in the store.
+                  description: 'Internal: the value of spec.keep that was last recorded in the store.'
                   type: string
                   maxLength: 1024
                 message:

@@ -460,7 +460,7 @@ spec:
                 - region
                 - clusterRef
             status:
-              description: Observed state, written by Antipode.
+              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
               type: object
               properties:
                 observedGeneration:
@@ -517,7 +517,7 @@ spec:
                   type: string
                   maxLength: 16
                 provenProbes:
-                  description: Probes that have passed at least once with their current settings. Failures of other probes are ignored.
+                  description: 'Internal: probes that have passed at least once with their current settings. Failures of other probes are ignored.'
                   type: array
                   items:
                     type: object
@@ -541,11 +541,11 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 clusterUid:
-                  description: UID of the kube-system namespace of the cluster in which the region's nodes were last seen.
+                  description: 'Internal: UID of the kube-system namespace of the cluster in which the region''s nodes were last seen.'
                   type: string
                   maxLength: 128
                 kubeconfigDigest:
-                  description: Digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.
+                  description: 'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.'
                   type: string
                   maxLength: 64
                 objective:
@@ -653,7 +653,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - observer
                 view:
-                  description: The view that this cluster shares with others, when it is an observer or has a quorum.
+                  description: 'Internal: the view that this cluster shares with others, when it is an observer or has a quorum.'
                   type: object
                   properties:
                     sequence:

@@ -1,0 +1,36 @@
+/** The CLI's commands and options, for reading only: they have no terminal, files or clusters to run with. */
+import { Command, type Option } from 'commander';
+import { createProgram } from '../../src/cli/program.ts';
+import { withCommonOptions } from '../../src/cli/with-objective.ts';
+import { systemClock } from '../../src/clock.ts';
+
+function unavailable(): never {
+  throw new Error('a command used its environment while it was being defined');
+}
+
+export const commonOptions: readonly Option[] = withCommonOptions(new Command()).options;
+
+export const program: Command = createProgram(
+  {
+    name: 'antipode',
+    stdout: unavailable,
+    stderr: unavailable,
+    isTerminal: false,
+    rows: unavailable,
+    ask: undefined,
+    environment: {},
+    read: unavailable,
+    createPrivateFile: unavailable,
+    connect: unavailable,
+    console: {
+      openTransport: unavailable,
+      readPage: unavailable,
+      randomBytes: unavailable,
+      openBrowser: unavailable,
+    },
+    clock: systemClock,
+    random: unavailable,
+    signal: AbortSignal.abort(),
+  },
+  unavailable,
+);
