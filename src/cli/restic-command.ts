@@ -36,7 +36,9 @@ interface Request {
 
 export const addResticCommand: AddCommand = (program, cli, ended) => {
   withCommonOptions(program.command('restic'))
-    .description('Print the variables, including the password, and the command with which restic restores a PVC without Antipode')
+    .description(
+      'Print the variables, including the password, and the command with which restic restores a PVC without Antipode',
+    )
     .argument('<scenario>', 'name of the DRScenario')
     .argument('<pvc>', 'namespace/name of the PVC')
     .requiredOption('--key <file>', 'the recovery key')
