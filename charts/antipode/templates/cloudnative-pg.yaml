@@ -78,6 +78,10 @@ spec:
       expression: >-
         [oldObject, object].map(c, has(c.spec.replica) && c.spec.replica.?enabled.orValue(
           c.spec.replica.?primary.orValue('') != c.spec.replica.?self.orValue(c.metadata.name)))
+    - name: major
+      expression: >-
+        [oldObject, object].map(c, has(c.spec.imageCatalogRef) ? string(c.spec.imageCatalogRef.major) :
+          string(c.spec.?imageName.orValue('')).split('@')[0].find(':[0-9]+[^/:]*$').find('[0-9]+'))
     - name: epoch
       expression: "[oldObject, object].map(c, int(c.metadata.?annotations['antipode.dev/epoch'].orValue('0')))"
   validations:
@@ -85,7 +89,45 @@ spec:
       message: >-
         this change would promote a replica that Antipode manages. Run kubectl dr switchover or failover, or raise the
         annotation antipode.dev/epoch by one in the same change
-{{- range list "status" "promotion" }}
+    - expression: "!variables.isReplica[0] || '' in variables.major || variables.major[0] == variables.major[1]"
+      message: >-
+        a replica cannot run a major upgrade, and would stay down. Upgrade the primary first. This change is accepted
+        once the replica has been cloned again
+---
+# Dry runs are exempt, because Flux applies its ignore rules only after one.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-link
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [postgresql.cnpg.io]
+        apiVersions: [v1]
+        resources: [clusters]
+        operations: [UPDATE]
+  matchConditions:
+    - name: stored
+      expression: "!request.?dryRun.orValue(false)"
+  variables:
+    - name: archives
+      expression: >-
+        object.spec.?plugins.orValue([]).filter(p, p.?isWALArchiver.orValue(false)).map(p, p.?parameters.serverName.orValue('')) +
+        [object].filter(c, c.spec.?backup.barmanObjectStore.hasValue()).map(c, c.spec.backup.barmanObjectStore.?serverName.orValue(''))
+    - name: isLinked
+      expression: >-
+        [oldObject, object].map(c, c.spec.?externalClusters.orValue([]).exists(e, e.name.startsWith('antipode-') && has(e.sslKey)))
+  validations:
+    - expression: variables.archives.all(name, name == object.metadata.?annotations['antipode.dev/archive'].orValue(name))
+      message: >-
+        this Cluster is a clone with its own WAL archive. Make your deployer ignore /spec/plugins or
+        /spec/backup/barmanObjectStore/serverName, or give serverName and the annotation antipode.dev/archive the same value
+    - expression: "!variables.isLinked[0] || variables.isLinked[1] || !object.spec.?replica.source.orValue('').startsWith('antipode-')"
+      message: this change would cut the link to the other region. Make your deployer ignore /spec/externalClusters
+{{- range list "status" "promotion" "link" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -43,9 +43,16 @@ export const describePhase = (cluster: KubeObject): string =>
     .filter(Boolean)
     .join(': ');
 
-export const hasArchive = (cluster: KubeObject): boolean =>
-  at(cluster, 'spec', 'backup', 'barmanObjectStore') !== undefined ||
-  arrayAt(cluster, 'spec', 'plugins').some((plugin) => at(plugin, 'isWALArchiver') === true);
+/** False while its first volume is being filled. */
+export const hasInstance = (cluster: KubeObject): boolean =>
+  (textAt(cluster, 'status', 'currentPrimary') ?? '') !== '';
+
+/** Each Cluster generates its own CA unless it is given one, so the other region would refuse these clients. */
+export const needsSharedCa = (cluster: KubeObject): boolean =>
+  at(cluster, 'spec', 'certificates', 'clientCASecret') === undefined &&
+  arrayAt(cluster, 'spec', 'postgresql', 'pg_hba').some((line) =>
+    /^\s*hostssl(\s+\S+){3,}\s+(cert\b|clientcert=)/.test(String(line)),
+  );
 
 /** The entry of `externalClusters` that a replica follows. */
 export const sourceEntryOf = (cluster: KubeObject): unknown =>

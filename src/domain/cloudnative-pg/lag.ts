@@ -19,6 +19,10 @@ export const instanceStatus = z.object({
   currentWAL: z.string().optional(),
   /** The timeline of the last checkpoint. */
   timeLineID: z.number().optional(),
+  /** On a primary: the standbys whose application name is that of the Cluster with a number. */
+  replicationInfo: z
+    .array(z.object({ applicationName: z.string().optional(), state: z.string().optional() }))
+    .optional(),
 });
 export type InstanceStatus = z.infer<typeof instanceStatus>;
 
@@ -38,14 +42,6 @@ export function positionOf({ receivedLsn, replayLsn }: InstanceStatus): bigint {
 /** The name of a WAL file starts with it. */
 export const currentTimeline = ({ currentWAL }: InstanceStatus): number | undefined =>
   currentWAL ? Number.parseInt(currentWAL.slice(0, 8), 16) : undefined;
-
-/**
- * A point-in-time recovery or a failover keeps the system ID and starts a new timeline, possibly at a lower position.
- * Positions can be compared only on one timeline, or while the primary accepts the replica.
- */
-export const hasSameHistory = (primary: InstanceStatus, replica: InstanceStatus): boolean =>
-  replica.isWalReceiverActive === true ||
-  (replica.timeLineID !== undefined && replica.timeLineID === currentTimeline(primary));
 
 export interface Sample {
   /** No later than when the position was read. */

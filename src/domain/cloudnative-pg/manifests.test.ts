@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { at } from '../../api/fields.ts';
+import { asNewReplica, testClone } from './clones.ts';
 import { isFenceExempt, isPair, isReplica } from './cluster.ts';
-import { asNewReplica, clusterReferences, linkFields, testClone } from './manifests.ts';
+import { clusterReferences, linkFields } from './manifests.ts';
 
 const spec = {
   instances: 3,

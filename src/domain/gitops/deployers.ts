@@ -105,7 +105,7 @@ const isPruned = (deployer: KubeObject, object: KubeObject): boolean =>
   object.metadata.ownerReferences === undefined &&
   object.metadata.annotations?.['argocd.argoproj.io/sync-options']?.includes('Prune=false') !== true;
 
-const DEPLOYER_MANAGER = /^(kustomize-controller|helm-controller|argocd)/;
+export const DEPLOYER_MANAGER = /^(kustomize-controller|helm-controller|argocd)/;
 
 /** Returns the field with which a deployer keeps a workload stopped that the restore starts. */
 function stoppingField(captured: KubeObject, existing: KubeObject): string | undefined {

@@ -2,7 +2,7 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { hasArchive } from '../../domain/cloudnative-pg/cluster.ts';
+import { hasArchive } from '../../domain/cloudnative-pg/archive.ts';
 import { counted } from '../../domain/counted.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { type Instant, minutes, parseDuration } from '../../domain/time.ts';

@@ -4,18 +4,12 @@ import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { EPOCH_ANNOTATION, majorVersionOf } from '../../domain/cloudnative-pg/cluster.ts';
-import {
-  asNewReplica,
-  isLinkable,
-  linkFields,
-  linkService,
-  sharedSettings,
-} from '../../domain/cloudnative-pg/manifests.ts';
+import { asNewReplica, sharedSettings } from '../../domain/cloudnative-pg/clones.ts';
+import { EPOCH_ANNOTATION, majorVersionOf, needsSharedCa } from '../../domain/cloudnative-pg/cluster.ts';
+import { isLinkable, linkFields, linkService } from '../../domain/cloudnative-pg/manifests.ts';
 import type { Instant } from '../../domain/time.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
-import { PVCS } from '../../kube/resource-types.ts';
 import { objectDigest } from '../../replication/objects/digest.ts';
 import {
   describeFailure,
@@ -24,7 +18,8 @@ import {
 } from '../../replication/points/transformed-point.ts';
 import type { Subject } from '../replicator.ts';
 import { copyCertificates, copyReferences } from './credentials.ts';
-import { forgetRetired, retiredCluster } from './rebuild.ts';
+import { describeOwnedList, handOver } from './deployers.ts';
+import { describeLeftover, forgetRetired, retiredCluster } from './rebuild.ts';
 import type { Site } from './site.ts';
 
 export interface Pair {
@@ -47,14 +42,12 @@ export async function createReplica(
   const { from, to, subject } = pair;
   if ((await to.api().typeFor(primary, signal)) === undefined)
     return `${to.region} does not serve ${primary.apiVersion}: install CloudNativePG there`;
-  // CloudNativePG would adopt them instead of cloning the primary.
-  const [leftover] = await to.list(PVCS, signal);
-  if (leftover !== undefined)
-    return `waiting for PVC ${to.namespace}/${leftover.metadata.name} of an earlier Cluster in ${to.region} to be deleted`;
+  const leftover = await describeLeftover(to, signal);
+  if (leftover !== undefined) return leftover;
   const retired = await retiredCluster(to, signal);
   if (retired === undefined && !isLinkable(primary))
     return `${from.title} has its own spec.replica, but there is no ${to.title}: create it, or remove spec.replica to let Antipode build it`;
-  let replica = retired ?? transformed(primary, pair);
+  let replica = retired === undefined ? transformed(primary, pair) : withVersionOf(primary, retired, pair);
   if (typeof replica === 'string') return replica;
   const labels = { [SCENARIO_LABEL]: scenarioLabel(subject.scenario) };
   await createIfAbsent(
@@ -73,17 +66,28 @@ export async function createReplica(
       peer: from.region,
       primary: from.region,
       peerAddress,
+      follows: primary,
     });
     replica = { ...replica, spec: { ...fieldsAt(replica, 'spec'), ...link } };
   }
-  const annotations = { ...replica.metadata.annotations, [EPOCH_ANNOTATION]: String(subject.epoch) };
-  const archiveName = `${to.name}-${to.region}-${subject.epoch}-${Math.floor(now / 1000)}`;
-  await createIfAbsent(
-    asNewReplica({ ...replica, metadata: { ...replica.metadata, annotations } }, archiveName),
-    to.api(),
-    signal,
-  );
+  await createIfAbsent(newReplica(replica, pair, now), to.api(), signal);
   return `cloning the primary to ${to.region}`;
+}
+
+/** @param linked a manifest that names the primary as its source */
+export function newReplica(linked: KubeObject, { to, subject }: Pair, now: Instant): KubeObject {
+  const annotations = { ...linked.metadata.annotations, [EPOCH_ANNOTATION]: String(subject.epoch) };
+  const archiveName = `${to.name}-${to.region}-${subject.epoch}-${Math.floor(now / 1000)}`;
+  return asNewReplica({ ...linked, metadata: { ...linked.metadata, annotations } }, archiveName);
+}
+
+/** A clone must have the primary's major version. @returns why a transform failed, if so */
+export function withVersionOf(primary: KubeObject, cluster: KubeObject, pair: Pair): KubeObject | string {
+  if (majorVersionOf(primary) === majorVersionOf(cluster)) return cluster;
+  const upgraded = transformed(primary, pair);
+  if (typeof upgraded === 'string') return upgraded;
+  const { imageName, imageCatalogRef, postgresql } = fieldsAt(upgraded, 'spec') ?? {};
+  return { ...cluster, spec: { ...fieldsAt(cluster, 'spec'), imageName, imageCatalogRef, postgresql } };
 }
 
 /** The primary's settings as the recovery region needs them, or why a transform failed. */
@@ -128,17 +132,18 @@ const describeNoAddress = ({ namespace, name, region }: Site): string =>
   `Service ${namespace}/${name}-antipode in ${region} has no load balancer address yet. If none is to come, set cloudNativePG.addresses`;
 
 /**
- * Keeps an existing pair current. A pair that its owner has configured is left as it is.
+ * Keeps an existing pair current. A pair that its owner has configured keeps its link and settings.
  * @returns what is still missing. @throws KubeError, InvalidTransformsError
  */
 export async function maintainPair(
-  primary: KubeObject,
-  replica: KubeObject,
+  clusters: { readonly primary: KubeObject; readonly replica: KubeObject },
   pair: Pair,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { from, to, subject } = pair;
   await forgetRetired(to, signal);
+  const primary = await handOver(clusters.primary, from, signal);
+  const replica = await handOver(clusters.replica, to, signal);
   if (!isLinkable(primary) || !isLinkable(replica)) return undefined;
   await copyReferences(primary, from, to, subject, signal);
   const [source, recovery] = await Promise.all([
@@ -152,19 +157,23 @@ export async function maintainPair(
     copyCertificates(replica, to, from, subject, signal),
   ]);
   if (copied.includes(false)) return 'CloudNativePG has not issued the certificates yet';
-  await relink(
-    primary,
-    from,
-    { self: from.region, peer: to.region, primary: from.region, peerAddress: recovery },
-    signal,
-  );
+  const ownedList = describeOwnedList(primary, from, to);
+  if (ownedList === undefined)
+    await relink(
+      primary,
+      from,
+      { self: from.region, peer: to.region, primary: from.region, peerAddress: recovery },
+      signal,
+    );
   const linked = await relink(
     replica,
     to,
-    { self: to.region, peer: from.region, primary: from.region, peerAddress: source },
+    { self: to.region, peer: from.region, primary: from.region, peerAddress: source, follows: primary },
     signal,
   );
-  return followSettings(primary, linked, pair, signal);
+  const outdated = (await followSettings(primary, linked, pair, signal)) ?? ownedList;
+  if (outdated !== undefined || !needsSharedCa(primary)) return outdated;
+  return `${to.title} has its own CA, and would refuse the client certificates that pg_hba requires. Set spec.certificates.clientCASecret to a Secret of your own`;
 }
 
 async function relink(
@@ -195,7 +204,7 @@ async function followSettings(
     return undefined;
   // CloudNativePG would stop the only replica for an upgrade that a replica cannot run.
   if (majorVersionOf(wanted) !== majorVersionOf(replica))
-    return `${pair.to.title} keeps its major version. Once the upgrade of the primary has succeeded, delete that Cluster, and Antipode clones the primary again`;
+    return `${pair.to.title} keeps its major version until the upgrade of the primary has succeeded. Antipode then clones the primary again`;
   const shared = sharedSettings(replica);
   const own = Object.entries(fieldsAt(replica, 'spec') ?? {}).filter(([field]) => !(field in shared));
   const metadata = { ...replica.metadata, annotations: { ...annotations, ...wanted.metadata.annotations } };

@@ -1,5 +1,5 @@
 /**
- * Retires a former primary, which cannot follow the new one because their timelines have diverged. Its volumes and
+ * Retires a former primary or a replica that cannot follow the primary's history. Its volumes and
  * Secrets are kept, and its manifest is saved so that it can be created again as a replica.
  */
 import { fieldsAt, parseJson, textAt } from '../../api/fields.ts';
@@ -27,15 +27,11 @@ export async function retireCluster(
 ): Promise<void> {
   const api = site.api();
   const labels = { [REPLICATOR_LABEL]: name };
-  const annotations = Object.fromEntries(
-    Object.entries(cluster.metadata.annotations ?? {}).filter(([key]) => !key.startsWith('cnpg.io/fenced')),
-  );
-  const saved = JSON.stringify({ labels: cluster.metadata.labels, annotations, spec: cluster['spec'] });
   const configMap = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { ...savedIn(site), labels },
-    data: { [MANIFEST_KEY]: saved },
+    data: { [MANIFEST_KEY]: manifestText(cluster) },
   };
   assertLeading();
   await api.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
@@ -56,11 +52,29 @@ export async function retireCluster(
   if (!(await site.list(PVCS, signal)).some(isLive)) await removeExactly(api, CNPG_CLUSTERS, cluster, signal);
 }
 
-/** Returns the saved manifest of a retired Cluster. @throws KubeError */
-export async function retiredCluster(site: Site, signal: AbortSignal): Promise<KubeObject | undefined> {
-  const saved = parseJson(
-    textAt(await site.api().get(CONFIG_MAPS, savedIn(site), signal), 'data', MANIFEST_KEY) ?? '',
+/** CloudNativePG would adopt such PVCs instead of cloning. @returns undefined if there are none. @throws KubeError */
+export async function describeLeftover(site: Site, signal: AbortSignal): Promise<string | undefined> {
+  const [pvc] = await site.list(PVCS, signal);
+  return (
+    pvc &&
+    `waiting for PVC ${site.namespace}/${pvc.metadata.name} of an earlier Cluster in ${site.region} to be deleted`
   );
+}
+
+/** Returns the saved manifest of a retired Cluster. @throws KubeError */
+export const retiredCluster = async (site: Site, signal: AbortSignal): Promise<KubeObject | undefined> =>
+  parseManifest(textAt(await site.api().get(CONFIG_MAPS, savedIn(site), signal), 'data', MANIFEST_KEY), site);
+
+export function manifestText({ metadata, spec }: KubeObject): string {
+  const annotations = Object.fromEntries(
+    Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith('cnpg.io/fenced')),
+  );
+  return JSON.stringify({ labels: metadata.labels, annotations, spec });
+}
+
+/** @returns undefined if the text is missing or damaged */
+export function parseManifest(text: string | undefined, site: Site): KubeObject | undefined {
+  const saved = parseJson(text ?? '');
   const spec = fieldsAt(saved, 'spec');
   const texts = (field: string): Record<string, string> =>
     Object.fromEntries(

@@ -1,24 +1,17 @@
 /** The work of a CloudNativePG replicator between moves: create or rebuild the replica, and measure its lag. */
-import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { STAGED_BY_ANNOTATION } from '../../domain/cloudnative-pg/clones.ts';
 import {
   areInstancesFenced,
-  describePhase,
   epochOf,
   exemption,
   FENCE_INSTANCES,
   isFenceExempt,
   isPair,
   isReplica,
+  majorVersionOf,
   readsArchive,
 } from '../../domain/cloudnative-pg/cluster.ts';
-import {
-  hasSameHistory,
-  measureLag,
-  parseLsn,
-  positionOf,
-  type Sample,
-} from '../../domain/cloudnative-pg/lag.ts';
 import { isLinkable } from '../../domain/cloudnative-pg/manifests.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -32,62 +25,21 @@ import {
   stalled,
 } from '../replicator.ts';
 import { type History, keepHistory } from './history.ts';
+import { type Measured, measurer } from './measure.ts';
 import { createReplica, maintainPair, type Pair } from './pair.ts';
 import { retireCluster } from './rebuild.ts';
+import { readStaging, removeStaging, replaceFromStaging, stager } from './reclone.ts';
 
 /** The reported data loss exceeds the real one by up to this much. */
 const SAMPLE_INTERVAL = millis(1000);
 const MAINTENANCE_INTERVAL = seconds(30);
 
 export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['replicate'] {
-  const { from, to } = pair;
+  const { from, to, subject } = pair;
   const { clock } = deps;
-  let samples: readonly Sample[] = [];
+  const measure = measurer(from, to, clock);
+  const stage = stager(pair, deps);
   let maintained: { readonly at: Tick; readonly result: History } | undefined;
-
-  const measure = async (
-    primary: KubeObject,
-    replica: KubeObject,
-    signal: AbortSignal,
-  ): Promise<Observed> => {
-    const at = clock.now();
-    const ahead = await from.instance(primary, signal);
-    const lsn = typeof ahead !== 'string' && ahead.isPrimary ? parseLsn(ahead.currentLsn) : undefined;
-    if (lsn !== undefined) samples = [...samples, { at, lsn }];
-    const behind = await to.instance(replica, signal);
-    if (typeof behind === 'string') {
-      const isNew = (textAt(replica, 'status', 'currentPrimary') ?? '') === '';
-      return isNew
-        ? initializing(`cloning the primary to ${to.region}: ${describePhase(replica)}`)
-        : stalled(`${to.title}: ${behind}`);
-    }
-    if (typeof ahead === 'string') return stalled(`${from.title}: ${ahead}`);
-    if (behind.systemID !== ahead.systemID)
-      return initializing(`${to.title} has another database than the primary. ${RECLONE}`);
-    if (behind.isPrimary || lsn === undefined) return stalled('the Clusters are still changing their roles');
-    const position = positionOf(behind);
-    // The primary has usually just moved on since it was asked.
-    const since = position > lsn ? await from.instance(primary, signal) : ahead;
-    if (typeof since === 'string') return stalled(`${from.title}: ${since}`);
-    if (position > (parseLsn(since.currentLsn) ?? lsn)) {
-      samples = [];
-      return stalled(
-        `${to.title} has WAL that the primary lacks, so their histories have diverged. Save what you need from it. ${RECLONE}`,
-      );
-    }
-    const isFollowing = hasSameHistory(ahead, behind);
-    const { safeAsOf, pending } = measureLag(samples, isFollowing ? position : -1n);
-    samples = pending;
-    if (
-      behind.isWalReceiverActive === true ||
-      safeAsOf !== undefined ||
-      (isFollowing && readsArchive(replica))
-    )
-      return { state: 'Replicating', message: `replicating to ${to.region}`, safeAsOf };
-    return stalled(
-      `${to.title} is not streaming. Check its route to the primary. If its log says that WAL has been removed, or that the timelines have forked: ${RECLONE}`,
-    );
-  };
 
   const maintain = async (
     primary: KubeObject,
@@ -99,13 +51,13 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
       return maintained.result;
     const outdated = (message: string): History => ({ warning: { reason: 'ReplicaOutdated', message } });
     try {
-      const missing = await maintainPair(primary, replica, pair, signal);
-      if (missing !== undefined) return outdated(missing);
-      if (observed.state !== 'Replicating') return {};
-      maintained = {
-        at: clock.tick(),
-        result: await keepHistory(primary, replica, pair, clock.now(), signal),
-      };
+      const missing = await maintainPair({ primary, replica }, pair, signal);
+      const warning = missing === undefined ? {} : outdated(missing);
+      if (observed.state !== 'Replicating') return warning;
+      // A failover may have interrupted a new clone there.
+      await removeStaging(from, subject, signal);
+      const history = await keepHistory(primary, replica, pair, clock.now(), signal);
+      maintained = { at: clock.tick(), result: { ...history, ...warning } };
       return maintained.result;
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
@@ -114,6 +66,9 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
   };
 
   return async (standby, signal) => {
+    const staging = standby === 'InDoubt' ? undefined : await readStaging(to, subject, signal);
+    const replacing = await replaceFromStaging(staging, pair, deps, signal);
+    if (replacing !== undefined) return stalled(replacing);
     let primary = await from.read(signal);
     if (primary === undefined) return stalled(`there is no ${from.title}: correct cloudNativePG.cluster`);
     if (isReplica(primary))
@@ -129,7 +84,20 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
       return stalled(
         `${to.title} is a replica, but the Clusters do not name each other in spec.replica.self, primary and source. Correct them, or delete the replica`,
       );
-    const observed = await measure(primary, replica, signal);
+    const measured = await measure(primary, replica, signal);
+    const { needsClone, ...found } = assess(measured, primary, replica, pair);
+    let observed: Observed = found;
+    const isStaging =
+      staging !== undefined && replica.metadata.annotations?.[STAGED_BY_ANNOTATION] !== staging.metadata.uid;
+    if (measured.kind === 'Streaming' && measured.safeAsOf !== undefined) {
+      if (staging !== undefined) await removeStaging(to, subject, signal);
+    } else if (needsClone === true || (isStaging && found.state !== 'Initializing')) {
+      const next =
+        isLinkable(replica) && standby !== 'InDoubt'
+          ? await stage({ primary, replica, staging }, signal)
+          : RECLONE;
+      observed = { ...found, ...stalled(`${found.message}. ${next}`) };
+    }
     // The Pods of an adopted replica must be exempt before its region is fenced.
     if (!isFenceExempt(replica)) replica = await to.patch(replica, { spec: exemption(true) }, signal);
     return { ...observed, ...(await maintain(primary, replica, observed, signal)), again: SAMPLE_INTERVAL };
@@ -137,6 +105,43 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
 }
 
 const RECLONE = 'Delete that Cluster, and Antipode clones the primary again';
+
+function assess(
+  { kind, problem, safeAsOf }: Measured,
+  primary: KubeObject,
+  replica: KubeObject,
+  { to }: Pair,
+): Observed & { readonly needsClone?: true } {
+  const replicating = { state: 'Replicating', message: `replicating to ${to.region}`, safeAsOf } as const;
+  const notStreaming = problem ?? `${to.title} is not streaming. Check its log and its route to the primary`;
+  switch (kind) {
+    case 'Streaming':
+      return replicating;
+    case 'Cloning':
+      return initializing(`cloning the primary to ${to.region}: ${problem}`);
+    case 'Unknown':
+      return stalled(problem);
+    case 'Behind':
+      // An adopted pair may replicate through its archives alone.
+      return problem === undefined && !isLinkable(replica) && readsArchive(replica)
+        ? replicating
+        : { ...stalled(notStreaming), safeAsOf };
+    case 'Stuck':
+      return { ...stalled(notStreaming), needsClone: true };
+    case 'Diverged':
+      return {
+        ...stalled(`${to.title} has WAL that the primary lacks, so their histories have diverged`),
+        needsClone: true,
+      };
+    case 'Foreign':
+      // Without an upgrade, the primary may have been emptied by mistake, and the replica may be the only copy.
+      return (majorVersionOf(primary) ?? 0) > (majorVersionOf(replica) ?? Number.POSITIVE_INFINITY)
+        ? { ...stalled(`${to.title} cannot follow the primary's major upgrade`), needsClone: true }
+        : initializing(
+            `${to.title} has another database than the primary. Save what you need from it. ${RECLONE}`,
+          );
+  }
+}
 
 interface TwoPrimaries {
   readonly primary: KubeObject;

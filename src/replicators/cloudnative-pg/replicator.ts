@@ -1,8 +1,8 @@
 /** The replicator for a CloudNativePG Cluster. */
 import type { KubeObject } from '../../api/object.ts';
 import type { CloudNativePGSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { cloneOpening, testClone } from '../../domain/cloudnative-pg/clones.ts';
 import { describePhase, isReplica } from '../../domain/cloudnative-pg/cluster.ts';
-import { cloneOpening, testClone } from '../../domain/cloudnative-pg/manifests.ts';
 import { drTestIdentity, drTestNamespace } from '../../domain/dr-test/namespace-names.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { namespaceMapper } from '../../domain/namespace-mapping.ts';
@@ -12,6 +12,7 @@ import { apiServers } from '../../dr-test/isolate.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import {
   failed,
+  finished,
   type Progress,
   type Replicator,
   type ReplicatorDeps,
@@ -20,6 +21,7 @@ import {
 } from '../replicator.ts';
 import { copyCertificates, copyReferences } from './credentials.ts';
 import type { Pair } from './pair.ts';
+import { readStaging, replaceFromStaging } from './reclone.ts';
 import { replication } from './replicate.ts';
 import { afterRestart, demote, prepareDemotion, promote, startPromotion } from './roles.ts';
 import { type Site, siteIn } from './site.ts';
@@ -39,12 +41,20 @@ export function cloudNativePGReplicator(
     deps,
   );
   const pair = { from, to, settings, subject };
+  const replacing = async (signal: AbortSignal): Promise<string | undefined> =>
+    replaceFromStaging(await readStaging(to, subject, signal), pair, deps, signal);
   return {
     replicate: replication(pair, deps),
     prepareDemotion: (signal) => prepareDemotion(pair, signal),
     demote: ({ isRollback }, signal) => demote(pair, isRollback, deps.clock, signal),
-    startPromotion: (signal) => startPromotion(pair, signal),
-    promote: (promotion, signal) => promote(pair, promotion, deps.clock, signal),
+    startPromotion: async (signal) => {
+      const progress = await replacing(signal);
+      return progress === undefined ? startPromotion(pair, signal) : finished(progress);
+    },
+    promote: async (promotion, signal) => {
+      const progress = await replacing(signal);
+      return progress === undefined ? promote(pair, promotion, deps.clock, signal) : waiting(progress);
+    },
     test: (drTestId, signal) => cloneForTest(pair, drTestId, deps, signal),
   };
 }

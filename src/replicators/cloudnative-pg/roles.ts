@@ -19,6 +19,7 @@ import {
 } from '../../domain/cloudnative-pg/cluster.ts';
 import type { InstanceStatus } from '../../domain/cloudnative-pg/lag.ts';
 import { type Restart, restartOf } from '../../domain/cloudnative-pg/restart.ts';
+import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { type Clock, elapsed, seconds } from '../../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -109,6 +110,11 @@ export async function startPromotion({ to, subject }: Pair, signal: AbortSignal)
   return finished(`requested the promotion of ${to.title}`);
 }
 
+/** CloudNativePG's own evidence, for when a NetworkPolicy keeps the API server from the instance. */
+const isSettledReplica = (cluster: KubeObject): boolean =>
+  conditionOf(cluster, 'Ready')?.status === 'True' &&
+  (demotedAt(cluster) === undefined || freshDemotionToken(cluster) !== undefined);
+
 /** @throws KubeError */
 export async function promote(
   { from, to, subject }: Pair,
@@ -124,7 +130,8 @@ export async function promote(
     // CloudNativePG accepts no role change during a demotion, and a demotion that has not started must not be overtaken.
     if (isSwitching(cluster) || (typeof instance !== 'string' && instance.isPrimary))
       return waiting(`${to.title} is still being demoted`);
-    if (typeof instance === 'string') return waiting(`${to.title}: ${instance}`);
+    if (typeof instance === 'string' && !(state === 'Lost' && isSettledReplica(cluster)))
+      return waiting(`${to.title}: ${instance}`);
     if (state === 'Running' && !(await stopPrimary(from, clock, signal)))
       return waiting(`stopping the primary in ${from.region}`);
     // A planned move keeps the exemption from the fence until it has ended, because a rollback needs the Pods.

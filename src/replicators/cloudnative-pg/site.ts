@@ -1,6 +1,7 @@
 /** Reads and patches the CloudNativePG Cluster of a replicator in one region. */
 import { parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { boundedName } from '../../api/ownership.ts';
 import { CLUSTER_LABEL } from '../../domain/cloudnative-pg/cluster.ts';
 import { type InstanceStatus, instanceStatus } from '../../domain/cloudnative-pg/lag.ts';
 import type { NamespacedName } from '../../domain/replicators/subjects.ts';
@@ -16,12 +17,17 @@ export const CNPG_CLUSTERS: ResourceType = {
   resource: 'clusters',
 };
 
+/** CloudNativePG's limit. */
+const MAX_NAME = 50;
+
 /** All methods throw KubeError. */
 export interface Site extends NamespacedName {
   readonly region: string;
   /** For messages. */
   readonly title: string;
   api(): Cluster;
+  /** The Cluster beside this one through which a replica is cloned again. */
+  staging(): Site;
   read(signal: AbortSignal): Promise<KubeObject | undefined>;
   /** Fails if the Cluster has changed since it was read, so that a decision never acts on an outdated role. */
   patch(
@@ -34,19 +40,16 @@ export interface Site extends NamespacedName {
   instance(cluster: KubeObject, signal: AbortSignal): Promise<InstanceStatus | string>;
 }
 
-export function siteIn(
-  region: string,
-  key: NamespacedName,
-  { scenario }: Subject,
-  deps: ReplicatorDeps,
-): Site {
+export function siteIn(region: string, key: NamespacedName, subject: Subject, deps: ReplicatorDeps): Site {
   const { namespace, name } = key;
-  const api = (): Cluster => clusterOf(region, scenario, deps);
+  const api = (): Cluster => clusterOf(region, subject.scenario, deps);
   return {
     ...key,
     region,
     title: `Cluster ${namespace}/${name} in ${region}`,
     api,
+    staging: () =>
+      siteIn(region, { namespace, name: boundedName(`${name}-reclone`, MAX_NAME) }, subject, deps),
     read: (signal) => api().get(CNPG_CLUSTERS, key, signal),
     patch: ({ metadata: { resourceVersion } }, patch, signal) => {
       deps.assertLeading();
