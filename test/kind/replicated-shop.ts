@@ -58,12 +58,29 @@ const CUSTOMER = {
 };
 
 /** Compares the orders that `from` has acknowledged since a time with those that `to` has. */
-export async function ordersOf(from: Cluster, to: Cluster, since: number): Promise<Orders> {
+export async function ordersOf(
+  from: Cluster,
+  to: Cluster,
+  since: number,
+  namespace?: string,
+): Promise<Orders> {
   const log = await bashWithLibrary(`"$RUNTIME" cp ${from.name}-control-plane:/var/log/orders - | tar -xO`);
   const recent = log
     .split('\n')
     .filter((line) => Date.parse(`${line.split('|')[1]?.replace(' ', 'T')}:00`) >= since);
-  return compareOrders(recent.join('\n'), await query(to, 'SELECT id, at, item FROM orders'));
+  return compareOrders(
+    recent.join('\n'),
+    await query(to, 'SELECT id, at, item FROM orders', 'orders', namespace),
+  );
+}
+
+/** Drops what a node sends to another, or only to one of its ports. @returns what repairs the link */
+export async function cutLink(from: Cluster, to: Cluster, port?: number): Promise<() => Promise<unknown>> {
+  const rule = `POSTROUTING -d ${await addressOf(to.name)} ${port === undefined ? '' : `-p tcp --dport ${port}`} -j DROP`;
+  const change = (flag: string) =>
+    bashWithLibrary(`"$RUNTIME" exec ${from.name}-control-plane iptables -t mangle ${flag} ${rule}`);
+  await change('-I');
+  return () => change('-D');
 }
 
 async function moveOrders({ source }: Clusters): Promise<void> {

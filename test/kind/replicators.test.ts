@@ -3,11 +3,18 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
-import { bashWithLibrary } from '../../hack/kind/bash.ts';
 import { addressOf, startNode } from '../../hack/kind/clusters.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import type { DRExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
-import { ordersOf, POSTGRESQL, protectReplicatedShop, query, redis, scenarioIn } from './replicated-shop.ts';
+import {
+  cutLink,
+  ordersOf,
+  POSTGRESQL,
+  protectReplicatedShop,
+  query,
+  redis,
+  scenarioIn,
+} from './replicated-shop.ts';
 import { makeSite, type Site } from './site.ts';
 
 const TIMEOUT = 1_800_000;
@@ -170,10 +177,7 @@ test(
       await volumeIn(source),
     ];
     // Killing a node loses almost nothing, so the stream is cut first.
-    const peer = await addressOf(recovery.name);
-    await bashWithLibrary(
-      `"$RUNTIME" exec ${source.name}-control-plane sh -c 'iptables -t raw -I PREROUTING -s ${peer} -j DROP; iptables -t mangle -I POSTROUTING -d ${peer} -j DROP'`,
-    );
+    await cutLink(source, recovery);
     await waitFor({ what: 'orders that are not replicated', seconds: 60 }, async () =>
       (await ordersOf(source, recovery, since)).missing > 10 ? true : undefined,
     );
