@@ -11,8 +11,8 @@ import { openReplicator } from '../replicators.ts';
 const signal = new AbortController().signal;
 const namespace = MOVER_NAMESPACE;
 
-function demote(cluster: Cluster) {
-  const replicator = openReplicator(
+function replicatorOn(cluster: Cluster) {
+  return openReplicator(
     { scenario: { namespace: 'dr', name: 'shop' }, spec: specWith([INVOICES]), name: 'invoices', epoch: 6 },
     {
       clusters: { region: () => ({ kind: 'available', cluster }) } as unknown as Clusters,
@@ -21,8 +21,9 @@ function demote(cluster: Cluster) {
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
   );
-  return replicator?.demote({ isRollback: false }, signal);
 }
+
+const demote = (cluster: Cluster) => replicatorOn(cluster)?.demote({ isRollback: false }, signal);
 
 async function regionWithMover() {
   const { cluster } = memoryCluster('eu-north', { '': ['Pod', 'Secret', 'ConfigMap'] });
@@ -30,6 +31,18 @@ async function regionWithMover() {
   await cluster.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { image: 'mover' } }, signal);
   return cluster;
 }
+
+test('there is no lag until the first pass has ended', async () => {
+  const cluster = await regionWithMover();
+  const replicator = replicatorOn(cluster);
+  await replicator?.replicate('Unused', signal);
+
+  expect((await cluster.list(PODS, { namespace }, signal)).items).toHaveLength(1);
+  expect(await replicator?.replicate('Unused', signal)).toEqual({
+    state: 'Stalled',
+    message: expect.any(String),
+  });
+});
 
 test('the final copy reports why its Pod has not started', async () => {
   const cluster = await regionWithMover();
