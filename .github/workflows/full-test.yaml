@@ -21,5 +21,5 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.target }}
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq acl attr
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq acl attr jq postgresql
       - run: make ${{ matrix.target }}
