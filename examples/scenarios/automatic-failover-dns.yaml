@@ -23,6 +23,6 @@ spec:
   dns:
     records:
       - hostname: shop.example.com
-        ttl: 30
+        ttl: 60
         source: { addresses: [192.0.2.1] }
         recovery: { addresses: [198.51.100.1] } # or a LoadBalancer: { service: { namespace: shop, name: web } }

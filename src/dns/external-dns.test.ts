@@ -1,12 +1,14 @@
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { partialCluster } from '../../test/support/region.ts';
 import type { KubeObject } from '../api/object.ts';
+import { dns } from '../api/v1alpha1/dr-scenario-dns.ts';
 import type { DnsRecord } from '../domain/dns/desired.ts';
 import {
   buildRecordService,
   externalDnsPublisher,
   listPublishedRecords,
+  type PublishRecordRequest,
   serviceName,
 } from './external-dns.ts';
 
@@ -76,6 +78,7 @@ describe('the published records of a scenario', () => {
         service: serviceName('shop.example.com'),
         region: 'eu-north',
         targets: desired.targets,
+        ttl: 30,
       },
     ]);
   });
@@ -135,5 +138,88 @@ describe('publishing', () => {
     expect(await announce({ ...record, ttl: 60 })).toBe(false);
     expect(await announce(recordOf('192.0.2.2', '198.51.100.1'))).toBe(true);
     expect(await announce(recordOf('192.0.2.2', '198.51.100.1'))).toBe(false);
+  });
+});
+
+function aPublisher() {
+  const { cluster } = memoryCluster('objective', { '': ['Service'] });
+  const { signal } = new AbortController();
+  const announce = (settings: object, request: Partial<PublishRecordRequest> = {}) => {
+    const targets = { source: { addresses: ['192.0.2.1'] }, recovery: { addresses: ['198.51.100.1'] } };
+    const [record] = dns.parse({
+      records: [{ hostname: 'shop.example.com', ...targets, ...settings }],
+    }).records;
+    assert(record !== undefined);
+    return externalDnsPublisher(cluster).announce(
+      {
+        scenario,
+        record,
+        side: 'source',
+        regionName: 'eu-west',
+        region: { kind: 'available', cluster },
+        ...request,
+      },
+      signal,
+    );
+  };
+  return { announce, published: async () => (await listPublishedRecords(cluster, scenario, signal))[0] };
+}
+const TO_RECOVERY = { side: 'recovery', regionName: 'eu-north' } as const;
+
+describe('a record without a TTL', () => {
+  test('gets 60 seconds if it is new', async () => {
+    expect(await aPublisher().announce({})).toMatchObject({ desired: { ttl: 60 } });
+  });
+
+  test('keeps the published TTL, also in a failover, until the spec sets one', async () => {
+    const { announce } = aPublisher();
+    await announce({ ttl: 30 });
+
+    expect(await announce({})).toMatchObject({ desired: { ttl: 30 } });
+    expect(await announce({}, TO_RECOVERY)).toMatchObject({ desired: { ttl: 30 } });
+    expect(await announce({ ttl: 120 }, TO_RECOVERY)).toMatchObject({ desired: { ttl: 120 } });
+  });
+});
+
+describe('a switch to the address that the previous region had', () => {
+  const metadata = { namespace: 'shop', name: 'edge' };
+  const check = async () => undefined;
+
+  test.for([
+    [['192.0.2.1'], 'waiting', 'eu-west'],
+    [['192.0.2.1', '198.51.100.1'], 'waiting', 'eu-west'],
+    [['198.51.100.1'], 'announced', 'eu-north'],
+  ] as const)('through a Gateway that requests and reports %j is %s', async ([values, kind, region]) => {
+    const { announce, published } = aPublisher();
+    const addresses = values.map((value) => ({ value }));
+    const gateway = {
+      apiVersion: 'gateway.networking.k8s.io/v1',
+      kind: 'Gateway',
+      metadata,
+      spec: { addresses },
+      status: { addresses },
+    };
+    const cluster = partialCluster('eu-north', { get: async () => gateway });
+    await announce({});
+
+    for (const _ of ['first', 'repeated'])
+      expect(
+        await announce(
+          { recovery: { gateway: metadata } },
+          { ...TO_RECOVERY, region: { kind: 'available', cluster }, check },
+        ),
+      ).toMatchObject({ kind });
+    expect(await published()).toMatchObject({ region });
+  });
+
+  test('is made if the record lists that address, once it passes the check', async () => {
+    const { announce } = aPublisher();
+    const shared = { recovery: { addresses: ['192.0.2.1'] } };
+    await announce(shared);
+
+    expect(await announce(shared, { ...TO_RECOVERY, check: async () => 'it is down' })).toMatchObject({
+      kind: 'waiting',
+    });
+    expect(await announce(shared, { ...TO_RECOVERY, check })).toMatchObject({ kind: 'announced' });
   });
 });

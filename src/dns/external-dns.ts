@@ -16,9 +16,15 @@ import {
   desiredOf,
   publishProblem,
   type Side,
+  ttlOf,
   valuesOf,
 } from '../domain/dns/desired.ts';
-import { type Frontend, frontendAddresses, frontendOf } from '../domain/dns/frontend.ts';
+import {
+  type Frontend,
+  frontendAddresses,
+  frontendOf,
+  retainedAddressProblem,
+} from '../domain/dns/frontend.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
 import { grantOf } from '../kube/confined-cluster.ts';
 import { GATEWAYS, INGRESSES, SERVICES } from '../kube/resource-types.ts';
@@ -46,7 +52,7 @@ export interface PublishRecordRequest {
   readonly regionName: string;
   /** That region's cluster, used to read the addresses of a Service, Ingress or Gateway. */
   readonly region: ClusterAccess;
-  /** Runs before published targets are replaced. @returns why they must not be replaced yet */
+  /** Runs before the record's targets or region change. @returns why they must not change yet */
   readonly check?: (checks: readonly AddressCheck[]) => Promise<string | undefined>;
 }
 
@@ -80,6 +86,8 @@ export interface PublishedRecord {
   /** Undefined if the annotation has been removed from the Service. */
   readonly region: string | undefined;
   readonly targets: readonly Target[];
+  /** Seconds. */
+  readonly ttl?: number | undefined;
 }
 
 export function externalDnsPublisher(objective: Cluster): DnsPublisher {
@@ -113,19 +121,24 @@ async function publishRecord(
   if (denial !== undefined) return { kind: 'refused', message: describeDenial(denial) };
   const result = await resolveRecord(request, signal);
   if (result.kind !== 'desired') return result;
-  const { desired } = result;
-  const wanted = buildRecordService(scenario, desired, regionName);
-  const name = wanted.metadata.name;
+  const name = serviceName(record.hostname);
   const [existing, publishers] = await Promise.all([
     objective.get(SERVICES, { namespace: scenario.namespace, name }, signal),
-    objective.list(SERVICES, { labelSelector: `${RECORD_LABEL}=${hashOf(desired.hostname)}` }, signal),
+    objective.list(SERVICES, { labelSelector: `${RECORD_LABEL}=${hashOf(record.hostname)}` }, signal),
   ]);
+  const desired = { ...result.desired, ttl: ttlOf(record, existing && publishedTtl(existing)) };
+  const wanted = buildRecordService(scenario, desired, regionName);
   const problem = conflict(request, desired, existing, publishers.items);
   if (problem !== undefined) return { kind: 'refused', message: problem };
   const isChanged =
     existing !== undefined && valuesOf(publishedTargets(existing)) !== valuesOf(desired.targets);
-  if (isChanged || existing === undefined) {
-    const notServing = await request.check?.(addressChecks(request.record, desired.targets, result.frontend));
+  const isMoved = existing?.metadata.annotations?.[REGION_ANNOTATION] !== regionName;
+  if (request.check !== undefined && (isChanged || isMoved)) {
+    const previous = isMoved && existing !== undefined ? publishedTargets(existing) : [];
+    const retained = retainedAddressProblem(result.frontend, desired.targets, previous);
+    if (retained !== undefined)
+      return { kind: 'waiting', message: `${desired.hostname} is not switched, because ${retained}` };
+    const notServing = await request.check(addressChecks(request.record, desired.targets, result.frontend));
     if (notServing !== undefined)
       return {
         kind: 'waiting',
@@ -239,13 +252,20 @@ export async function listPublishedRecords(
     const hostname = readAnnotation(service, 'hostname');
     const region = service.metadata.annotations?.[REGION_ANNOTATION];
     const targets = publishedTargets(service);
-    return hostname === undefined ? [] : [{ hostname, service: service.metadata.name, region, targets }];
+    return hostname === undefined
+      ? []
+      : [{ hostname, service: service.metadata.name, region, targets, ttl: publishedTtl(service) }];
   });
 }
 
 /** Reads an external-dns annotation under the newer prefix. */
 const readAnnotation = (service: KubeObject, key: string): string | undefined =>
   service.metadata.annotations?.[`${ANNOTATION_PREFIXES[1]}${key}`];
+
+function publishedTtl(service: KubeObject): number | undefined {
+  const ttl = Number(readAnnotation(service, 'ttl'));
+  return Number.isInteger(ttl) && ttl > 0 ? ttl : undefined;
+}
 
 function publishedTargets(existing: KubeObject): readonly Target[] {
   return (readAnnotation(existing, 'target') ?? '')

@@ -100,8 +100,11 @@ const dnsRecord = z
       .int()
       .min(1)
       .max(86400)
-      .default(30)
-      .describe('TTL in seconds. Clients may use the old address for this long after the cutover.'),
+      // A CRD default would also change existing records, whenever their manifest is applied again.
+      .optional()
+      .describe(
+        'TTL in seconds. Clients may use the old address for this long after the cutover. Default: the TTL that Antipode last published, or 60 for a new record.',
+      ),
     source: dnsTarget.describe('Target while the source region is active.'),
     recovery: dnsTarget.describe('Target while the recovery region is active.'),
     check: addressCheck,

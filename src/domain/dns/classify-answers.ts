@@ -136,10 +136,13 @@ function describeMatch(desired: Desired, views: readonly ServerView[]): string {
   return `${desired.hostname} resolves to ${answer} on ${views.map(({ server }) => server).join(', ')}`;
 }
 
+/** In seconds, or 0 if no server reports one. */
+export const longestTtl = (views: readonly ServerView[]): number =>
+  Math.max(0, ...views.map(({ reply }) => (reply.kind === 'answers' ? (reply.ttl ?? 0) : 0)));
+
 /** A TTL above the desired one keeps clients on the failed region for longer. */
 function ttlNote(desired: Desired, views: readonly ServerView[]): string {
-  const served = views.map(({ reply }) => (reply.kind === 'answers' ? (reply.ttl ?? 0) : 0));
-  const longest = Math.max(0, ...served);
+  const longest = longestTtl(views);
   return longest > desired.ttl
     ? `; warning: it is served with a TTL of ${longest}s instead of ${desired.ttl}s, so clients may cache the old answer for that long`
     : '';

@@ -24,13 +24,20 @@ export type DesiredResult =
   | { readonly kind: 'empty'; readonly message: string }
   | { readonly kind: 'refused'; readonly message: string };
 
+/** In seconds. It is the lowest that Cloudflare accepts without an Enterprise plan. */
+export const DEFAULT_TTL = 60;
+
+/** A published record keeps its TTL unless the spec sets one. */
+export const ttlOf = (record: DnsRecord, published?: number): number =>
+  record.ttl ?? published ?? DEFAULT_TTL;
+
 /** Returns the hostnames that a failover switches. */
 export const hostnamesOf = ({ dns }: DRScenarioSpec): readonly string[] =>
   dns.records.map(({ hostname }) => hostname);
 
 /** @param addresses the addresses of one side, from the spec or from a Service's status */
 export function desiredOf(record: DnsRecord, addresses: readonly string[]): DesiredResult {
-  const { hostname, ttl } = record;
+  const { hostname } = record;
   if (addresses.length === 0) return { kind: 'empty', message: `there is no address for ${hostname} yet` };
   const targets = new Map<string, Target>();
   for (const address of addresses) {
@@ -51,7 +58,7 @@ export function desiredOf(record: DnsRecord, addresses: readonly string[]): Desi
       message: `${hostname} would resolve to ${valuesOf(sorted)}: a record must have either IP addresses or exactly one host name`,
     };
   }
-  return { kind: 'desired', desired: { hostname, ttl, targets: sorted } };
+  return { kind: 'desired', desired: { hostname, ttl: ttlOf(record), targets: sorted } };
 }
 
 export const valuesOf = (targets: readonly Target[]): string =>

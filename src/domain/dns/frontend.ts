@@ -1,7 +1,7 @@
 /** Reads the Service, Ingress or Gateway whose load balancer is the target of a DNS record. Pure. */
 import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { parseTarget } from './address.ts';
+import { parseTarget, type Target } from './address.ts';
 import type { DnsRecord, Side } from './desired.ts';
 
 export interface Frontend {
@@ -33,6 +33,25 @@ export function frontendAddresses(object: KubeObject): readonly string[] {
     .flatMap((entry) => textAt(entry, 'value') ?? []);
   const ips = values.filter((value) => parseTarget(value)?.type !== 'CNAME');
   return ips.length > 0 ? ips : values;
+}
+
+/**
+ * Gateway controllers may copy `spec.addresses` to the status without holding those addresses. A connection check does
+ * not detect this while the previous region's load balancer still answers.
+ * @returns why the targets may still belong to the previous region, with the remedy
+ */
+export function retainedAddressProblem(
+  frontend: KubeObject | undefined,
+  targets: readonly Target[],
+  previous: readonly Target[],
+): string | undefined {
+  if (frontend?.kind !== 'Gateway' || arrayAt(frontend, 'spec', 'addresses').length === 0) return undefined;
+  const retained = targets.find(({ value }) => previous.some((target) => target.value === value));
+  const { namespace, name } = frontend.metadata;
+  return (
+    retained &&
+    `Gateway ${namespace}/${name} still has the previous region's address ${retained.value}. Change its spec.addresses. If both regions share the address, set the record's targets to addresses instead of gateway`
+  );
 }
 
 /** The TCP ports on which the frontend may serve, the most likely first. */

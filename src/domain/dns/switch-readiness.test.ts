@@ -57,10 +57,24 @@ describe('a DNS record', () => {
     expect(classify({ claims: [], ownership: { registry: 'Other' } }).state).toBe('ready');
   });
 
-  test('is ready, with a warning, if the provider serves a longer TTL', () => {
+  test('is unclear while the provider serves a longer TTL, because it may reject every update', () => {
     const { state, message } = classify({ views: on('ns1', answers({ A: ['192.0.2.1'] }, 300)) });
-    expect(state).toBe('ready');
+    expect(state).toBe('unclear');
     expect(message).toContain('TTL of 300s instead of 30s');
+  });
+
+  test('is ready with the shorter TTL of a cache, and with the TTL that an ALIAS takes from its target', () => {
+    const views = (ttl: number) => on('ns1', answers({ A: ['192.0.2.1'] }, ttl));
+    expect(classify({ views: views(7) }).state).toBe('ready');
+    expect(classify({ desired: published(AWS), hosts: hosts(AWS), views: views(60) }).state).toBe('ready');
+  });
+
+  test('that is not created names a short TTL as a possible cause', () => {
+    const missing = { views: on('ns1', { kind: 'nxdomain' }), claims: [] };
+    expect(classify(missing).message).toContain('TTL');
+    expect(classify({ ...missing, desired: { ...published('192.0.2.1'), ttl: 60 } }).message).not.toContain(
+      'TTL',
+    );
   });
 
   test('is not served while it resolves to something else, with the reason', () => {

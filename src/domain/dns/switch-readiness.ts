@@ -4,8 +4,14 @@
  */
 
 import { aliasOf, type Hosts } from './alias.ts';
-import { answerOf, classifyAnswers, isDefiniteReply, type ServerView } from './classify-answers.ts';
-import type { Desired } from './desired.ts';
+import {
+  answerOf,
+  classifyAnswers,
+  isDefiniteReply,
+  longestTtl,
+  type ServerView,
+} from './classify-answers.ts';
+import { DEFAULT_TTL, type Desired } from './desired.ts';
 import type { TxtNaming } from './record-owner.ts';
 import { explainUnswitchedRecord, ownershipRecordName, type TxtOwnership } from './record-owner.ts';
 
@@ -40,7 +46,7 @@ export function classifyDnsRecord(facts: DnsRecordFacts): DnsRecordCheck {
   if (!views.some(({ reply }) => isDefiniteReply(reply))) return { hostname, state: 'unclear', message };
   if (answers.kind === 'differs') {
     const why = explainUnswitchedRecord(claims, resource, answerOf(views));
-    return { hostname, state: 'not-served', message: `${message}; ${why}` };
+    return { hostname, state: 'not-served', message: `${message}; ${why}${shortTtlNote(desired)}` };
   }
   const mixed = aliasProblem(facts);
   if (mixed !== undefined) return { hostname, ...mixed };
@@ -51,8 +57,20 @@ export function classifyDnsRecord(facts: DnsRecordFacts): DnsRecordCheck {
   }
   if (claim === undefined && facts.ownership.registry !== 'Other')
     return { hostname, state: 'not-owned', message: describeUnowned(facts) };
+  // A shorter TTL may come from a cache, and an ALIAS has the TTL of its target.
+  if (aliasOf(desired) === undefined && longestTtl(views) > desired.ttl)
+    return {
+      hostname,
+      state: 'unclear',
+      message: `${message}. external-dns may be unable to update the record, also in a failover: check its log and owner ID, or raise the record's ttl to the provider's minimum`,
+    };
   return { hostname, state: 'ready', message: message + ownerNote(claim) };
 }
+
+const shortTtlNote = ({ ttl }: Desired): string =>
+  ttl < DEFAULT_TTL
+    ? `. If the provider rejects a TTL of ${ttl}s, set the record's ttl to ${DEFAULT_TTL}`
+    : '';
 
 function describeUnowned({ desired: { hostname, targets }, ownership, resource }: DnsRecordFacts): string {
   const types = [...new Set(targets.map(({ type }) => type))];

@@ -1,4 +1,5 @@
 /** Tests a DNS record that existed before its scenario, with the real external-dns. */
+import { Resolver } from 'node:dns/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { askAuthority } from '../../../hack/harness/dns.ts';
 import { OWNER_ID } from '../../../hack/lab/processes/dns.ts';
@@ -9,8 +10,14 @@ import { type Antipode, installOn } from '../support/antipode.ts';
 import { smallApp } from '../support/small-app.ts';
 
 const NAME = 'manual-record';
+const TTL_NAME = 'record-ttl';
 let lab: Lab;
 let antipode: Antipode;
+
+function advisedTxt(message = '') {
+  const [, name = '', text = ''] = /add TXT (\S+) with ("[^"]+")/.exec(message) ?? [];
+  return { name, text };
+}
 
 beforeAll(async () => {
   lab = await getLab();
@@ -19,7 +26,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await antipode?.remove();
-  await removeFromRegions(lab, [NAME]);
+  await removeFromRegions(lab, [NAME, TTL_NAME]);
 });
 
 test('a manual record is not ready until the advised TXT record adopts it, and then a failover switches it', async () => {
@@ -35,7 +42,7 @@ test('a manual record is not ready until the advised TXT record adopts it, and t
   const notOwned = await app.untilReason('DNSReady', 'RecordsNotOwned');
   expect(notOwned?.status).toBe('False');
 
-  const [, name = '', text = ''] = /add TXT (\S+) with ("[^"]+")/.exec(notOwned?.message ?? '') ?? [];
+  const { name, text } = advisedTxt(notOwned?.message);
   await lab.dns.addRecord(name, { text: text.replace('OWNER_ID', OWNER_ID) });
   await app.untilReason('DNSReady', 'RecordsServed');
   await app.newestPoint();
@@ -44,4 +51,36 @@ test('a manual record is not ready until the advised TXT record adopts it, and t
 
   expect(phase, message).toBe('Succeeded');
   expect(await askAuthority(lab.dns.server, hostname)).toEqual(['198.51.100.7']);
+});
+
+test('an unchanged TTL shows a wrong owner ID, and a manifest without a TTL changes no published one', async () => {
+  const app = smallApp(lab, antipode, TTL_NAME);
+  const [adopted = '', added = ''] = ['adopted', 'added'].map(
+    (label) => `${label}-${Date.now().toString(36)}.${lab.dns.zone}`,
+  );
+  const targets = { source: { addresses: ['192.0.2.7'] }, recovery: { addresses: ['198.51.100.7'] } };
+  const declare = (...records: readonly object[]) =>
+    app.declare({
+      dns: {
+        records: records.map((record) => ({ ...record, ...targets })),
+        authoritativeServers: [lab.dns.server],
+      },
+    });
+  const resolver = new Resolver();
+  resolver.setServers([lab.dns.server]);
+  const servedTtl = async (hostname: string) => (await resolver.resolve4(hostname, { ttl: true }))[0]?.ttl;
+  await lab.dns.addRecord(adopted, { address: '192.0.2.7' });
+  await app.deploy(lab.source);
+  await declare({ hostname: adopted, ttl: 20 });
+  const { name, text } = advisedTxt((await app.untilReason('DNSReady', 'RecordsNotOwned'))?.message);
+
+  await lab.dns.addRecord(name, { text });
+  await app.untilReason('DNSReady', 'RecordsUnclear');
+  await lab.dns.addRecord(name, { text: text.replace('OWNER_ID', OWNER_ID) });
+  await declare({ hostname: adopted }, { hostname: added });
+
+  await expect
+    .poll(() => Promise.all([adopted, added].map(servedTtl)), { timeout: 120_000, interval: 500 })
+    .toEqual([20, 60]);
+  await app.untilReason('DNSReady', 'RecordsServed');
 });

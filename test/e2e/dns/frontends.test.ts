@@ -56,7 +56,7 @@ afterAll(async () => {
     await region.kubectl(['delete', `crd/${GATEWAY_CRD.metadata.name}`]);
 });
 
-async function assignAddress(region: Lab['source'], ip: string) {
+async function assignAddress(region: Lab['source'], ip: string, gatewayIp = ip) {
   const patch = (resource: string, status: object) =>
     region.kubectl([
       '-n',
@@ -69,7 +69,7 @@ async function assignAddress(region: Lab['source'], ip: string) {
       JSON.stringify({ status }),
     ]);
   await patch('ingress/web', { loadBalancer: { ingress: [{ ip }] } });
-  await patch('gateway/edge', { addresses: [{ type: 'IPAddress', value: ip }] });
+  await patch('gateway/edge', { addresses: [{ type: 'IPAddress', value: gatewayIp }] });
 }
 
 test('a record is switched only once its load balancer has an address and is serving', async () => {
@@ -103,7 +103,7 @@ test('a record is switched only once its load balancer has an address and is ser
       apiVersion: `${GATEWAY_GROUP}/v1`,
       kind: 'Gateway',
       metadata: metadata('edge'),
-      spec: { listeners: [{ name: 'http', protocol: 'HTTP', port }] },
+      spec: { addresses: [{ value: OLD }], listeners: [{ name: 'http', protocol: 'HTTP', port }] },
     },
   ]);
   await assignAddress(lab.source, OLD);
@@ -122,6 +122,11 @@ test('a record is switched only once its load balancer has an address and is ser
     'protected',
     (status) => status.phase === 'Protected' && conditionIn(status, 'DNSReady')?.reason === 'RecordsServed',
   );
+  await scenario.until('the fixed address to be reported', ({ feasibility }) =>
+    (feasibility?.findings ?? []).some(
+      ({ reason, message }) => reason === 'DependsOnSourceRegion' && message.includes(OLD),
+    ),
+  );
   const untilStep = (id: string, accept: (step: StepStatus) => boolean) =>
     scenario.untilExecution('lost', ({ steps = [] }) => steps.some((step) => step.id === id && accept(step)));
   const isApplied = ({ phase, appliedAt }: StepStatus) => phase === 'Running' && appliedAt !== undefined;
@@ -131,6 +136,12 @@ test('a record is switched only once its load balancer has an address and is ser
   await untilStep(`restore/Deployment.apps/${NAMESPACE}/web`, ({ phase }) => phase === 'Succeeded');
   await untilStep(`restore/Ingress.networking.k8s.io/${NAMESPACE}/web`, isApplied);
   await untilStep(`restore/Gateway.${GATEWAY_GROUP}/${NAMESPACE}/edge`, isApplied);
+  // Some controllers copy the requested address to the status.
+  await assignAddress(lab.recovery, NEW, OLD);
+  await untilStep(
+    `dns/${api}`,
+    ({ phase, message = '' }) => phase === 'Running' && message.includes('spec.addresses'),
+  );
   await assignAddress(lab.recovery, NEW);
   await untilStep(`dns/${api}`, ({ phase }) => phase === 'Succeeded');
   await untilStep(`dns/${web}`, ({ message = '' }) => message.includes('status 503'));

@@ -2088,8 +2088,7 @@ spec:
                             minLength: 1
                             maxLength: 253
                           ttl:
-                            description: TTL in seconds. Clients may use the old address for this long after the cutover.
-                            default: 30
+                            description: 'TTL in seconds. Clients may use the old address for this long after the cutover. Default: the TTL that Antipode last published, or 60 for a new record.'
                             type: integer
                             minimum: 1
                             maximum: 86400
@@ -5247,7 +5246,7 @@ spec:
                                 maxLength: 253
                                 pattern: ^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?$
                               ttl:
-                                description: TTL in seconds. Clients may use the old address for this long after the cutover.
+                                description: 'TTL in seconds. Clients may use the old address for this long after the cutover. Default: the TTL that Antipode last published, or 60 for a new record.'
                                 type: integer
                                 minimum: 1
                                 maximum: 86400

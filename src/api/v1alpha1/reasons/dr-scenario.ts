@@ -85,7 +85,7 @@ export const drScenarioReasons = {
   RegionTooSmall:
     'If the whole source region fails, the scenarios that start earlier leave too little capacity for this one.',
   DependsOnSourceRegion:
-    'After transforms, an object still uses a registry, certificate, key, subnet or zone of the source region. The message gives the transform that fixes it.',
+    'After transforms, an object still uses a registry, certificate, key, subnet, address or zone of the source region. The message gives the transform that fixes it.',
   CapacityUnknown:
     'The dry run passed, but the recovery cluster has no nodes and its RegionHealth has no spec.autoscaling. Only a DR test shows whether its autoscaler adds enough.',
   MostObjectsUnchecked:
@@ -130,7 +130,7 @@ export const drScenarioReasons = {
   RecordsNotServed:
     'The authoritative servers do not serve a record as published. The message gives their answer and the likely cause.',
   RecordsUnclear:
-    'It is unknown whether a record can be switched: its servers are unreachable, or it appears to have another owner.',
+    'It is unknown whether a record can be switched: its servers are unreachable, it appears to have another owner, or it is served with a longer TTL than was published.',
   RecordsAnnounced:
     "The records are published to external-dns with the active region's addresses. The DNS servers have not been queried yet.",
   NoRecords: 'The scenario has no DNS records.',

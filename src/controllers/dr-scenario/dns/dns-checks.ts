@@ -8,7 +8,7 @@ import type { PublishedRecord } from '../../../dns/external-dns.ts';
 import type { HostResolver } from '../../../dns/resolve-host.ts';
 import { aliasOf } from '../../../domain/dns/alias.ts';
 import { needsHosts } from '../../../domain/dns/classify-answers.ts';
-import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
+import { type Desired, type DnsRecord, desiredOf, ttlOf } from '../../../domain/dns/desired.ts';
 import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
 import { type Clock, minutes, seconds } from '../../../domain/time.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -98,13 +98,13 @@ async function checkRecords(
 
 async function checkRecord(
   record: DnsRecord,
-  { targets, region, service }: PublishedRecord,
+  { targets, region, service, ttl }: PublishedRecord,
   { namespace, spec }: DnsCheckRequest,
   { authority, resolveHost }: DnsChecksDeps,
   signal: AbortSignal,
 ): Promise<DnsRecordCheck> {
-  const { hostname, ttl } = record;
-  const desired: Desired = { hostname, ttl, targets };
+  const { hostname } = record;
+  const desired: Desired = { hostname, ttl: ttl ?? ttlOf(record), targets };
   const servers = spec.dns.authoritativeServers;
   const [views, claims] = await Promise.all([
     authority.ask(hostname, servers, signal),

@@ -56,6 +56,11 @@ const inZones = (...terms: readonly (readonly string[])[]) => {
     affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
   });
 };
+const gateway = (address: object) =>
+  anObject('Gateway', 'shop/edge', {
+    apiVersion: 'gateway.networking.k8s.io/v1',
+    spec: { addresses: [address, { type: 'IPAddress' }] },
+  });
 const FILLED = 'filled.example';
 const DISK_KEY = `/subscriptions/${'0'.repeat(36)}/resourceGroups/shop/providers/Microsoft.Compute/diskEncryptionSets/a`;
 
@@ -82,6 +87,20 @@ describe('pasting the suggested transform removes', () => {
       running('shop.westeurope.geo.azurecr.io/web'),
       AZURE,
       'shop.northeurope.geo',
+    ],
+    [
+      'the address of a Gateway',
+      'findings',
+      gateway({ value: '192.0.2.1' }),
+      { source: undefined, recovery: undefined },
+      FILLED,
+    ],
+    [
+      'the named address of a Gateway',
+      'notes',
+      gateway({ type: 'NamedAddress', value: 'shop-ip' }),
+      GOOGLE,
+      FILLED,
     ],
     ['ACR', 'notes', running('shop.azurecr.io/web'), AZURE, `${FILLED}/web`],
     [

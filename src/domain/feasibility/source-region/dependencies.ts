@@ -61,6 +61,7 @@ const isUnlocated = ({ kind }: RegionReference): boolean =>
   kind === 'unlocated-registry' ||
   kind === 'internal-registry' ||
   kind === 'resource-id' ||
+  kind === 'address' ||
   kind === 'identity';
 
 export interface RecoveryFacts {
@@ -124,6 +125,11 @@ function explain(dependency: SourceDependency, recovery: RecoveryFacts): { cause
       return {
         cause: `which only nodes in ${source} match: its Pods would stay Pending in ${name}`,
         first: `check that ${name} has the new value, and`,
+      };
+    case 'address':
+      return {
+        cause: `the Gateway's address in the source region: clients may not reach ${name} through it`,
+        first: `if it also works in ${name}, map it to itself; otherwise reserve an address there and`,
       };
     case 'identity':
       return explainIdentity(dependency, recovery);

@@ -22,6 +22,8 @@ export type ReferenceKind =
   | 'resource'
   /** A regional cloud resource whose ID does not show the region, such as a subnet. */
   | 'resource-id'
+  /** An address that a Gateway requests. */
+  | 'address'
   | 'zone'
   | 'identity';
 
@@ -47,6 +49,7 @@ export function referencesOf(object: KubeObject, regions: ProviderRegions): read
   return [
     ...registriesOf(object, region),
     ...(region === undefined ? [] : [...resourcesOf(object, region), ...zonesOf(object, region)]),
+    ...addressesOf(object),
     ...identitiesOf(object),
   ];
 }
@@ -176,6 +179,17 @@ function zonesOf(object: KubeObject, region: string): readonly RegionReference[]
     );
     // Terms are alternatives, so one that allows another region is enough.
     return [...selected, ...(terms.every((term) => term.length > 0) ? terms.flat() : [])];
+  });
+}
+
+function addressesOf(object: KubeObject): readonly RegionReference[] {
+  if (kindOf(object) !== 'Gateway.gateway.networking.k8s.io') return [];
+  return arrayAt(object, 'spec', 'addresses').flatMap((address, index) => {
+    const value = textAt(address, 'value') ?? '';
+    const field = pathText(['spec', 'addresses', index, 'value']);
+    // A name can stand for a different address in each region.
+    const isRequired = (textAt(address, 'type') ?? 'IPAddress') === 'IPAddress';
+    return value === '' ? [] : [{ kind: 'address', value, field, isRequired }];
   });
 }
 

@@ -31,13 +31,15 @@ export function suggestedTransform(
       return { name, nodeLabels: [{ key, ...pair }] };
     case 'identity':
       return { name, match: `object.metadata.annotations['${key}'] == '${celEscaped(value)}'`, text: [pair] };
+    case 'address':
     case 'resource':
     case 'resource-id': {
       // A bare region or zone would also match unrelated text in other objects.
       if (kind === 'resource' && !/[:/]/.test(value))
         return { name, match: "object.apiVersion.startsWith('storage.k8s.io/')", text: [pair] };
       const longer = others.filter((other) => other.value !== value && other.value.startsWith(value));
-      return { name, text: [pair, ...longer.slice(0, MAX_LONGER).map(pairOf)] };
+      const text = [pair, ...longer.slice(0, MAX_LONGER).map(pairOf)];
+      return kind === 'address' ? { name, match: "object.kind == 'Gateway'", text } : { name, text };
     }
   }
 }
@@ -75,6 +77,8 @@ function replacementOf({ kind, value }: RegionReference, { source, recovery }: P
       return moved('ZONE');
     case 'identity':
       return `${PLACEHOLDER}IDENTITY`;
+    case 'address':
+      return `${PLACEHOLDER}ADDRESS`;
     case 'resource-id':
       return `${PLACEHOLDER}ID`;
     case 'resource':
