@@ -97,3 +97,31 @@ test('a rebuild that fails, or that a promotion overtakes, leaves the data in pl
   expect(await north.entries()).toEqual(['new']);
   expect(north.replaced()).toEqual([]);
 });
+
+test('after two planned moves and a failover, the killed primary is rebuilt and its data is kept', async () => {
+  const { west, north } = await aPair();
+  const moves = [
+    [west, north, 3],
+    [north, west, 6],
+  ] as const;
+  for (const [from, to, epoch] of moves) {
+    await from.write(`before-${epoch}`);
+    const { token } = await from.ask('demote', epoch);
+    expect(await to.ask('promote', epoch, token)).toMatchObject({ state: 'Done' });
+    expect(await from.ask('status', epoch)).toMatchObject(CURRENT);
+  }
+  await north.disconnect();
+  await west.write('unreplicated');
+  await west.kill();
+
+  expect(await north.ask('promote', 9)).toMatchObject({ state: 'Done' });
+  await west.start();
+  expect(await west.ask('status', 9)).toMatchObject({ role: 'Primary' });
+  await west.ask('prepare', 9);
+  await west.untilRebuildEnds();
+
+  expect(await west.ask('status', 9)).toMatchObject(CURRENT);
+  expect(await west.entries()).toEqual(['before-3', 'before-6']);
+  const query = 'echo "SELECT * FROM entries" | postgres --single -D data.replaced-* postgres';
+  expect(await west.run('sh', '-c', query)).toContain('unreplicated');
+});
