@@ -2632,6 +2632,9 @@ spec:
                     suspend:
                       description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
                       type: boolean
+                    assumeIgnoreRules:
+                      description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.
+                      type: boolean
                     fenceStandby:
                       description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
                       type: boolean
@@ -5694,6 +5697,9 @@ spec:
                         suspend:
                           description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
                           type: boolean
+                        assumeIgnoreRules:
+                          description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.
+                          type: boolean
                         fenceStandby:
                           description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
                           type: boolean
@@ -7166,6 +7172,7 @@ spec:
                               - Unplannable
                               - RecoveryRefuses
                               - DeployerInterferes
+                              - DeployerNotFound
                               - RecoveryTooSmall
                               - RegionTooSmall
                               - DependsOnSourceRegion

@@ -346,6 +346,28 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                managementCluster:
+                  description: Another cluster whose Flux or Argo CD deploys to this region. Its deployers are checked and suspended too.
+                  type: object
+                  properties:
+                    name:
+                      description: 'The RegionHealth of that cluster. Default: the objective cluster.'
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    destinations:
+                      description: 'How deployers there refer to this region: Argo CD''s cluster name or server URL, or the Secret or ConfigMap of Flux''s `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, and its server URL.'
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 512
+                      minItems: 1
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
                 access:
                   description: Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, all scenarios have full access.
                   type: array
@@ -427,7 +449,7 @@ spec:
                         maxItems: 64
                         x-kubernetes-list-type: atomic
                       deployers:
-                        description: Flux and Argo CD objects outside `into` that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.
+                        description: Flux and Argo CD objects outside `into`, or in the objective cluster, that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.
                         type: array
                         items:
                           x-kubernetes-validations:

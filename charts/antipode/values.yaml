@@ -150,6 +150,14 @@ dashboard:
   # For example { grafana_folder: Recovery }, if the sidecar has a folderAnnotation.
   annotations: {}
 
+# For a cluster whose Flux or Argo CD deploys to a region: see spec.managementCluster of a RegionHealth.
+deployers:
+  # Allows reading Kustomizations, HelmReleases, Applications and ApplicationSets in all namespaces.
+  read: false
+  # Namespaces in which gitOps.suspend may suspend them, e.g. [argocd]. Implies read. RBAC cannot limit a patch
+  # to one field, so the ServiceAccount could change what they deploy.
+  suspendIn: []
+
 # part=source
 source:
   # API groups of custom resources for which `get` is allowed, e.g. cert-manager.io. `list` and `watch` are

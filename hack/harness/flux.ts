@@ -1,6 +1,8 @@
-/** Runs Flux's real source and kustomize controllers against a lab cluster. */
+/** Runs Flux's real controllers against a lab cluster. */
+
 import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { KubeObject } from '../../src/api/object.ts';
 import { MODULES_DIRECTORY } from '../lab/binaries.ts';
 import { moduleFolder } from '../lab/build/go.ts';
 import type { Lab, LabCluster } from '../lab/types.ts';
@@ -8,7 +10,6 @@ import { addOnPrograms, untilServing } from './add-on.ts';
 import { untilEstablished } from './definitions.ts';
 import { freePort } from './ports.ts';
 
-const CONTROLLERS = ['source-controller', 'kustomize-controller'] as const;
 export const FLUX_NAMESPACE = 'flux-system';
 
 export interface LabFlux {
@@ -20,9 +21,13 @@ export interface LabFlux {
 }
 
 /** @throws LabError, or Error with a controller's log */
-export async function startFlux(lab: Lab, cluster: LabCluster): Promise<LabFlux> {
-  const program = await addOnPrograms(CONTROLLERS);
-  const crds = await installCrds(cluster);
+export async function startFlux(
+  lab: Lab,
+  cluster: LabCluster,
+  controllers: readonly `${'source' | 'kustomize' | 'helm'}-controller`[] = ['source-controller', 'kustomize-controller'],
+): Promise<LabFlux> {
+  const program = await addOnPrograms(controllers);
+  const crds = await installCrds(cluster, controllers);
   const home = join(lab.directory, `flux-${cluster.name}`);
   mkdirSync(join(home, 'artifacts'), { recursive: true });
   const storage = `127.0.0.1:${await freePort()}`;
@@ -31,8 +36,8 @@ export async function startFlux(lab: Lab, cluster: LabCluster): Promise<LabFlux>
     `--storage-addr=${storage}`,
     `--storage-adv-addr=${storage}`,
   ];
-  const names = CONTROLLERS.map((controller) => `${controller}-${cluster.name}`);
-  for (const controller of CONTROLLERS) {
+  const names = controllers.map((controller) => `${controller}-${cluster.name}`);
+  for (const controller of controllers) {
     const name = `${controller}-${cluster.name}`;
     const health = `127.0.0.1:${await freePort()}`;
     const flags = [
@@ -60,33 +65,21 @@ export async function startFlux(lab: Lab, cluster: LabCluster): Promise<LabFlux>
     start: async () => void (await Promise.all(names.map((name) => lab.program(name).start()))),
     remove: async () => {
       await stop();
-      const objects = await cluster.kubectl([
-        '-n',
-        FLUX_NAMESPACE,
-        'get',
-        'kustomizations,gitrepositories',
-        '-o',
-        'name',
-      ]);
-      for (const object of objects.split('\n').filter(Boolean))
-        await cluster.kubectl([
-          '-n',
-          FLUX_NAMESPACE,
-          'patch',
-          object,
-          '--type=merge',
-          '-p',
-          '{"metadata":{"finalizers":null}}',
-        ]);
+      const { items }: { items: KubeObject[] } = JSON.parse(
+        await cluster.kubectl(['get', crds.join(), '-A', '-o', 'json']),
+      );
+      const release = ['--type=merge', '-p', '{"metadata":{"finalizers":null}}'];
+      for (const { kind, metadata } of items)
+        await cluster.kubectl(['-n', metadata.namespace ?? '', 'patch', kind, metadata.name, ...release]);
       await cluster.kubectl(['delete', 'crd', ...crds]);
     },
   };
 }
 
 /** @returns the names of the CRDs, which come from the controllers' Go modules */
-async function installCrds(cluster: LabCluster): Promise<readonly string[]> {
+async function installCrds(cluster: LabCluster, controllers: readonly string[]): Promise<readonly string[]> {
   const names: string[] = [];
-  for (const controller of CONTROLLERS) {
+  for (const controller of new Set(['source-controller', ...controllers])) {
     const source = await moduleFolder(
       `github.com/fluxcd/${controller}`,
       join(MODULES_DIRECTORY, 'flux'),

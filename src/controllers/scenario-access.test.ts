@@ -281,3 +281,31 @@ test('a running execution keeps a rule that is withdrawn, and gains one that is 
   expect(await mayRead(client('west', execution), 'shop')).toBe(true);
   expect(await mayRead(client('west', execution), 'pay')).toBe(true);
 });
+
+test.each([
+  [[], false],
+  [['shop/web'], true],
+])(
+  'with deployers: %j, a tenant may suspend one in the objective cluster: %s',
+  async (deployers, isAllowed) => {
+    const { access, restrict, west: objective } = aWorld();
+    const deployer = {
+      apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
+      kind: 'Kustomization',
+      metadata: { namespace: 'shop', name: 'web' },
+    };
+    objective.put(deployer);
+    restrict([{ ...OWN, deployers }]);
+    const region = access.clusters.region('north', scenario);
+    const hub = region.kind === 'available' ? region.management?.access : undefined;
+    const type = await objective.cluster.typeFor(deployer, signal);
+    if (hub?.kind !== 'available' || type === undefined) throw new Error('no management cluster');
+
+    const [patch] = await Promise.allSettled([
+      hub.cluster.mergePatch(type, deployer.metadata, { spec: { suspend: true } }, signal),
+    ]);
+
+    expect(patch.status === 'fulfilled').toBe(isAllowed);
+    expect(await mayRead(hub.cluster, 'shop')).toBe(false);
+  },
+);

@@ -10,8 +10,10 @@ import { scenarioLabel } from '../api/ownership.ts';
 import { access as accessSchema } from '../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import { managementCluster } from '../api/v1alpha1/region-health.ts';
 import {
   type AccessPolicy,
+  deployersOnly,
   type Grant,
   grantIn,
   isTenant,
@@ -61,8 +63,7 @@ export function createScenarioAccess(
   const sessionOf = sessions(deps);
   const clusters: ScenarioClusters = {
     objective: deps.clusters.objective,
-    region: (name, principal) =>
-      confinedAccess(name, deps.clusters.region(name), sessionOf(principal), principal),
+    region: (name, principal) => regionAccess(name, deps, sessionOf(principal), principal),
   };
   const engines = createEngines({ ...deps, clusters });
   const refused = (place: StoreSpec, principal: Principal, moverSecret?: string): Store | undefined => {
@@ -127,6 +128,33 @@ function widened(before: Grant | undefined, now: Grant | undefined): Grant | und
   if (before === undefined || now === undefined) return undefined;
   const added = now.rules.filter((rule) => !before.rules.some((known) => isDeepStrictEqual(known, rule)));
   return added.length === 0 ? before : { ...before, rules: [...before.rules, ...added] };
+}
+
+/** A registered management cluster has its own rules. The objective cluster has none, so it takes the region's. */
+function regionAccess(
+  name: string,
+  { clusters, regions }: ScenarioAccessDeps,
+  session: Session,
+  principal: Principal,
+): ClusterAccess {
+  const registered = (region: string) => confinedAccess(region, clusters.region(region), session, principal);
+  const access = registered(name);
+  const written = at(
+    regions().find(({ metadata }) => metadata.name === name),
+    'spec',
+    'managementCluster',
+  );
+  const declared = written === undefined ? undefined : managementCluster.safeParse(written).data;
+  if (declared === undefined || access.kind === 'unavailable') return access;
+  const { destinations } = declared;
+  if (declared.name !== undefined)
+    return { ...access, management: { access: registered(declared.name), destinations } };
+  const grant = session.grants.get(name);
+  const cluster =
+    grant === undefined
+      ? clusters.objective
+      : confinedCluster(clusters.objective, deployersOnly(grant), [scenarioLabel(principal)]);
+  return { ...access, management: { access: { kind: 'available', cluster }, destinations } };
 }
 
 function confinedAccess(

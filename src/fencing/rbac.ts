@@ -57,10 +57,14 @@ export async function isAllowed(
     group,
     resource,
     subresource,
-  }: Pick<ResourceType, 'group' | 'resource'> & { readonly subresource?: string },
+    namespace,
+  }: Pick<ResourceType, 'group' | 'resource'> & {
+    readonly subresource?: string;
+    readonly namespace?: string;
+  },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const spec = { resourceAttributes: { verb, group, resource, subresource } };
+  const spec = { resourceAttributes: { verb, group, resource, subresource, namespace } };
   const review = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SelfSubjectAccessReview',

@@ -2,27 +2,31 @@
 
 import { type KubeObject, objectKey, refOf } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { denialOf, toSuspend } from '../domain/access/grant.ts';
 import { isServiceOrWorkload } from '../domain/execution/conflicts.ts';
-import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import { adoptionPolicyOf } from '../domain/gitops/adoption.ts';
 import {
   DEPLOYER_GROUPS,
   type Deployed,
   deploys,
+  deploysTo,
   type Interference,
   interferenceWith,
-  isSuspended,
 } from '../domain/gitops/deployers.ts';
 import { describeTracker, type Tracker, trackerOf } from '../domain/gitops/tracking.ts';
 import { groupBy } from '../domain/graph/group-by.ts';
-import { isAllowed } from '../fencing/rbac.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
-import { grantOf } from '../kube/confined-cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
 import type { OpenPoint } from '../replication/engine.ts';
+import {
+  type DeployedRegion,
+  type DeployerHost,
+  inManagementCluster,
+  localHost,
+  type TimeLimit,
+} from './deployer-hosts.ts';
 
 export interface FoundDeployer {
+  readonly host: DeployerHost;
   readonly type: ResourceType;
   readonly object: KubeObject;
   /** For messages: `Flux Kustomization flux-system/shop`. */
@@ -31,15 +35,63 @@ export interface FoundDeployer {
   readonly undoes: (Interference & { readonly key: string }) | undefined;
 }
 
+/** The objects that name the same deployer. */
+export interface Tracked {
+  readonly tracker: Tracker;
+  readonly title: string;
+  readonly deployed: readonly Deployed[];
+}
+
+/** The time limit applies to the management cluster. */
+interface Search extends TimeLimit {
+  readonly point: OpenPoint;
+  readonly spec: DRScenarioSpec;
+  readonly region: DeployedRegion;
+}
+
+interface Visited<T> {
+  readonly results: readonly T[];
+  readonly unseen: readonly Tracked[];
+  /** Why the management cluster could not be searched. */
+  readonly problem?: string | undefined;
+}
+
 const PARALLEL = 8;
 
-/** Only Services and workloads are examined: they decide whether the application keeps serving. @throws KubeError */
-export async function findDeployers(
-  point: OpenPoint,
-  spec: DRScenarioSpec,
-  cluster: Cluster,
+/**
+ * Calls `visit` for each deployer. The management cluster is queried only for those that are not in the region.
+ * @throws KubeError from the region
+ */
+export async function visitDeployers<T>(
+  search: Search,
   signal: AbortSignal,
-): Promise<readonly FoundDeployer[]> {
+  visit: (deployer: FoundDeployer, signal: AbortSignal) => Promise<T>,
+): Promise<Visited<T>> {
+  const visitIn = async (host: DeployerHost, wanted: readonly Tracked[], bounded: AbortSignal) => {
+    const found = await inParallel(wanted, PARALLEL, (tracked) => deployersOf(tracked, host, bounded));
+    return {
+      results: await inParallel(found.flat(), PARALLEL, (deployer) => visit(deployer, bounded)),
+      unseen: wanted.filter((_, index) => found[index]?.length === 0),
+    };
+  };
+  const local = await visitIn(localHost(search.region.cluster), await trackedObjects(search, signal), signal);
+  if (local.unseen.length === 0) return local;
+  const { value: remote, problem } = await inManagementCluster(
+    search.region,
+    search,
+    signal,
+    (host, bounded) => visitIn(host, local.unseen, bounded),
+  );
+  return remote === undefined
+    ? { ...local, problem }
+    : { ...remote, results: [...local.results, ...remote.results] };
+}
+
+/** Only Services and workloads are examined: they decide whether the application keeps serving. */
+async function trackedObjects(
+  { point, spec, region: { cluster } }: Search,
+  signal: AbortSignal,
+): Promise<readonly Tracked[]> {
   const candidates = point.manifest.objects
     .flatMap(({ key }) => (/^(Secret|ConfigMap)\//.test(key) ? [] : (point.object(key) ?? [])))
     .filter(
@@ -50,17 +102,23 @@ export async function findDeployers(
     const type = await cluster.typeFor(refOf(captured), signal);
     const existing = type && (await cluster.get(type, captured.metadata, signal));
     const tracker = trackerOf(existing ?? captured);
-    return tracker === undefined ? [] : [{ captured, existing, tracker }];
+    return tracker === undefined || tracker.kind === 'Helm' ? [] : [{ captured, existing, tracker }];
   });
-  const groups = [...groupBy(tracked.flat(), ({ tracker }) => describeTracker(tracker))];
-  const found = await inParallel(groups, PARALLEL, async ([title, deployed]) => {
-    const named = deployed[0] === undefined ? [] : await deployersNamed(deployed[0].tracker, cluster, signal);
-    return named.flatMap(({ type, object }) => {
-      const own = deployed.filter(({ captured }) => deploys(object, captured));
-      return own.length === 0 ? [] : [{ type, object, title, undoes: firstUndone(object, own) }];
-    });
+  return [...groupBy(tracked.flat(), ({ tracker }) => describeTracker(tracker))].flatMap(
+    ([title, deployed]) =>
+      deployed[0] === undefined ? [] : [{ tracker: deployed[0].tracker, title, deployed }],
+  );
+}
+
+async function deployersOf(
+  { tracker, title, deployed }: Tracked,
+  host: DeployerHost,
+  signal: AbortSignal,
+): Promise<readonly FoundDeployer[]> {
+  return (await deployersNamed(tracker, host.cluster, signal)).flatMap(({ type, object }) => {
+    const own = deployed.filter(({ captured }) => deploysTo(object, host) && deploys(object, captured));
+    return own.length === 0 ? [] : [{ host, type, object, title, undoes: firstUndone(object, own) }];
   });
-  return found.flat();
 }
 
 const firstUndone = (deployer: KubeObject, deployed: readonly Deployed[]): FoundDeployer['undoes'] =>
@@ -78,31 +136,4 @@ async function deployersNamed({ kind, namespace, name }: Tracker, cluster: Clust
   return items
     .filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace)
     .map((object) => ({ type, object }));
-}
-
-/** Reports the deployers that would undo a move and that Antipode will not suspend. @throws KubeError */
-export async function deployerFindings(
-  point: OpenPoint,
-  spec: DRScenarioSpec,
-  cluster: Cluster,
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  const findings: Finding[] = [];
-  const isOptedIn = spec.gitOps?.suspend === true;
-  for (const { type, object, title, undoes } of await findDeployers(point, spec, cluster, signal)) {
-    if (undoes === undefined || isSuspended(object)) continue;
-    const denial = denialOf(grantOf(cluster), toSuspend(object.metadata));
-    if (isOptedIn && denial === undefined && (await isAllowed(cluster, 'patch', type, signal))) continue;
-    const alternative = isOptedIn
-      ? (denial?.remedy ??
-        `add ${type.group} to the chart value recovery.customGroups in ${cluster.name}, so that Antipode can suspend it`)
-      : 'set spec.gitOps.suspend: true in the DRScenario';
-    findings.push({
-      object: undoes.key,
-      reason: 'DeployerInterferes',
-      message: `the ${title} in ${cluster.name} would ${undoes.effect}`,
-      remedy: `${undoes.setting}, or ${alternative}`,
-    });
-  }
-  return findings;
 }

@@ -5,9 +5,18 @@
 
 import type { KubeObject } from '../api/object.ts';
 import { SUSPENSION_LABEL_PREFIX, scenarioLabel } from '../api/ownership.ts';
-import { DEPLOYER_GROUPS, isSuspended, suspension } from '../domain/gitops/deployers.ts';
+import {
+  applicationSetOf,
+  DEPLOYER_GROUPS,
+  deploysTo,
+  isSuspended,
+  resumeCommand,
+  suspension,
+} from '../domain/gitops/deployers.ts';
+import { type Clock, seconds } from '../domain/time.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
+import type { DeployerHost } from './deployer-hosts.ts';
 import type { FoundDeployer } from './find-deployers.ts';
 
 export const suspensionLabel = (scenario: ScenarioName): string =>
@@ -19,14 +28,24 @@ type Until = 'ExecutionEnds' | 'ApplicationLeaves';
 const suspensionsOf = ({ metadata }: KubeObject): readonly string[] =>
   Object.keys(metadata.labels ?? {}).filter((key) => key.startsWith(SUSPENSION_LABEL_PREFIX));
 
-/** Idempotent. A deployer that a user has suspended is left alone. @throws KubeError */
+type Suspender = Omit<FenceTarget, 'cluster'>;
+
+/** An ApplicationSet watches its Applications, and resets them within this time unless it is busy. */
+const RESET_TIME = seconds(2);
+
+/**
+ * Idempotent. A deployer that a user has suspended is left alone.
+ * @returns what went wrong if the suspension did not last, as the rest of a sentence about the deployer
+ * @throws KubeError
+ */
 export async function suspendDeployer(
-  { cluster, scenario, assertLeading }: FenceTarget,
-  { type, object, undoes }: FoundDeployer,
+  { scenario, assertLeading }: Suspender,
+  { host: { cluster }, type, object, undoes }: FoundDeployer,
+  clock: Clock,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string | undefined> {
   const label = suspensionLabel(scenario);
-  if (isSuspended(object) && suspensionsOf(object).length === 0) return;
+  if (isSuspended(object) && suspensionsOf(object).length === 0) return undefined;
   // An earlier attempt may already have overwritten the fields that showed the interference.
   const isHeld = undoes !== undefined || (isSuspended(object) && isHeldBy(object, label));
   const until: Until = isHeld ? 'ApplicationLeaves' : 'ExecutionEnds';
@@ -38,6 +57,14 @@ export async function suspendDeployer(
     { metadata: { labels: { [label]: until }, annotations }, spec },
     signal,
   );
+  const owner = applicationSetOf(object);
+  if (owner === undefined) return undefined;
+  await clock.sleep(RESET_TIME, signal);
+  const after = await cluster.get(type, object.metadata, signal);
+  if (after === undefined || (isSuspended(after) && suspensionsOf(after).includes(label))) return undefined;
+  return isSuspended(after)
+    ? `will not be resumed automatically, because the ApplicationSet ${owner} removed the label ${label}. To resume it, run: ${resumeCommand(after)}`
+    : `was not suspended and may undo the move: the ApplicationSet ${owner} ended the suspension. Check its spec.preservedFields`;
 }
 
 const isHeldBy = ({ metadata }: KubeObject, label: string): boolean =>
@@ -45,16 +72,19 @@ const isHeldBy = ({ metadata }: KubeObject, label: string): boolean =>
 
 /** Ends the suspensions that last no longer than `until`. @returns the deployers that the scenario keeps suspended. @throws KubeError */
 export async function resumeDeployers(
-  { cluster, scenario, assertLeading }: FenceTarget,
+  { scenario, assertLeading }: Suspender,
+  host: DeployerHost,
   until: Until,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
   const label = suspensionLabel(scenario);
+  const { cluster } = host;
   const held: KubeObject[] = [];
   for (const [kind, group] of Object.entries(DEPLOYER_GROUPS)) {
     const type = await cluster.typeFor({ group, kind }, signal);
     if (type === undefined) continue;
     for (const object of (await cluster.list(type, { labelSelector: label }, signal)).items) {
+      if (!deploysTo(object, host)) continue;
       if (until === 'ExecutionEnds' && isHeldBy(object, label)) {
         held.push(object);
         continue;

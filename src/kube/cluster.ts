@@ -253,6 +253,11 @@ export type ClusterAccess =
       /** When the kubeconfig's credentials expire, if known. */
       readonly credentialsEnd?: CredentialsExpiry | undefined;
       readonly kubeconfigDigest?: string | undefined;
+      /** The region's `spec.managementCluster`. Set only for a scenario. */
+      readonly management?: {
+        readonly access: ClusterAccess;
+        readonly destinations: readonly string[] | undefined;
+      };
     }
   | { readonly kind: 'unavailable'; readonly reason: ClusterUnavailableReason; readonly message: string };
 

@@ -104,7 +104,7 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
         apiVersion: 'antipode.dev/v1alpha1',
         kind: 'RegionHealth',
         metadata: { name },
-        spec: { access: written },
+        spec: { access: written, managementCluster: {} },
       })),
     stores: { place: ({ replication }) => resolveStoreSpec(replication.store, storeDir), at: () => store },
     moverServices: {

@@ -8,6 +8,7 @@ export const findingReason = z.enum([
   'Unplannable',
   'RecoveryRefuses',
   'DeployerInterferes',
+  'DeployerNotFound',
   'RecoveryTooSmall',
   'RegionTooSmall',
   'DependsOnSourceRegion',

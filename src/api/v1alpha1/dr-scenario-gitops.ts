@@ -15,6 +15,12 @@ export const gitOps = z
       .describe(
         "Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.",
       ),
+    assumeIgnoreRules: z
+      .boolean()
+      .optional()
+      .describe(
+        'Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.',
+      ),
     fenceStandby: z
       .boolean()
       .optional()

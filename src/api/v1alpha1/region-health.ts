@@ -115,6 +115,20 @@ const autoscaling = z.object({
 });
 export type Autoscaling = z.infer<typeof autoscaling>;
 
+export const managementCluster = z.object({
+  name: objectName.optional().describe('The RegionHealth of that cluster. Default: the objective cluster.'),
+  destinations: z
+    .array(z.string().min(1).max(512))
+    .min(1)
+    .max(64)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe(
+      "How deployers there refer to this region: Argo CD's cluster name or server URL, or the Secret or ConfigMap of Flux's `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, and its server URL.",
+    ),
+});
+export type ManagementCluster = z.infer<typeof managementCluster>;
+
 export const regionHealthSpec = z.object({
   region: labelValue.describe(
     "The region's name at its provider, as in the node label topology.kubernetes.io/region.",
@@ -147,6 +161,11 @@ export const regionHealthSpec = z.object({
     .optional()
     .describe(
       'Declares that the cluster adds nodes on demand. Preflight checks then report a lack of nodes as a note.',
+    ),
+  managementCluster: managementCluster
+    .optional()
+    .describe(
+      'Another cluster whose Flux or Argo CD deploys to this region. Its deployers are checked and suspended too.',
     ),
   access: access.optional(),
 });

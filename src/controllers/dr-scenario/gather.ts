@@ -105,6 +105,7 @@ function regionView(object: KubeObject): readonly (readonly [string, RegionView]
   const { spec, status } = parsed;
   const view: RegionView = {
     providerRegion: spec.region,
+    ...(spec.managementCluster && { managementCluster: spec.managementCluster }),
     ...(spec.autoscaling && { autoscaling: spec.autoscaling }),
     ...regionFactsOf(status, spec),
   };

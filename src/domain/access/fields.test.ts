@@ -87,6 +87,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
   ],
   harmless: [
     // These narrow, order or judge the objects that the scenario may already read.
+    'gitOps.assumeIgnoreRules',
     ...below('resources', 'includeKinds excludeKinds exclude labelSelector.matchLabels'),
     ...below('replication.volumes', 'mover.exclude.claim mover.exclude.paths drivers.serverFolders'),
     ...below('resources.labelSelector.matchExpressions', 'key operator values'),

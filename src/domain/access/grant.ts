@@ -189,6 +189,20 @@ export const toSuspend = (deployer: Named): Permission => ({
   missing: { deployers: [`${deployer.namespace}/${deployer.name}`] },
 });
 
+/** Returns what a region's rules grant in the objective cluster, where its namespaces mean nothing. */
+export const deployersOnly = ({ region, namespace, rules }: Grant): Grant => ({
+  region,
+  namespace,
+  rules: rules.map(({ scenariosIn, deployers = [] }) => ({
+    scenariosIn,
+    deployers,
+    namespaces: [],
+    into: [],
+    hooks: false,
+    patches: false,
+  })),
+});
+
 export const isTestNamespace = ({ drTestId }: Grant, name: string): boolean =>
   drTestId !== undefined && `${name}-`.startsWith(fullDrTestNamespace(drTestId, ''));
 

@@ -13,7 +13,7 @@ import {
   SCENARIO_LABEL,
   SUSPENSION_LABEL_PREFIX,
 } from '../../api/ownership.ts';
-import { DEPLOYER_GROUPS } from '../gitops/deployers.ts';
+import { APPLICATION_SET, DEPLOYER_GROUPS } from '../gitops/deployers.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
 import { kindName, kindOfRef } from '../graph/kinds.ts';
 import { MOVER_NAME, MOVER_NAMESPACE, regionalCopyPrefix } from '../mover/settings.ts';
@@ -94,6 +94,7 @@ export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
       allows(grant, toReachFromTest(`${namespace}/${ref.name}`))) ||
     group === 'velero.io' ||
     DEPLOYER_KINDS.includes(kind) ||
+    kind === kindName(APPLICATION_SET.group, APPLICATION_SET.kind) ||
     (FRONTEND_KINDS.includes(kind) && allows(grant, toPointAt(ref)));
   return isNeeded ? undefined : denialOf(grant, toUse(namespace, 'namespaces'));
 }

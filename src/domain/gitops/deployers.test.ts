@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { deploys, interferenceWith } from './deployers.ts';
+import { deploys, deploysTo, interferenceWith } from './deployers.ts';
 import { describeTracker, trackerOf } from './tracking.ts';
 
 const web = (replicas: number, metadata: Fields = {}): KubeObject => ({
@@ -72,8 +72,8 @@ test.each<[string, KubeObject, boolean]>([
   ],
   ['a HelmRelease for its namespace', deployer('HelmRelease', { targetNamespace: 'shop' }), true],
   [
-    'an Application for another cluster',
-    deployer('Application', { destination: { name: 'west', namespace: 'shop' } }),
+    'an Application for another namespace',
+    deployer('Application', { destination: { name: 'west', namespace: 'bank' } }),
     false,
   ],
 ])('whether %s deploys an object', (_, candidate, expected) => {
@@ -114,4 +114,34 @@ test.for([
     interferenceWith(application, { captured: web(2), existing: web(0, setBy('argocd-controller')) }) !==
       undefined,
   ).toBe(isUndone);
+});
+
+test('for a Flux without spec.ignore, the remedy names the version and an annotation that resolves the finding', () => {
+  const remedyWith = (annotations: Fields) =>
+    interferenceWith(deployer('Kustomization', {}), {
+      captured: web(2),
+      existing: web(0, { annotations, ...setBy('kustomize-controller') }),
+    })?.setting;
+
+  const [, key = '', value] =
+    /kustomize-controller 1\.9.* (\S+\/ssa): (\w+)/.exec(remedyWith({}) ?? '') ?? [];
+
+  expect(value).toBe('IfNotPresent');
+  expect(remedyWith({ [key]: value })).toBeUndefined();
+});
+
+test.each<[string, Fields, boolean, boolean]>([
+  ['Application', { destination: { name: 'in-cluster' } }, true, false],
+  ['Application', { destination: { name: 'north' } }, true, true],
+  ['Application', { destination: { name: 'west' } }, false, false],
+  ['Application', { destination: { server: 'https://north.example:443/' } }, true, true],
+  ['Kustomization', {}, true, false],
+  ['Kustomization', { kubeConfig: { secretRef: { name: 'west' } } }, false, false],
+  ['HelmRelease', { kubeConfig: { configMapRef: { name: 'access' } } }, true, true],
+])('%s with %j deploys to the region from within: %s, from outside: %s', (kind, spec, within, outside) => {
+  const names = ['north', 'https://north.example', 'system/access'];
+  expect([true, false].map((isLocal) => deploysTo(deployer(kind, spec), { isLocal, names }))).toEqual([
+    within,
+    outside,
+  ]);
 });

@@ -4,7 +4,8 @@
  */
 
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
-import { type KubeObject, refOf } from '../../api/object.ts';
+import { controllerOf, type KubeObject, refOf } from '../../api/object.ts';
+import { RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { matchesWildcard } from '../wildcard.ts';
 
 export const DEPLOYER_GROUPS = {
@@ -40,18 +41,57 @@ export const resumeCommand = ({ kind, metadata: { namespace, name } }: KubeObjec
     ? `kubectl -n ${namespace} annotate applications.argoproj.io ${name} ${SKIP_RECONCILE}-`
     : `flux -n ${namespace} resume ${kind.toLowerCase()} ${name}`;
 
+export const APPLICATION_SET = { group: DEPLOYER_GROUPS.Application, kind: 'ApplicationSet' } as const;
+
+export function applicationSetOf(deployer: KubeObject): string | undefined {
+  const owner = controllerOf(deployer);
+  return owner?.kind === APPLICATION_SET.kind ? owner.name : undefined;
+}
+
 /**
- * Whether the deployer itself says that it deploys this object into its own cluster. A tracking label is not enough,
- * because a tenant could put the name of another team's deployer there.
+ * An ApplicationSet resets the labels and annotations of its Applications, except for the exact keys that it preserves.
+ * @returns the setting with which a suspension lasts, or undefined if it has it
+ */
+export function missingPreservedFields(set: KubeObject, label: string): string | undefined {
+  const preserves = (field: string, key: string) =>
+    arrayAt(set, 'spec', 'preservedFields', field).includes(key);
+  return preserves('annotations', SKIP_RECONCILE) && preserves('labels', label)
+    ? undefined
+    : `add { annotations: [${SKIP_RECONCILE}], labels: [${label}] } to spec.preservedFields of the ApplicationSet ${set.metadata.name}, which would otherwise end the suspension`;
+}
+
+/** A region, as the deployers of one cluster refer to it. */
+export interface Destination {
+  /** Whether that cluster is the region itself. */
+  readonly isLocal: boolean;
+  readonly names: readonly string[];
+}
+
+const bare = (url: string): string => url.replace(/(:443)?\/*$/, '');
+
+/** A management cluster also has the deployers of the other region, whose marks restored objects carry. */
+export function deploysTo(deployer: KubeObject, { isLocal, names }: Destination): boolean {
+  const isNamed = (name: string): boolean => names.map(bare).includes(bare(name));
+  if (deployer.kind === 'Application') {
+    const given = (field: string) => textAt(deployer, 'spec', 'destination', field) ?? '';
+    const cluster = bare(given('server') || given('name'));
+    return ['https://kubernetes.default.svc', 'in-cluster'].includes(cluster) ? isLocal : isNamed(cluster);
+  }
+  const config = at(deployer, 'spec', 'kubeConfig');
+  const name = textAt(config, 'secretRef', 'name') ?? textAt(config, 'configMapRef', 'name');
+  return name === undefined ? isLocal : [name, `${deployer.metadata.namespace}/${name}`].some(isNamed);
+}
+
+/**
+ * Whether the deployer itself says that it deploys this object. A tracking label is not enough, because a tenant
+ * could put the name of another team's deployer there.
  */
 export function deploys(deployer: KubeObject, object: KubeObject): boolean {
   const { group, kind, namespace, name } = refOf(object);
-  if (deployer.kind === 'Application') {
-    const { server, name: cluster, namespace: destination } = fieldsAt(deployer, 'spec', 'destination') ?? {};
-    const isLocal = server === 'https://kubernetes.default.svc' || cluster === 'in-cluster';
-    return isLocal && (destination === namespace || isInApplication(deployer, object));
-  }
-  if (at(deployer, 'spec', 'kubeConfig') !== undefined) return false;
+  if (deployer.kind === 'Application')
+    return (
+      at(deployer, 'spec', 'destination', 'namespace') === namespace || isInApplication(deployer, object)
+    );
   if (deployer.kind === 'HelmRelease')
     return (textAt(deployer, 'spec', 'targetNamespace') ?? deployer.metadata.namespace) === namespace;
   const id = [namespace, name, group, kind].join('_');
@@ -104,6 +144,13 @@ const isPruned = (deployer: KubeObject, object: KubeObject): boolean =>
   !isInApplication(deployer, object) &&
   object.metadata.ownerReferences === undefined &&
   object.metadata.annotations?.['argocd.argoproj.io/sync-options']?.includes('Prune=false') !== true;
+
+export const isKeptStopped = ({ captured, existing }: Deployed): boolean =>
+  existing !== undefined && stoppingField(captured, existing) !== undefined;
+
+/** A restored copy has the tracking marks of the source, which do not show that anything deploys to the target. */
+export const isDeployedInTarget = ({ existing }: Deployed): boolean =>
+  existing !== undefined && existing.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === undefined;
 
 export const DEPLOYER_MANAGER = /^(kustomize-controller|helm-controller|argocd)/;
 

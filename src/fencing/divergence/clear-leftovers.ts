@@ -6,6 +6,7 @@
 
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
+import { historyOf } from '../../domain/gitops/helm-releases.ts';
 import { podTemplatesOf } from '../../domain/graph/pod-template.ts';
 import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
@@ -51,7 +52,11 @@ export function clearingFor(
   const isAllListed = notChosen <= leftOut.filter(({ reason }) => reason === 'NotChosen').length;
   // An object that was replicated only as a dependency may be shared with other applications.
   const own = isAllListed ? (departed?.objects ?? []).filter(({ why }) => why === undefined) : [];
-  const deleted = keysIn(own, namespaces).filter((key) => !existing.has(key));
+  // The restore decides about the records of a Helm release that still exists. Without any, Flux would reinstall it.
+  const releases = new Set(incoming.flatMap((key) => historyOf(key) ?? []));
+  const deleted = keysIn(own, namespaces).filter(
+    (key) => !existing.has(key) && !releases.has(historyOf(key) ?? ''),
+  );
   const copied = new Set(volumes.filter(isCopied).map(({ claim }) => claim));
   const runsPods = (key: string): boolean => {
     const object = point.object(key);

@@ -4,6 +4,8 @@
  */
 
 import type { KubeObject } from '../../api/object.ts';
+import { historyOf } from '../../domain/gitops/helm-releases.ts';
+import { isHelmRecord } from '../../domain/gitops/tracking.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/account-token.ts';
 import { owningCustomResource } from '../../domain/operator-managed.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
@@ -16,6 +18,7 @@ import { decideInTarget } from './decide-in-target.ts';
 import { avoidSecondDefault } from './default-class.ts';
 import { completeNamespace } from './existing-namespace.ts';
 import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
+import { restoreHelmRecord } from './helm-records.ts';
 import { awaitImporter, isOwnedByDataVolume } from './kubevirt.ts';
 import { checkPrunedFields } from './pruned-fields.ts';
 import { awaitOperator } from './wait-for-operators.ts';
@@ -65,7 +68,11 @@ async function restoreOnce(
   const { type, apiVersion } = served;
   const { captured: adjusted, note } = await avoidSecondDefault(target.cluster, captured, type, signal);
   const desired = { key, captured: { ...adjusted, apiVersion }, type, capturedAs: captured.apiVersion };
-  return withNote(await reconcileObject(replay, desired, signal), note);
+  const write = () => reconcileObject(replay, desired, signal);
+  const isMove = replay.scenario.adoption !== undefined;
+  if (isMove && isHelmRecord(captured) && historyOf(key) !== undefined)
+    return restoreHelmRecord(replay, desired, write, signal);
+  return withNote(await write(), note);
 }
 
 /** @throws KubeError */

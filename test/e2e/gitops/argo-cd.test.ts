@@ -6,26 +6,18 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LuaFactory } from 'wasmoon';
 
-import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import type { Lab } from '../../../hack/lab/types.ts';
 import { type Fields, textAt } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
 import { BOTH_WAYS, recoveryNodes, removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, conditionIn, installOn } from '../support/antipode.ts';
 import { SCENARIOS, smallApp } from '../support/small-app.ts';
-import { applyAs, aWorkload, example, exampleSpec, fieldOf } from './support.ts';
+import { anArgoCrd, deployAsArgo as deploy, example, exampleSpec, fieldOf } from './support.ts';
 
 const CRD = 'applications.argoproj.io';
 const NAMES = ['argo-heals', 'argo-ignores', 'argo-prunes', 'argo-rollback'];
 let lab: Lab;
 let antipode: Antipode;
-
-function deploy(cluster: LabCluster, name: string, replicas: number) {
-  const annotations = { 'argocd.argoproj.io/tracking-id': `${name}:apps/Deployment:${name}/web` };
-  return applyAs('argocd-controller', cluster, [
-    aNamespace(name),
-    aWorkload(name, 'web', { replicas, metadata: { annotations } }),
-  ]);
-}
 
 const isPaused = async (name: string) =>
   (await fieldOf(
@@ -71,21 +63,7 @@ async function healthOf(object: string) {
 
 beforeAll(async () => {
   lab = await getLab();
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  await apply(lab.recovery, [
-    aNamespace('argocd'),
-    {
-      apiVersion: 'apiextensions.k8s.io/v1',
-      kind: 'CustomResourceDefinition',
-      metadata: { name: CRD },
-      spec: {
-        group: 'argoproj.io',
-        scope: 'Namespaced',
-        names: { kind: 'Application', plural: 'applications' },
-        versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
-      },
-    },
-  ]);
+  await apply(lab.recovery, [aNamespace('argocd'), anArgoCrd('Application')]);
   antipode = await installOn(lab, BOTH_WAYS);
 });
 

@@ -18,7 +18,17 @@ import { addRows } from '../moves/database.ts';
 import { removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
 import { POLLING, SCENARIOS, type SmallApp, smallApp } from '../support/small-app.ts';
-import { aJob, aWorkload, exampleSpec, fieldOf, jobPodsIn, notesOf, untilCaptured } from './support.ts';
+import {
+  
+  aJob,
+  aWorkload,
+  exampleSpec,
+  fieldOf,
+  jobPodsIn,
+  notesOf,
+  untilCaptured,
+  untilReconciled,
+} from './support.ts';
 
 const SETTINGS = {
   'primary-only': exampleSpec('primary-only')['gitOps'],
@@ -109,24 +119,8 @@ const sync = (cluster: LabCluster, name: string, path: string, more: Fields = {}
 const ofFlux = (cluster: LabCluster, name: string, path: string) =>
   fieldOf(cluster, FLUX_NAMESPACE, `kustomization/${name}`, path);
 
-/** Requests a reconciliation, so that Flux has had the chance to undo whatever happened before. */
-async function expectSynced(cluster: LabCluster, name: string) {
-  const token = `${Date.now()}`;
-  await cluster.kubectl([
-    '-n',
-    FLUX_NAMESPACE,
-    'annotate',
-    '--overwrite',
-    'kustomization',
-    name,
-    `reconcile.fluxcd.io/requestedAt=${token}`,
-  ]);
-  const state =
-    '.status.lastHandledReconcileAt} {.status.conditions[?(@.type=="Ready")].status} {.status.conditions[?(@.type=="Ready")].message';
-  await expect
-    .poll(() => ofFlux(cluster, name, state), POLLING)
-    .toMatch(new RegExp(`^${token} True .*${revision}`));
-}
+const expectSynced = (cluster: LabCluster, name: string) =>
+  untilReconciled(cluster, FLUX_NAMESPACE, `kustomization/${name}`, revision);
 
 async function expectRelease(one: SmallApp, cluster: LabCluster, release: number) {
   const { name } = one;

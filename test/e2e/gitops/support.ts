@@ -1,10 +1,14 @@
 /** Manifests and reads that the GitOps tests share. */
+
 import { readFileSync } from 'node:fs';
 import { load } from 'js-yaml';
-import type { LabCluster } from '../../../hack/lab/types.ts';
+import { expect } from 'vitest';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt } from '../../../src/api/fields.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
-import type { SmallApp } from '../support/small-app.ts';
+import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { aNamespace } from '../support/antipode.ts';
+import { POLLING, type SmallApp } from '../support/small-app.ts';
 
 /** Returns the spec of a file in examples/gitops. */
 export const exampleSpec = (path: string): Fields => fieldsAt(example(path), 'spec') ?? {};
@@ -61,3 +65,62 @@ export const applyAs = (manager: string, cluster: LabCluster, items: readonly ob
   cluster.kubectl(['apply', '--server-side', '--force-conflicts', `--field-manager=${manager}`, '-f', '-'], {
     input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
   });
+
+export function deployAsArgo(cluster: LabCluster, name: string, replicas: number) {
+  const annotations = { 'argocd.argoproj.io/tracking-id': `${name}:apps/Deployment:${name}/web` };
+  return applyAs('argocd-controller', cluster, [
+    aNamespace(name),
+    aWorkload(name, 'web', { replicas, metadata: { annotations } }),
+  ]);
+}
+
+export function anArgoCrd(kind: string): Fields {
+  const plural = `${kind.toLowerCase()}s`;
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.argoproj.io` },
+    spec: {
+      group: 'argoproj.io',
+      scope: 'Namespaced',
+      names: { kind, plural },
+      versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
+    },
+  };
+}
+
+/** Requests a reconciliation, so that Flux has had the chance to undo whatever happened before. */
+export async function untilReconciled(cluster: LabCluster, namespace: string, object: string, revision = '') {
+  const token = `${Date.now()}`;
+  await cluster.kubectl([
+    '-n',
+    namespace,
+    'annotate',
+    '--overwrite',
+    object,
+    `reconcile.fluxcd.io/requestedAt=${token}`,
+  ]);
+  const state =
+    '.status.lastHandledReconcileAt} {.status.conditions[?(@.type=="Ready")].status} {.status.conditions[?(@.type=="Ready")].message';
+  await expect
+    .poll(() => fieldOf(cluster, namespace, object, state), POLLING)
+    .toMatch(new RegExp(`^${token} True .*${revision}`));
+}
+
+export const setManagementCluster = (lab: Lab, { name }: LabCluster, managementCluster: Fields) =>
+  lab.objective.kubectl([
+    'patch',
+    'rh',
+    name,
+    '--type=merge',
+    '-p',
+    JSON.stringify({ spec: { managementCluster } }),
+  ]);
+
+/** @returns the reason of the finding whose remedy names the setting */
+export async function untilFinding(app: Pick<SmallApp, 'until'>, setting: string) {
+  const find = ({ feasibility }: DRScenarioStatus) =>
+    feasibility?.findings.find(({ remedy }) => remedy.includes(setting));
+  return find(await app.until(`asks for ${setting}`, (status) => find(status) !== undefined))?.reason;
+}

@@ -2317,6 +2317,9 @@ spec:
                         suspend:
                           description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
                           type: boolean
+                        assumeIgnoreRules:
+                          description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.
+                          type: boolean
                         fenceStandby:
                           description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
                           type: boolean

@@ -80,7 +80,9 @@ export const drScenarioReasons = {
   RecoveryRefuses:
     'The recovery cluster would reject an object or is missing a dependency. The message names it and the fix.',
   DeployerInterferes:
-    'Flux or Argo CD in the recovery cluster would undo a failover. The message gives the setting that prevents it.',
+    'Flux or Argo CD would undo a failover. The message gives the setting that prevents it.',
+  DeployerNotFound:
+    'Flux or Argo CD manages a workload in the recovery cluster and may undo a failover, but Antipode cannot find or reach it.',
   RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
   RegionTooSmall:
     'If the whole source region fails, the scenarios that start earlier leave too little capacity for this one.',

@@ -1,33 +1,82 @@
-/** The `suspend` and `resume` steps, which keep Flux and Argo CD in the target region from interfering with a move. */
+/** The `suspend` and `resume` steps, which keep Flux and Argo CD from interfering with a move. */
 
 import { counted } from '../../../domain/counted.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import { hasBegun, isCommitted } from '../../../domain/execution/rollback.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { resumeCommand } from '../../../domain/gitops/deployers.ts';
-import { findDeployers } from '../../../gitops/find-deployers.ts';
+import { millis, parseDuration, seconds } from '../../../domain/time.ts';
+import { type DeployerCheck, unseenFinding } from '../../../gitops/deployer-findings.ts';
+import {
+  type DeployerHost,
+  inManagementCluster,
+  localHost,
+  type TimeLimit,
+} from '../../../gitops/deployer-hosts.ts';
+import { visitDeployers } from '../../../gitops/find-deployers.ts';
 import { resumeDeployers, suspendDeployer, suspensionLabel } from '../../../gitops/suspend.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { regionFacts } from '../gather.ts';
-import { inRegion } from './in-region.ts';
-import type { StepActions } from './step.ts';
+import { inRegion, type RestoreContext } from './in-region.ts';
+import type { StepActions, StepContext } from './step.ts';
+
+const MANAGEMENT_TIMEOUT = seconds(10);
+
+/** At most half of the step's own timeout, which would fail the move. */
+const managementLimit = ({ world, deps }: StepContext): TimeLimit => ({
+  clock: deps.clock,
+  time: millis(
+    Math.min(
+      MANAGEMENT_TIMEOUT,
+      (parseDuration(world.acceptedSpec.failover.stepTimeout) ?? MANAGEMENT_TIMEOUT) / 2,
+    ),
+  ),
+});
+
+export const deployerCheckOf = ({
+  point,
+  world,
+  identity,
+  target,
+  management,
+  deps,
+}: RestoreContext): DeployerCheck => ({
+  point,
+  spec: world.acceptedSpec,
+  scenario: identity,
+  region: { cluster: target, ...(management && { management }) },
+  clock: deps.clock,
+});
 
 export const suspend: StepActions = {
   where: ({ recoveryRegion }) => recoveryRegion,
   act: (context, signal) =>
-    inRegion(context, signal, async ({ point, target, identity, world, deps }) => {
-      const place = { cluster: target, scenario: identity, assertLeading: deps.assertLeading };
-      const suspended: string[] = [];
-      const notes: string[] = [];
-      for (const deployer of await findDeployers(point, world.acceptedSpec, target, signal)) {
-        try {
-          await suspendDeployer(place, deployer, signal);
-          suspended.push(deployer.title);
-        } catch (error) {
+    inRegion(context, signal, async (restoring) => {
+      const { target, identity, world, deps } = restoring;
+      const check = { ...deployerCheckOf(restoring), ...managementLimit(context) };
+      const suspender = { scenario: identity, assertLeading: deps.assertLeading };
+      const { results, unseen, problem } = await visitDeployers(check, signal, async (deployer, bounded) => ({
+        ...deployer,
+        failure: await suspendDeployer(suspender, deployer, deps.clock, bounded).catch((error: unknown) => {
           // A refusal must not keep the application down.
           if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-          notes.push(`the ${deployer.title} was not suspended and may undo the move: ${error.message}`);
-        }
-      }
+          return `was not suspended and may undo the move: ${error.message}`;
+        }),
+      }));
+      const failed = results.filter(({ failure }) => failure !== undefined);
+      const missed = unseen.filter((tracked) => unseenFinding(tracked, check, problem) !== undefined);
+      const notes = [
+        ...failed.map(({ title, failure }) => `the ${title} ${failure}`),
+        ...missed.map(
+          ({ title }) =>
+            `the ${title} was not suspended and may undo the move: ${problem ?? 'it was not found'}`,
+        ),
+      ];
+      // A planned move has stopped nothing yet.
+      const mayRefuse = world.plan.move?.planned === true && world.execution.spec.skipPreflight !== true;
+      if (mayRefuse && (missed.length > 0 || failed.some(({ undoes }) => undoes !== undefined)))
+        return { kind: 'failed', message: `${firstFew(notes, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}` };
+      const suspended = results.flatMap(({ title, failure }) => (failure === undefined ? [title] : []));
       const message =
         suspended.length === 0
           ? `no deployer was suspended in ${target.name}`
@@ -38,7 +87,9 @@ export const suspend: StepActions = {
 
 export const resume: StepActions = {
   where: ({ recoveryRegion }) => recoveryRegion,
-  act: async ({ world: { plan, steps, execution }, deps }, signal) => {
+  act: async (context, signal) => {
+    const { world, deps } = context;
+    const { plan, steps, execution } = world;
     const { recoveryRegion: region } = plan;
     if (!hasBegun(steps, 'Suspend')) return { kind: 'done', message: 'no deployer was suspended' };
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
@@ -50,16 +101,28 @@ export const resume: StepActions = {
     if (access.kind === 'unavailable')
       return { kind: 'blocked', message: `${region} cannot be reached: ${access.message}` };
     const isRolledBack = plan.move?.planned === true && !isCommitted(steps);
-    const place = { cluster: access.cluster, scenario, assertLeading: deps.assertLeading };
-    const held = await resumeDeployers(place, isRolledBack ? 'ApplicationLeaves' : 'ExecutionEnds', signal);
-    const notes = held.map(
-      (deployer) =>
-        `${deployer.kind} ${deployer.metadata.namespace}/${deployer.metadata.name} stays suspended until the application leaves ${region}, because it would undo the move. To release there, change its manifests so that the application runs, then run: ${resumeCommand(deployer)}`,
+    const until = isRolledBack ? 'ApplicationLeaves' : 'ExecutionEnds';
+    const resumeIn = async (host: DeployerHost, bounded: AbortSignal) =>
+      (await resumeDeployers({ scenario, assertLeading: deps.assertLeading }, host, until, bounded)).map(
+        (deployer) =>
+          `${deployer.kind} ${deployer.metadata.namespace}/${deployer.metadata.name} in ${host.cluster.name} stays suspended until the application leaves ${region}, because it would undo the move. To release there, change its manifests so that the application runs, then run: ${resumeCommand(deployer)}`,
+      );
+    const local = await resumeIn(localHost(access.cluster), signal);
+    const { value: remote = [], problem } = await inManagementCluster(
+      access,
+      managementLimit(context),
+      signal,
+      resumeIn,
     );
+    const held = [...new Set([...local, ...remote])];
+    if (problem !== undefined) {
+      const note = `${problem}. Deployers there with the label ${suspensionLabel(scenario)} are still suspended`;
+      return { kind: 'done', message: problem, notes: [...held, note] };
+    }
     const message =
       held.length === 0
         ? `the deployers in ${region} are resumed`
         : `${counted(held.length, 'deployer')} still suspended`;
-    return { kind: 'done', message, notes };
+    return { kind: 'done', message, notes: held };
   },
 };

@@ -7,6 +7,7 @@ import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';
 import { allowedDataLoss } from '../../../domain/protection/allowed-data-loss.ts';
 import { fromRfc3339, type Instant, instant } from '../../../domain/time.ts';
+import type { DeployedRegion } from '../../../gitops/deployer-hosts.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { RestoreOptions } from '../../../replication/apply-outcome.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -18,7 +19,7 @@ import { engineFor, openPoint } from '../open-point.ts';
 import type { PassReader } from '../pass-reader.ts';
 import type { StepContext } from './step.ts';
 
-export interface RestoreContext extends StepContext {
+export interface RestoreContext extends StepContext, Pick<DeployedRegion, 'management'> {
   readonly engine: Engine;
   readonly identity: RestoringScenario;
   readonly target: Cluster;
@@ -52,6 +53,7 @@ export async function inRegion(
     engine: engineFor(world, deps),
     identity: identityOf(world),
     target: access.cluster,
+    ...(access.management && { management: access.management }),
     reader: context.readerFor(access.cluster),
     point: opened.point,
     options: {

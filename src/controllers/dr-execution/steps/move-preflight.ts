@@ -14,13 +14,14 @@ import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts'
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
-import { deployerFindings } from '../../../gitops/find-deployers.ts';
+import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
 import { listOf, STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
 import { StoreError } from '../../../store/store.ts';
 import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-capacity.ts';
+import { deployerCheckOf } from './deployers.ts';
 import type { RestoreContext } from './in-region.ts';
 
 /** How long one pass sends dry-run requests. */
@@ -47,7 +48,7 @@ export async function checkMovePreflight(
       message: `dry run in ${target.name}: ${progress.done} of ${progress.total} objects`,
     };
   const capacity = await checkRecoveryCapacity(point, progress, target, signal);
-  const deployers = await deployerFindings(point, world.acceptedSpec, target, signal);
+  const deployers = await deployerFindings(deployerCheckOf(context), signal);
   const problems = [...progress.findings.filter(blocksMove(context)), ...deployers, ...capacity.findings].map(
     describeFinding,
   );

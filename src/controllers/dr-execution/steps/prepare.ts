@@ -14,8 +14,9 @@ import { restoresPvcData } from '../../../domain/execution/pvc-restore.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { minutes, toRfc3339 } from '../../../domain/time.ts';
-import { deployerFindings } from '../../../gitops/find-deployers.ts';
+import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
+import { deployerCheckOf } from './deployers.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkMovePreflight } from './move-preflight.ts';
 import { prepareDrTest } from './prepare-dr-test.ts';
@@ -47,11 +48,10 @@ async function prepareRegion(context: RestoreContext, signal: AbortSignal): Prom
   const isChecked = context.world.plan.move?.planned === true && result.conflicts === undefined;
   const obstacle = isChecked ? await checkMovePreflight(context, signal) : undefined;
   if (obstacle !== undefined) return obstacle;
-  const { point, world, target } = context;
   const deployers =
-    world.plan.move === undefined || isChecked
+    context.world.plan.move === undefined || isChecked
       ? []
-      : await deployerFindings(point, world.acceptedSpec, target, signal);
+      : await deployerFindings(deployerCheckOf(context), signal);
   const overwritten = await recordOverwritten(context, result.conflicts, signal);
   return {
     ...result,

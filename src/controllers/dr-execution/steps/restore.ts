@@ -4,6 +4,7 @@ import { at } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
+import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
 import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
@@ -167,8 +168,9 @@ function observeUnapplied(unapplied: readonly Unapplied[]): Observation {
   return { kind: permanent.length > 0 ? 'failed' : 'blocked', message };
 }
 
-/** A finished Job may be deleted by its TTL before it is checked. */
+/** A finished Job may be deleted by its TTL before it is checked, and a Helm record may be skipped or pruned. */
 function whenAbsent(captured: KubeObject | undefined): Readiness {
+  if (captured !== undefined && isHelmRecord(captured)) return { kind: 'ready' };
   return captured?.kind === 'Job' && at(captured, 'spec', 'ttlSecondsAfterFinished') !== undefined
     ? { kind: 'ready' }
     : {

@@ -3,9 +3,9 @@
  * takes a few seconds. The check repeats when the captured content or the spec changes, and every ten minutes. If it
  * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
  */
+
 import { fieldsAt, pick } from '../../../api/fields.ts';
 import type { Demand } from '../../../domain/feasibility/capacity-demand.ts';
-
 import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
@@ -14,8 +14,9 @@ import type { MissingDependency } from '../../../domain/feasibility/missing-depe
 import type { OutsideCall } from '../../../domain/graph/infer/service-names.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { callsOfPoint } from '../../../domain/region/calls.ts';
-import { between, minutes, seconds, type Tick } from '../../../domain/time.ts';
-import { deployerFindings } from '../../../gitops/find-deployers.ts';
+import { between, type Millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import { deployerFindings } from '../../../gitops/deployer-findings.ts';
+import type { DeployedRegion } from '../../../gitops/deployer-hosts.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
@@ -123,13 +124,24 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
   if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
   if (!hasSameRules(cache, request)) return true;
   const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
-  return age >= (isSame ? REFRESH_INTERVAL : MIN_INTERVAL);
+  return age >= (isSame ? lifetimeOf(cache.answer) : MIN_INTERVAL);
 }
+
+const lifetimeOf = (answer: RecoveryDryRun): Millis =>
+  answer.kind === 'rehearsed' && answer.findings.some(({ isTemporary }) => isTemporary)
+    ? RETRY_DELAY
+    : REFRESH_INTERVAL;
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
 
-const regionSettingsOf = ({ provider, recoveryProvider, autoscaling, access }: FeasibilityRequest): string =>
-  JSON.stringify([provider, recoveryProvider, autoscaling, access]);
+const regionSettingsOf = ({
+  provider,
+  recoveryProvider,
+  autoscaling,
+  access,
+  managementCluster,
+}: FeasibilityRequest): string =>
+  JSON.stringify([provider, recoveryProvider, autoscaling, access, managementCluster]);
 
 const hasSameRules = (
   { generation, isFenced = false, regionSettings }: FeasibilityCache,
@@ -230,7 +242,10 @@ async function runPass(
     findings: [
       ...transformFindings(opened),
       ...withUnits(rehearsal.findings, checkable, region),
-      ...(await deployerFindings(checkable, spec, target.cluster, signal)),
+      ...(await deployerFindings(
+        { point: checkable, spec, scenario, region: target, clock: deps.clock },
+        signal,
+      )),
       ...capacity.findings,
       ...source.findings,
     ],
@@ -261,7 +276,7 @@ function isResultCurrent(
   now: Tick,
 ): boolean {
   const { checkedAt, answer: last } = cache;
-  const isFresh = checkedAt !== undefined && between(checkedAt, now) < REFRESH_INTERVAL;
+  const isFresh = checkedAt !== undefined && between(checkedAt, now) < lifetimeOf(last);
   const isSame = hasSameRules(cache, request) && cache.fingerprint === fingerprint;
   return isFresh && isSame && last.kind === 'rehearsed';
 }
@@ -274,7 +289,7 @@ const placesOf = ({ spec, provider, isReversed }: FeasibilityRequest): RegionNam
 });
 
 type Connection =
-  | { readonly kind: 'reached'; readonly cluster: Cluster }
+  | ({ readonly kind: 'reached' } & DeployedRegion)
   | { readonly kind: 'unreachable'; readonly message: string };
 
 function connect(
@@ -285,7 +300,7 @@ function connect(
   const { region } = spec.recovery;
   const access = clusters.region(region, scenario);
   return access.kind === 'available'
-    ? { kind: 'reached', cluster: access.cluster }
+    ? { ...access, kind: 'reached' }
     : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };
 }
 

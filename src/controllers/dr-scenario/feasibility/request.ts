@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
-import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
+import type { Autoscaling, ManagementCluster } from '../../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../../../domain/access/grant.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
@@ -34,6 +34,7 @@ export interface FeasibilityRequest {
   readonly departure?: Departure | undefined;
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
+  readonly managementCluster?: ManagementCluster | undefined;
   /** The access rules of both regions. */
   readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
@@ -71,6 +72,7 @@ export function feasibilityRequestOf(
     isReversed: reversalOf(status.acceptedSpec ?? effectiveSpec, status.placement) !== undefined,
     departure: departureToRevert(status),
     autoscaling: recovery?.autoscaling,
+    managementCluster: recovery?.managementCluster,
     access: [inputs.regions.get(effectiveSpec.source.region)?.access, recovery?.access],
     outage: isDown
       ? `${region} is ${recovery.verdict}: ${recovery.message}`

@@ -13,6 +13,7 @@ import { removeExpired } from '../../../fencing/divergence/divergence.ts';
 import { releaseVolumes } from '../../../fencing/divergence/kept-volumes.ts';
 import { keysIn, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import type { FenceTarget } from '../../../fencing/fence.ts';
+import { localHost } from '../../../gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../gitops/suspend.ts';
 import { describeError } from '../../../kube/log.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
@@ -36,7 +37,8 @@ export async function settlePlacement(
   const [inActive, inPrevious] = [observations.get(active.region), left && observations.get(left.region)];
   if (left === undefined || inPrevious === undefined || inActive === undefined || settled === true)
     return { placement };
-  if (spec.gitOps?.suspend === true) await resumeDeployers(inPrevious.place, 'ApplicationLeaves', signal);
+  if (spec.gitOps?.suspend === true)
+    await resumeDeployers(inPrevious.place, localHost(inPrevious.place.cluster), 'ApplicationLeaves', signal);
   const region = { scenario, spec, placement, left, place: inPrevious.place, active: inActive.place.cluster };
   return {
     placement: { ...placement, settled: true },

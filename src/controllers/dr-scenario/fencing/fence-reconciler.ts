@@ -1,4 +1,5 @@
 /** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { isChanging } from '../../../domain/fencing/state.ts';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
@@ -13,6 +14,7 @@ import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
+import { type Resumption, resumeInManagementClusters } from './resume-deployers.ts';
 
 export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingResult> {
   /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */
@@ -30,6 +32,7 @@ interface LastRun {
   readonly access: string;
   readonly at: Tick;
   readonly sweptAt: Tick | undefined;
+  readonly resumed: Resumption | undefined;
 }
 
 /** The interval while a region is being fenced or unfenced. */
@@ -107,8 +110,9 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
         result.placement?.settled === true &&
         (last?.sweptAt === undefined || between(last.sweptAt, at) > CLEANUP_INTERVAL);
       if (isCleanupDue) await removeExpiredLeftovers(request, deps, signal);
+      const resumed = await resumeInManagementClusters(request, result, last?.resumed, deps, signal);
       signal.throwIfAborted();
-      lastRuns.set(name, { request, access, at, sweptAt: isCleanupDue ? at : last?.sweptAt });
+      lastRuns.set(name, { request, access, at, resumed, sweptAt: isCleanupDue ? at : last?.sweptAt });
       poller.waitFor(name, unreachableRegion(result));
       // A scenario may be waiting for its request to be checked, even if the result is the same.
       return wasChecked && isDeepStrictEqual(result, before) ? before : result;

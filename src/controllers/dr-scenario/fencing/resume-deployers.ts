@@ -1,0 +1,62 @@
+/**
+ * Resumes deployers in management clusters between moves. Neither a move nor a fence waits for such a cluster, so this
+ * is retried until it responds.
+ */
+
+import { isChanging } from '../../../domain/fencing/state.ts';
+import { between, seconds, type Tick } from '../../../domain/time.ts';
+import { inManagementCluster } from '../../../gitops/deployer-hosts.ts';
+import { resumeDeployers } from '../../../gitops/suspend.ts';
+import type { FencingDeps } from './read-fences.ts';
+import type { FencingRequest, FencingResult } from './request.ts';
+
+export interface Resumption {
+  /** Identifies the move and the state of its fence. */
+  readonly id: string;
+  readonly failedAt?: Tick;
+}
+
+const TIMEOUT = seconds(5);
+const RETRY_DELAY = seconds(30);
+
+export async function resumeInManagementClusters(
+  { scenario, spec, regions, targetPlacement }: FencingRequest,
+  { placement, state, gates }: FencingResult,
+  last: Resumption | undefined,
+  { clusters, clock, log, assertLeading }: FencingDeps,
+  signal: AbortSignal,
+): Promise<Resumption | undefined> {
+  const hasMoved = (placement ?? targetPlacement) !== undefined;
+  if (spec.gitOps?.suspend !== true || !hasMoved || isChanging(state)) return last;
+  const fenced = gates.find((gate) => gate.state === 'Closed' && gate.region === placement?.left?.region);
+  const accesses = regions.map(({ region }) => ({ region, access: clusters.region(region, scenario) }));
+  const id = [
+    placement?.epoch,
+    targetPlacement?.epoch,
+    fenced?.region,
+    ...accesses.map(({ access }) => access.kind),
+  ].join();
+  if (last?.id === id && (last.failedAt === undefined || between(last.failedAt, clock.tick()) < RETRY_DELAY))
+    return last;
+  const problems = await Promise.all(
+    accesses.map(async ({ region, access }) => {
+      if (access.kind === 'unavailable') return undefined;
+      const until = region === fenced?.region ? 'ApplicationLeaves' : 'ExecutionEnds';
+      const { problem } = await inManagementCluster(
+        access,
+        { clock, time: TIMEOUT },
+        signal,
+        (host, bounded) => resumeDeployers({ scenario, assertLeading }, host, until, bounded),
+      );
+      return problem;
+    }),
+  );
+  const error = problems.find((problem) => problem !== undefined);
+  if (error === undefined) return { id };
+  if (last?.id !== id)
+    log.warn(
+      { scenario: `${scenario.namespace}/${scenario.name}`, error },
+      'cannot resume deployers; retrying',
+    );
+  return { id, failedAt: clock.tick() };
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../test/support/memory-cluster.ts';
+import { localHost } from './deployer-hosts.ts';
+import { suspendDeployer } from './suspend.ts';
+
+const { signal } = new AbortController();
+const apiVersion = 'argoproj.io/v1';
+const type = {
+  group: 'argoproj.io',
+  version: 'v1',
+  kind: 'Application',
+  resource: 'applications',
+  namespaced: true,
+  verbs: [],
+};
+const ownerReferences = [{ apiVersion, kind: 'ApplicationSet', name: 'fleet', uid: '1', controller: true }];
+const object = {
+  apiVersion,
+  kind: 'Application',
+  metadata: { namespace: 'argocd', name: 'shop', ownerReferences },
+};
+
+test.each([
+  [{}, undefined],
+  [{ labels: null, annotations: null }, expect.stringContaining('spec.preservedFields')],
+  [{ labels: null }, expect.stringContaining('kubectl -n argocd annotate')],
+])('a suspension is read back after an ApplicationSet has patched it with %j', async (metadata, expected) => {
+  const hub = memoryCluster('hub', {});
+  hub.put(object);
+  const sleep = async () => void (await hub.cluster.mergePatch(type, object.metadata, { metadata }, signal));
+
+  const failure = await suspendDeployer(
+    { scenario: { namespace: 'dr', name: 'shop' }, assertLeading: () => undefined },
+    { host: localHost(hub.cluster), type, object, title: 'shop', undoes: undefined },
+    { ...manualClock(), sleep },
+    signal,
+  );
+
+  expect(failure).toEqual(expected);
+});

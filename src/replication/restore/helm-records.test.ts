@@ -1,0 +1,78 @@
+import { gzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { SECRETS } from '../../kube/resource-types.ts';
+import type { RestoreContext } from './context.ts';
+import { restoreHelmRecord } from './helm-records.ts';
+
+const web = (replicas: number) => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web' },
+  spec: { replicas },
+});
+
+function aRecord(revision: number, manager: string, replicas = 2, status = 'deployed'): KubeObject {
+  const release = gzipSync(
+    JSON.stringify({ manifest: `---\n# empty\n---\n${JSON.stringify(web(replicas))}` }),
+  );
+  const metadata = {
+    namespace: 'shop',
+    name: `sh.helm.release.v1.web.v${revision}`,
+    labels: { owner: 'helm', name: 'web', status },
+    managedFields: [{ manager }],
+  };
+  return { apiVersion: 'v1', kind: 'Secret', metadata, data: { release: btoa(release.toString('base64')) } };
+}
+
+/** Restores revision 9, with two replicas. */
+async function restoreOver(live: KubeObject, policy = 'Tracked', calls: Partial<Cluster> = {}) {
+  const region = memoryCluster('north', {});
+  region.put(live);
+  const captured = aRecord(9, 'helm');
+  const key = objectKey(captured);
+  const objects = new Map([
+    [key, captured],
+    ['Deployment.apps/shop/web', web(2)],
+  ]);
+  const replay = {
+    target: { cluster: { ...region.cluster, ...calls } },
+    point: { manifest: { objects: [{ key }] }, object: (wanted: string) => objects.get(wanted) },
+    scenario: { namespace: 'dr', name: 'shop', adoption: { policy, namespaces: ['shop'] } },
+  } as unknown as RestoreContext;
+  const outcome = await restoreHelmRecord(
+    replay,
+    { key, captured, type: SECRETS, capturedAs: 'v1' },
+    async () => {
+      region.put(captured);
+      return { kind: 'applied', object: captured };
+    },
+    new AbortController().signal,
+  );
+  return { outcome, revisions: [...region.objects.keys()].map((name) => Number(name.split('.v').at(-1))) };
+}
+
+test.each([
+  ['a lost release is removed', aRecord(10, 'helm', 2, 'pending-upgrade'), [9]],
+  ['an older deployed release is removed', aRecord(1, 'helm'), [9]],
+  ['history stays', aRecord(1, 'helm', 2, 'superseded'), [1, 9]],
+  ["Flux's smaller standby is kept", aRecord(1, 'helm-controller', 1), [1]],
+  ["Flux's equal release is kept", aRecord(1, 'helm-controller'), [1]],
+  ["Flux's unreadable record is kept", { ...aRecord(1, 'helm-controller'), data: { release: '?' } }, [1]],
+  ["Flux's lost release is removed", aRecord(10, 'helm-controller', 3), [9]],
+])('%s', async (_, live, revisions) => {
+  expect(await restoreOver(live)).toMatchObject({ revisions });
+});
+
+test.each([
+  ['Identical', {}],
+  ['Tracked', { remove: () => Promise.reject(new KubeError('Forbidden', 'no', { cluster: 'north' })) }],
+])('with adopt: %s, a newer record that may not be deleted is reported', async (policy, calls) => {
+  expect(await restoreOver(aRecord(10, 'helm'), policy, calls)).toMatchObject({
+    revisions: [10, 9],
+    outcome: { kind: 'applied', note: expect.stringContaining('delete secrets sh.helm.release.v1.web.v10') },
+  });
+});

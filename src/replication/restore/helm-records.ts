@@ -1,0 +1,129 @@
+/**
+ * Restores the records of a Helm release in a move. Helm takes the highest revision for the running release, and Flux
+ * upgrades a release whose newest record it has not written, so records cannot be restored one by one like Secrets.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { gunzipSync } from 'node:zlib';
+import { loadAll } from 'js-yaml';
+import { textAt } from '../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { isOurs } from '../../api/ownership.ts';
+import { mayAdopt } from '../../domain/gitops/adoption.ts';
+import {
+  historyOf,
+  isWrittenByFlux,
+  newestRecord,
+  scalesDown,
+  staleRecords,
+} from '../../domain/gitops/helm-releases.ts';
+import { KubeError } from '../../kube/errors.ts';
+import type { ApplyOutcome } from '../apply-outcome.ts';
+import type { OpenPoint } from '../engine.ts';
+import type { DesiredObject, RestoreContext } from './context.ts';
+
+interface History {
+  /** The release's records in the target. */
+  readonly live: readonly KubeObject[];
+  /** Those in the recovery point. */
+  readonly incoming: readonly KubeObject[];
+  /** Set if the target's records stay as they are. */
+  readonly kept: { readonly note?: string } | undefined;
+}
+
+/** Records are large, so those of one release share a list. */
+const histories = new WeakMap<RestoreContext, Map<string | undefined, Promise<History>>>();
+
+/** @param write restores the record like any other object. @throws KubeError */
+export async function restoreHelmRecord(
+  replay: RestoreContext,
+  desired: DesiredObject,
+  write: () => Promise<ApplyOutcome>,
+  signal: AbortSignal,
+): Promise<ApplyOutcome> {
+  const { key, captured } = desired;
+  const known = histories.get(replay) ?? new Map<string | undefined, Promise<History>>();
+  const reading = known.get(historyOf(key)) ?? readHistory(replay, desired, signal);
+  histories.set(replay, known.set(historyOf(key), reading));
+  const { live, incoming, kept } = await reading;
+  const isNewest = newestRecord(incoming)?.metadata.name === captured.metadata.name;
+  if (kept !== undefined) return { kind: 'applied', object: captured, ...(isNewest && kept) };
+  const outcome = await write();
+  if (outcome.kind !== 'applied' || !isNewest) return outcome;
+  const remaining: string[] = [];
+  for (const record of staleRecords(live, incoming))
+    if (!(await removeRecord(replay, desired, record, signal))) remaining.push(record.metadata.name);
+  if (remaining.length === 0) return outcome;
+  return {
+    ...outcome,
+    note: `is the running release, but Helm will use another record that Antipode may not delete. In ${replay.target.cluster.name}, run: kubectl -n ${captured.metadata.namespace} delete ${desired.type.resource} ${remaining.join(' ')}`,
+  };
+}
+
+async function readHistory(
+  { target: { cluster }, point }: RestoreContext,
+  { key, captured, type }: DesiredObject,
+  signal: AbortSignal,
+): Promise<History> {
+  const { namespace = '', labels } = captured.metadata;
+  const isSibling = (other: string): boolean => historyOf(other) === historyOf(key);
+  const labelSelector = `owner=helm,name=${labels?.['name']}`;
+  const { items } = await cluster.list(type, { namespace, labelSelector }, signal);
+  const live = items.filter((record) => isSibling(objectKey(record)));
+  const incoming = point.manifest.objects.flatMap((entry) =>
+    isSibling(entry.key) ? (point.object(entry.key) ?? []) : [],
+  );
+  return { live, incoming, kept: keptFor(newestRecord(live), newestRecord(incoming) ?? captured, point) };
+}
+
+/**
+ * Replacing Flux's records makes it upgrade to what Git specifies for this region. That is wanted if the restored
+ * release is a different one, unless it could stop the application.
+ */
+function keptFor(live: KubeObject | undefined, incoming: KubeObject, point: OpenPoint): History['kept'] {
+  if (live === undefined || !isWrittenByFlux(live)) return undefined;
+  const rendered = renderedBy(live);
+  if (rendered !== undefined && isDeepStrictEqual(rendered, renderedBy(incoming))) return {};
+  const { namespace } = live.metadata;
+  if (rendered?.every((object) => !scalesDown(object, namespace, (key) => point.object(key))))
+    return undefined;
+  return {
+    note: 'was not restored, because Flux would then upgrade the release, which could scale it down. Set the replicas in the values for this region before the next release',
+  };
+}
+
+const MAX_RELEASE_BYTES = 32 * 1024 * 1024;
+
+/** A record holds gzipped JSON in base64, which a Secret encodes again. @returns undefined if it is damaged */
+function renderedBy(record: KubeObject): readonly unknown[] | undefined {
+  const stored = textAt(record, 'data', 'release') ?? '';
+  try {
+    const packed = Buffer.from(record.kind === 'Secret' ? atob(stored) : stored, 'base64');
+    const release: unknown = JSON.parse(
+      gunzipSync(packed, { maxOutputLength: MAX_RELEASE_BYTES }).toString(),
+    );
+    return loadAll(textAt(release, 'manifest') ?? '');
+  } catch {
+    // The decoders' messages would quote the release, which can contain Secrets.
+    return undefined;
+  }
+}
+
+/** @returns false if the record is not the application's own, or if RBAC forbids it. @throws KubeError */
+async function removeRecord(
+  { target: { cluster }, scenario }: RestoreContext,
+  { captured, type }: DesiredObject,
+  record: KubeObject,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { adoption } = scenario;
+  if (!isOurs(record, scenario) && !(adoption && mayAdopt(captured, record, adoption))) return false;
+  const { uid } = record.metadata;
+  try {
+    await cluster.remove(type, record.metadata, signal, uid === undefined ? {} : { uid });
+    return true;
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return false;
+    throw error;
+  }
+}
