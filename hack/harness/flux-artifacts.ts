@@ -27,12 +27,29 @@ export async function serveArtifact(folder: string): Promise<ArtifactServer> {
   const status = {
     observedGeneration: 1,
     artifact: { url, digest, path: 'apps.tgz', revision: '1.0.0', lastUpdateTime: now },
-    conditions: [{ type: 'Ready', status: 'True', reason: 'Succeeded', message: '', observedGeneration: 1, lastTransitionTime: now }],
+    conditions: [
+      {
+        type: 'Ready',
+        status: 'True',
+        reason: 'Succeeded',
+        message: '',
+        observedGeneration: 1,
+        lastTransitionTime: now,
+      },
+    ],
   };
   return {
     async publish(cluster, kind) {
-      const origin = kind === 'HelmChart' ? { chart: 'apps', sourceRef: { kind: 'GitRepository', name: 'apps' } } : { url };
-      const source = { apiVersion: 'source.toolkit.fluxcd.io/v1', kind, metadata: { namespace: FLUX_NAMESPACE, name: 'apps' }, spec: { interval: '1h', ...origin } };
+      const origin =
+        kind === 'HelmChart'
+          ? { chart: 'apps', sourceRef: { kind: 'GitRepository', name: 'apps' } }
+          : { url };
+      const source = {
+        apiVersion: 'source.toolkit.fluxcd.io/v1',
+        kind,
+        metadata: { namespace: FLUX_NAMESPACE, name: 'apps' },
+        spec: { interval: '1h', ...origin },
+      };
       await cluster.kubectl(['create', '-f', '-'], { input: JSON.stringify(source) });
       const patch = ['--subresource=status', '--type=merge', '-p', JSON.stringify({ status })];
       await cluster.kubectl(['-n', FLUX_NAMESPACE, 'patch', kind, 'apps', ...patch]);

@@ -24,7 +24,10 @@ export interface LabFlux {
 export async function startFlux(
   lab: Lab,
   cluster: LabCluster,
-  controllers: readonly `${'source' | 'kustomize' | 'helm'}-controller`[] = ['source-controller', 'kustomize-controller'],
+  controllers: readonly `${'source' | 'kustomize' | 'helm'}-controller`[] = [
+    'source-controller',
+    'kustomize-controller',
+  ],
 ): Promise<LabFlux> {
   const program = await addOnPrograms(controllers);
   const crds = await installCrds(cluster, controllers);

@@ -11,14 +11,7 @@ import { getLab } from '../lab.ts';
 import { BOTH_WAYS, removeFromRegions } from '../moves/support.ts';
 import { type Antipode, apply, installOn } from '../support/antipode.ts';
 import { POLLING, smallApp } from '../support/small-app.ts';
-import {
-  
-  
-  fieldOf,
-  setManagementCluster,
-  untilFinding,
-  untilReconciled,
-} from './support.ts';
+import { fieldOf, setManagementCluster, untilFinding, untilReconciled } from './support.ts';
 
 const NAME = 'fleet';
 let lab: Lab;
@@ -50,7 +43,7 @@ beforeAll(async () => {
           interval: '5s',
           prune: true,
           path: NAME,
- patches: [{ target: { kind: 'Deployment' }, patch }],
+          patches: [{ target: { kind: 'Deployment' }, patch }],
           sourceRef: { kind: 'GitRepository', name: 'apps' },
           kubeConfig: { secretRef: { name: `${name}-kubeconfig`, key: 'kubeconfig' } },
         },

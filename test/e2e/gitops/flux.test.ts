@@ -19,7 +19,6 @@ import { removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
 import { POLLING, SCENARIOS, type SmallApp, smallApp } from '../support/small-app.ts';
 import {
-  
   aJob,
   aWorkload,
   exampleSpec,

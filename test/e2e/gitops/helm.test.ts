@@ -12,7 +12,7 @@ import { getLab } from '../lab.ts';
 import { BOTH_WAYS, removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, installOn } from '../support/antipode.ts';
 import { POLLING, smallApp } from '../support/small-app.ts';
-import {  fieldOf, untilCaptured, untilReconciled } from './support.ts';
+import { fieldOf, untilCaptured, untilReconciled } from './support.ts';
 
 const CHART = fileURLToPath(new URL('./chart', import.meta.url));
 const [STANDBY, PLAIN] = ['helm-standby', 'helm-plain'];

@@ -172,7 +172,9 @@ export async function publish(release: number, change: object = {}): Promise<voi
 /** The Kustomization has the ignore rules from the documentation. */
 export async function deployWithFlux(region: Cluster): Promise<void> {
   const page = await readFile(join(import.meta.dirname, '../../../docs/configure/cloudnative-pg.md'), 'utf8');
-  const { ignore } = (load(/# In the Kustomization[^`]+/.exec(page)?.[0] ?? '') as { spec: { ignore: object } }).spec;
+  const { ignore } = (
+    load(/# In the Kustomization[^`]+/.exec(page)?.[0] ?? '') as { spec: { ignore: object } }
+  ).spec;
   const endpoint = new URL(await s3Endpoint()).host;
   const bucket = {
     interval: '10s',
