@@ -31,14 +31,15 @@ const selfHeal = async (name: string) => (await isPaused(name)) || deploy(lab.re
 
 async function protect(name: string, spec: Fields, application: Fields = {}) {
   const destination = { server: 'https://kubernetes.default.svc', namespace: name };
-  await apply(lab.recovery, [
-    {
-      apiVersion: 'argoproj.io/v1alpha1',
-      kind: 'Application',
-      metadata: { namespace: 'argocd', name },
-      spec: { ...exampleSpec('argo-cd/zero-replicas'), destination, ...application },
-    },
-  ]);
+  for (const region of [lab.source, lab.recovery])
+    await apply(region, [
+      {
+        apiVersion: 'argoproj.io/v1alpha1',
+        kind: 'Application',
+        metadata: { namespace: 'argocd', name },
+        spec: { ...exampleSpec('argo-cd/zero-replicas'), destination, ...application },
+      },
+    ]);
   await deploy(lab.source, name, 1);
   const app = smallApp(lab, antipode, name);
   await app.declare(spec);
@@ -63,14 +64,15 @@ async function healthOf(object: string) {
 
 beforeAll(async () => {
   lab = await getLab();
-  await apply(lab.recovery, [aNamespace('argocd'), anArgoCrd('Application')]);
+  for (const region of [lab.source, lab.recovery])
+    await apply(region, [aNamespace('argocd'), anArgoCrd('Application')]);
   antipode = await installOn(lab, BOTH_WAYS);
 });
 
 afterAll(async () => {
   await antipode?.remove();
   await recoveryNodes(lab, 'uncordon');
-  await lab.recovery.kubectl(['delete', 'crd', CRD]);
+  for (const region of [lab.source, lab.recovery]) await region.kubectl(['delete', 'crd', CRD]);
   await removeFromRegions(lab, [...NAMES, 'argocd']);
 });
 

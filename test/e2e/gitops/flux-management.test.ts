@@ -49,7 +49,6 @@ beforeAll(async () => {
         },
       },
     ]);
-    await reconcile(cluster);
   }
   antipode = await installOn(lab, BOTH_WAYS);
 }, ADD_ON_TIMEOUT_MS);
@@ -71,6 +70,7 @@ afterAll(async () => {
 });
 
 test('Feasible names each setting that is missing', async () => {
+  await Promise.all([lab.source, lab.recovery].map(reconcile));
   const app = smallApp(lab, antipode, NAME);
   await app.declare({ gitOps: { adopt: 'All', suspend: true } });
   expect(await untilFinding(app, 'spec.managementCluster')).toBe('DeployerNotFound');
