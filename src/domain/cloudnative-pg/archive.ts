@@ -48,3 +48,23 @@ export function archiveSource(replica: KubeObject, primary: KubeObject): Fields 
     ? { barmanObjectStore: settings }
     : { plugin: { name, enabled: true, isWALArchiver: false, parameters: settings } };
 }
+
+export const OBJECT_STORE = { group: 'barmancloud.cnpg.io', kind: 'ObjectStore' } as const;
+
+/** The Barman Cloud plugin starts no instance until these ObjectStores exist. */
+export function objectStoreNames(cluster: KubeObject): readonly string[] {
+  const plugins = [
+    ...arrayAt(cluster, 'spec', 'plugins'),
+    ...arrayAt(cluster, 'spec', 'externalClusters').map((entry) => fieldsAt(entry, 'plugin')),
+  ];
+  return [...new Set(plugins.flatMap((plugin) => textAt(plugin, 'parameters', 'barmanObjectName') ?? []))];
+}
+
+export function objectStoreSecrets(store: KubeObject): readonly string[] {
+  const { s3Credentials, azureCredentials, googleCredentials, endpointCA } =
+    fieldsAt(store, 'spec', 'configuration') ?? {};
+  const keys = [s3Credentials, azureCredentials, googleCredentials].flatMap((credentials) =>
+    Object.values(fieldsAt(credentials) ?? {}),
+  );
+  return [...new Set([...keys, endpointCA].flatMap((key) => textAt(key, 'name') ?? []))];
+}

@@ -1,10 +1,10 @@
 /** Copies the Secrets and ConfigMaps that a cloned Cluster needs, and keeps them current. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fieldsAt, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { clusterReferences, linkName } from '../../domain/cloudnative-pg/manifests.ts';
+import { linkName } from '../../domain/cloudnative-pg/manifests.ts';
 import { replicatedMatcher } from '../../domain/replicators/subjects.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
@@ -57,7 +57,7 @@ function readdressed(data: Fields, from: Site, to: Site): Fields {
  * @throws KubeError
  */
 export async function copyReferences(
-  cluster: KubeObject,
+  references: readonly Pick<ObjectRef, 'kind' | 'name'>[],
   from: Site,
   to: Site,
   subject: Subject,
@@ -65,7 +65,7 @@ export async function copyReferences(
   owner = subject.scenario,
 ): Promise<void> {
   const isReplicated = replicatedMatcher(subject.spec);
-  for (const { kind, name } of clusterReferences(cluster)) {
+  for (const { kind, name } of references) {
     const type = kind === 'Secret' ? SECRETS : CONFIG_MAPS;
     const original = await from.api().get(type, { namespace: from.namespace, name }, signal);
     if (original === undefined) continue;

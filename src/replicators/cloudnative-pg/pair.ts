@@ -4,9 +4,15 @@ import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { OBJECT_STORE, objectStoreNames, objectStoreSecrets } from '../../domain/cloudnative-pg/archive.ts';
 import { asNewReplica, sharedSettings } from '../../domain/cloudnative-pg/clones.ts';
 import { EPOCH_ANNOTATION, majorVersionOf, needsSharedCa } from '../../domain/cloudnative-pg/cluster.ts';
-import { isLinkable, linkFields, linkService } from '../../domain/cloudnative-pg/manifests.ts';
+import {
+  clusterReferences,
+  isLinkable,
+  linkFields,
+  linkService,
+} from '../../domain/cloudnative-pg/manifests.ts';
 import type { Instant } from '../../domain/time.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
@@ -55,7 +61,8 @@ export async function createReplica(
     to.api(),
     signal,
   );
-  await copyReferences(primary, from, to, subject, signal);
+  const uncopied = await copyPrerequisites(primary, pair, signal);
+  if (uncopied !== undefined) return uncopied;
   if (isLinkable(primary)) {
     const peerAddress = await addressOf('source', pair, signal);
     if (peerAddress === undefined) return describeNoAddress(from);
@@ -90,20 +97,61 @@ export function withVersionOf(primary: KubeObject, cluster: KubeObject, pair: Pa
   return { ...cluster, spec: { ...fieldsAt(cluster, 'spec'), imageName, imageCatalogRef, postgresql } };
 }
 
-/** The primary's settings as the recovery region needs them, or why a transform failed. */
-function transformed(primary: KubeObject, { from, to, subject }: Pair): KubeObject | string {
+/** An ObjectStore that exists is left as it is. @returns why one cannot be copied. @throws KubeError */
+async function copyPrerequisites(
+  primary: KubeObject,
+  pair: Pair,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { from, to, subject } = pair;
+  await copyReferences(clusterReferences(primary), from, to, subject, signal);
+  for (const name of objectStoreNames(primary)) {
+    const type = await to.api().typeFor(OBJECT_STORE, signal);
+    if (type === undefined)
+      return `${to.region} does not serve ${OBJECT_STORE.group}: install the Barman Cloud plugin there`;
+    const original = await from.api().get(type, { namespace: from.namespace, name }, signal);
+    if (original === undefined) continue;
+    const store = forRecovery(original, `ObjectStore ${from.namespace}/${name}`, pair);
+    if (typeof store === 'string') return store;
+    const secrets = objectStoreSecrets(store).map((secret) => ({ kind: 'Secret', name: secret }));
+    await copyReferences(secrets, from, to, subject, signal);
+    const metadata = {
+      namespace: to.namespace,
+      name,
+      labels: { [SCENARIO_LABEL]: scenarioLabel(subject.scenario) },
+    };
+    if ((await to.api().get(type, metadata, signal)) === undefined)
+      await createIfAbsent(
+        { apiVersion: store.apiVersion, kind: store.kind, metadata, spec: store['spec'] },
+        to.api(),
+        signal,
+      );
+  }
+  return undefined;
+}
+
+/** @returns why a transform failed, if so */
+function forRecovery(object: KubeObject, title: string, { from, to, subject }: Pair): KubeObject | string {
   const compiled = limitedTransforms(subject.spec.replication.transforms, {
     source: grantOf(from.api()),
     target: grantOf(to.api()),
   });
-  const [outcome] = transformForRecovery([primary], compiled).outcomes.values();
-  if (outcome?.kind === 'failed') return describeFailure(from.title, outcome);
+  const [outcome] = transformForRecovery([object], compiled).outcomes.values();
+  if (outcome?.kind === 'failed') return describeFailure(title, outcome);
+  return outcome?.kind === 'transformed' ? outcome.object : object;
+}
+
+/** The primary's settings as the recovery region needs them, or why a transform failed. */
+function transformed(primary: KubeObject, pair: Pair): KubeObject | string {
+  const { from, to, subject } = pair;
+  const changed = forRecovery(primary, from.title, pair);
+  if (typeof changed === 'string') return changed;
   const metadata = { namespace: to.namespace, name: to.name, labels: { [REPLICATOR_LABEL]: subject.name } };
   const cluster = {
     apiVersion: primary.apiVersion,
     kind: primary.kind,
     metadata,
-    spec: (outcome?.kind === 'transformed' ? outcome.object : primary)['spec'],
+    spec: changed['spec'],
   };
   const digest = objectDigest({ ...cluster, spec: sharedSettings(cluster) });
   return { ...cluster, metadata: { ...metadata, annotations: { [SETTINGS_ANNOTATION]: digest } } };
@@ -145,7 +193,8 @@ export async function maintainPair(
   const primary = await handOver(clusters.primary, from, signal);
   const replica = await handOver(clusters.replica, to, signal);
   if (!isLinkable(primary) || !isLinkable(replica)) return undefined;
-  await copyReferences(primary, from, to, subject, signal);
+  const uncopied = await copyPrerequisites(primary, pair, signal);
+  if (uncopied !== undefined) return uncopied;
   const [source, recovery] = await Promise.all([
     addressOf('source', pair, signal),
     addressOf('recovery', pair, signal),

@@ -3,6 +3,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { NO_REPLICATOR_SERVICES, specWith } from '../../../test/support/replicators.ts';
 import { at } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import type { InstanceStatus } from '../../domain/cloudnative-pg/lag.ts';
 import { seconds } from '../../domain/time.ts';
 import type { Clusters } from '../../kube/cluster.ts';
@@ -17,6 +18,7 @@ const BOOTSTRAP = { initdb: { database: 'shop' } };
 const KINDS = {
   '': ['Pod', 'Secret', 'ConfigMap', 'PersistentVolumeClaim', 'Namespace', 'PersistentVolume'],
   'postgresql.cnpg.io': ['Cluster'],
+  'barmancloud.cnpg.io': ['ObjectStore'],
   batch: ['Job'],
 };
 const STATUS = {
@@ -120,6 +122,34 @@ test('each clone has an archive of its own, and one that fails is not called his
   await north.cluster.remove(CNPG_CLUSTERS, key, signal);
   await observe();
   expect([first, undefined]).not.toContain(await archive());
+});
+
+test("a clone gets the plugin's ObjectStore and its Secret, and an existing one is left alone", async () => {
+  const { west, north, observe } = await aPair();
+  const metadata = { ...key, name: 'archive' };
+  const configuration = { destinationPath: 's3://wal', s3Credentials: { accessKeyId: { name: 'archive' } } };
+  const store = {
+    apiVersion: 'barmancloud.cnpg.io/v1',
+    kind: 'ObjectStore',
+    metadata,
+    spec: { configuration },
+  };
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { id: 'YQ==' } };
+  const copyOf = async (object: KubeObject) => {
+    const type = await north.cluster.typeFor(object, signal);
+    return type && north.cluster.get(type, metadata, signal);
+  };
+  for (const object of [store, secret]) west.put(object);
+  await west.patch({ spec: { plugins: [{ parameters: { barmanObjectName: 'archive' } }] } });
+  await north.cluster.remove(CNPG_CLUSTERS, key, signal);
+
+  await observe();
+  expect([await copyOf(store), await copyOf(secret)]).toMatchObject([store, secret]);
+
+  const own = { ...store, spec: { configuration: { destinationPath: 's3://north' } } };
+  north.put(own);
+  await observe();
+  expect(await copyOf(store)).toMatchObject(own);
 });
 
 test('a major upgrade is not applied to the replica', async () => {

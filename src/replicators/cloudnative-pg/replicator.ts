@@ -1,8 +1,10 @@
 /** The replicator for a CloudNativePG Cluster. */
+
 import type { KubeObject } from '../../api/object.ts';
 import type { CloudNativePGSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { cloneOpening, testClone } from '../../domain/cloudnative-pg/clones.ts';
 import { describePhase, isReplica } from '../../domain/cloudnative-pg/cluster.ts';
+import { clusterReferences } from '../../domain/cloudnative-pg/manifests.ts';
 import { drTestIdentity, drTestNamespace } from '../../domain/dr-test/namespace-names.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { namespaceMapper } from '../../domain/namespace-mapping.ts';
@@ -78,7 +80,7 @@ async function cloneForTest(
     to.api(),
     signal,
   );
-  await copyReferences(wanted, to, site, subject, signal, drTestIdentity(drTestId));
+  await copyReferences(clusterReferences(wanted), to, site, subject, signal, drTestIdentity(drTestId));
   if (!(await copyCertificates(replica, to, site, subject, signal)))
     return waiting(`${to.title} has no certificates yet`);
   await createIfAbsent(wanted, to.api(), signal);
