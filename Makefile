@@ -52,7 +52,7 @@ test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1 VOLUMES=Mover; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts
-	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo e2e/region
+	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo e2e/region postgresql-faults argo-cd-management
 
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)
 	@npx vitest run --project kind

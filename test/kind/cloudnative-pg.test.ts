@@ -122,6 +122,7 @@ test('Flux deploys the same manifests to the primary and its replica', async () 
     recovery: { region: north.name },
     objectives: { rpo: '5m', rto: '15m' },
     resources: { namespaces: [NAMESPACE] },
+    verification: { customResources: ['Pooler.postgresql.cnpg.io'] },
     gitOps: { fenceStandby: true, suspend: true },
     replication: { replicators: [{ name: 'orders', cloudNativePG: { cluster: `${NAMESPACE}/orders` } }] },
   };
@@ -312,4 +313,11 @@ test('a major upgrade in the manifests reaches the replica as a new clone', asyn
   await until('the new replica', async () => (await version(west)) === 16);
   await untilFollowing(north, west);
   await Promise.all([west, north].map(untilFluxReady));
+});
+
+test('a DR test starts the Pooler in front of a clone', async () => {
+  const { phase, message, steps = [] } = await scenario.execute('test', 'Test');
+
+  expect(phase, message).toBe('Succeeded');
+  expect(steps.map(({ id }) => id)).toContainEqual(expect.stringMatching(/^restore\/Deployment.*\/pooler$/));
 });
