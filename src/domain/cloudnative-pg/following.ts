@@ -9,6 +9,7 @@
 import { elapsed, type Instant, minutes } from '../time.ts';
 import {
   currentTimeline,
+  hasReachedTimeline,
   type InstanceStatus,
   measureLag,
   parseLsn,
@@ -66,7 +67,7 @@ export function followingOf(earlier: Trail | undefined, reading: Reading): Follo
     (sender) => sender.applicationName === applicationName && sender.state === 'streaming',
   );
   const isFed = isReceiving && (isListed || hasAdvanced);
-  const isSameTimeline = replica?.timeLineID !== undefined && replica.timeLineID === currentTimeline(primary);
+  const isSameTimeline = replica !== undefined && hasReachedTimeline(replica, currentTimeline(primary));
   const hasReceived = before.hasReceived === true || (isReceiving && hasAdvanced);
   const { safeAsOf, pending } = measureLag(
     [...before.samples, { at, lsn: parseLsn(primary.currentLsn) ?? latest }],
@@ -74,7 +75,7 @@ export function followingOf(earlier: Trail | undefined, reading: Reading): Follo
   );
   const progressAt = hasAdvanced || safeAsOf !== undefined ? at : before.progressAt;
   const trail = { history, samples: pending, position: position ?? before.position, hasReceived, progressAt };
-  // An idle replica shows its timeline only with its next restart point.
+  // An idle replica shows its timeline only with its next WAL file or restart point.
   const isWaiting = replica === undefined || position === latest || (readsArchive && isSameTimeline);
   if (elapsed(progressAt, at) > (isWaiting ? STUCK_AFTER_WAITING : STUCK_AFTER))
     return { kind: 'Stuck', trail };

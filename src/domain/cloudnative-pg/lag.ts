@@ -17,6 +17,8 @@ export const instanceStatus = z.object({
   /** True while the instance manager restarts PostgreSQL. */
   mightBeUnavailable: z.boolean().optional(),
   currentWAL: z.string().optional(),
+  /** A replica Cluster reports the files that it has received, even without an archive. */
+  lastArchivedWAL: z.string().optional(),
   /** The timeline of the last checkpoint. */
   timeLineID: z.number().optional(),
   /** On a primary: the standbys whose application name is that of the Cluster with a number. */
@@ -42,6 +44,15 @@ export function positionOf({ receivedLsn, replayLsn }: InstanceStatus): bigint {
 /** The name of a WAL file starts with it. */
 export const currentTimeline = ({ currentWAL }: InstanceStatus): number | undefined =>
   currentWAL ? Number.parseInt(currentWAL.slice(0, 8), 16) : undefined;
+
+/** A history file is no evidence, because a replica also fetches that of a timeline that it cannot follow. */
+export function hasReachedTimeline(
+  { timeLineID, lastArchivedWAL = '' }: InstanceStatus,
+  timeline: number | undefined,
+): boolean {
+  const [, received = ''] = /^([0-9A-F]{8})[0-9A-F]{16}$/.exec(lastArchivedWAL) ?? [];
+  return timeline !== undefined && (timeLineID === timeline || Number.parseInt(received, 16) === timeline);
+}
 
 export interface Sample {
   /** No later than when the position was read. */

@@ -110,6 +110,17 @@ test.for([
   expect([observed?.state, observed?.safeAsOf]).toEqual(['Stalled', undefined]);
 });
 
+test.for([
+  ['000000020000000000000007', 'Replicating'],
+  ['000000010000000000000007', 'Stalled'],
+  ['00000002.history', 'Stalled'],
+])('after a promotion, an idle replica that has received %s is %s', async ([lastArchivedWAL, state]) => {
+  const { west, north, observe } = await aPair();
+  Object.assign(west.postgres, { currentWAL: '00000002' });
+  Object.assign(north.postgres, { lastArchivedWAL });
+  expect((await observe())?.state).toBe(state);
+});
+
 test('each clone has an archive of its own, and one that fails is not called history', async () => {
   const { north, observe } = await aPair();
   await north.patch({
