@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../time.ts';
 import { type CaptureHistory, captureBefore, nextCapture as plan, rpoState } from './capture-schedule.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from './past-captures.ts';
 
 const history = (parts: Partial<CaptureHistory>): CaptureHistory => ({
   spread: 0,
@@ -137,6 +138,47 @@ describe('nextCapture', () => {
     const failing = history({ rpo: minutes(60 * 24), consecutiveFailures: 50, now: tick(seconds(10)) });
 
     expect(nextCapture(failing)).toBe(minutes(5));
+  });
+});
+
+describe('steady captures', () => {
+  /** Returns the time from the start of the last capture to that of the next. 0 stands for a failed one. */
+  function intervalAfter(durations: readonly number[], rpo: Millis, spread = 0): number {
+    const past = durations.reduce(
+      (before, took) =>
+        afterAttempt(
+          before,
+          { kind: took === 0 ? 'failed' : 'succeeded', startedAt: tick(0), took: millis(took) },
+          tick(took),
+        ),
+      NO_PAST_CAPTURES,
+    );
+    const now = tick(durations.at(-1) ?? 0);
+    return now + plan({ ...past, rpo, spread, now }).delay;
+  }
+  const repeated = (took: number) => Array.from({ length: 10 }, () => took);
+
+  it('hold the RPO with at most 1.3 times the fewest possible captures', () => {
+    const percent = (max: number) => fc.integer({ min: 1, max }).map((number) => number / 100);
+    fc.assert(
+      fc.property(
+        fc.integer({ min: 30, max: 86_400 }).map(seconds),
+        percent(33),
+        percent(99),
+        (rpo, share, spread) => {
+          const took = rpo * share;
+          const interval = intervalAfter(repeated(took), rpo, spread);
+          expect(interval + took).toBeLessThanOrEqual(rpo);
+          expect((rpo - took) / interval).toBeLessThanOrEqual(1.3);
+        },
+      ),
+    );
+  });
+
+  it('reserve more when their durations vary, and time for a retry after a failure', () => {
+    const interval = (...last: number[]) =>
+      Math.round(intervalAfter([...repeated(40), ...last].map(seconds), minutes(5)) / 1000);
+    expect([interval(), interval(80, 40), interval(0, 40)]).toEqual([222, 180, 150]);
   });
 });
 

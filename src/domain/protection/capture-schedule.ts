@@ -9,7 +9,8 @@
  *
  * A point represents the moment its capture starts, and replaces the previous point once it is verified. The age of the
  * restorable data therefore peaks at the end of the next capture. `wait` is chosen so that even a failed attempt and
- * its retry fit within the RPO.
+ * its retry fit within the RPO. With slow captures that would double their number, so once they have proved steady, the
+ * reserve follows their measured variation instead.
  */
 import { between, formatDuration, type Millis, millis, seconds, type Tick } from '../time.ts';
 import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
@@ -35,6 +36,11 @@ const CROWDED_SPREAD = 0.4;
 const MAX_BACKOFF = seconds(300);
 /** Each retry for a PVC publishes a point, so more of them would push older points out of retention. */
 const PARTIAL_RETRIES = 2;
+
+/** After this many complete captures in a row, no time is reserved for a retry unless that is cheap. */
+const STEADY_AFTER = 10;
+/** Steady captures still run this much more often than the RPO needs, as a reserve for what was not measured. */
+const STEADY_SURPLUS = 1.17;
 
 export interface NextCapture {
   /** From `now`; 0 when it is due. */
@@ -107,17 +113,30 @@ export function withinLimit(
 }
 
 /** Returns the start-to-start interval that meets the RPO, if that is possible. */
-function intervalForRpo(history: CaptureHistory, { took }: Attempt) {
+function intervalForRpo(history: CaptureHistory, { took, waited }: Attempt) {
   const rpo = formatDuration(history.rpo);
   const usable = history.rpo * (1 - MARGIN);
   const expected = expectedDuration(history, took);
   const withRetry = usable - 2 * expected - pauseAfter(expected);
+  const steady = steadyInterval(history, expected) - (waited ?? 0);
+  if (steady > Math.max(withRetry, expected))
+    return { interval: steady, because: `the RPO of ${rpo} holds at the steady pace of recent captures` };
   return withRetry > 0
     ? { interval: withRetry, because: `the RPO of ${rpo} holds with time for one retry` }
     : {
         interval: Math.min(expected, usable - expected),
         because: `the RPO of ${rpo} holds, without time for a retry`,
       };
+}
+
+/** Allows for a capture that exceeds the slowest by as much as that exceeds the fastest. 0 if they are not steady. */
+function steadyInterval(
+  { rpo, durations, consecutiveSuccesses = 0 }: CaptureHistory,
+  expected: Millis,
+): number {
+  if (consecutiveSuccesses < STEADY_AFTER) return 0;
+  const [fastest, slowest] = [Math.min(...durations), Math.max(...durations)];
+  return Math.min((rpo - expected) / STEADY_SURPLUS, rpo - slowest - Math.max(MIN_PAUSE, slowest - fastest));
 }
 
 /**

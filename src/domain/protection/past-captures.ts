@@ -25,6 +25,8 @@ export interface PastCaptures {
   readonly durations: readonly Millis[];
   /** The number of failed attempts since the last success. */
   readonly consecutiveFailures: number;
+  /** The number of attempts in a row that published a complete point. Default: 0. */
+  readonly consecutiveSuccesses?: number;
   /** The number of attempts in a row that published a point but could not copy every PVC. Default: 0. */
   readonly consecutivePartials?: number;
   /** The selected namespaces that the last attempt did not find in the source. Default: none. */
@@ -65,7 +67,7 @@ export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | '
  * single slow capture would affect the schedule for as long as the source stays unchanged.
  */
 export function afterAttempt(
-  { durations, consecutiveFailures, consecutivePartials = 0 }: PastCaptures,
+  { durations, consecutiveFailures, consecutivePartials = 0, consecutiveSuccesses = 0 }: PastCaptures,
   { kind, startedAt, took, waited, missing = [], isInitialCopy = false, isPartial = false }: Ended,
   endedAt: Tick,
 ): PastCaptures {
@@ -78,7 +80,12 @@ export function afterAttempt(
   if (isInitialCopy) return { last: { ...last, isInitialCopy }, durations, ...published };
   switch (kind) {
     case 'succeeded':
-      return { last, durations: [...durations, took].slice(-MAX_SAMPLES), ...published };
+      return {
+        last,
+        durations: [...durations, took].slice(-MAX_SAMPLES),
+        ...published,
+        consecutiveSuccesses: isPartial ? 0 : consecutiveSuccesses + 1,
+      };
     case 'unchanged':
       return {
         last,
