@@ -39,6 +39,28 @@ describe('background jobs', () => {
     expect(queued).toEqual(['dr/shop', 'dr/shop', 'dr/shop']);
   });
 
+  it('limits the runs that share a slot, without delaying others, and then uses the newest request', async () => {
+    const started: string[] = [];
+    const { jobs } = running({
+      slot: (request) => ({ key: request.split(' ')[0] ?? '', limit: 1 }),
+      work: async (request, _, stop) => {
+        started.push(request);
+        return request === 'west hanging' ? orAborted(new Promise<string>(() => {}), stop) : request;
+      },
+    });
+    const run = (name: string, request: string) => {
+      jobs.start(keyFromText(name), request);
+      return jobs.reconcile(keyFromText(name), signal);
+    };
+    const runs = [run('dr/a', 'west hanging'), run('dr/b', 'west old')];
+    await run('dr/c', 'north');
+    expect(started).toEqual(['west hanging', 'north']);
+    jobs.start(keyFromText('dr/b'), 'west new');
+    jobs.cancel(keyFromText('dr/a'));
+    await Promise.all(runs);
+    expect(started.slice(2)).toEqual(['west new']);
+  });
+
   it('notifies no caller when the result is unchanged', async () => {
     const { jobs, notified } = running({ work: async (_, cache) => cache });
     jobs.start(key, 'a');

@@ -1,16 +1,18 @@
 /**
  * Runs work that takes longer than a reconcile. The caller starts a job for a key, gets the latest result, and never
- * waits for a cluster. A dedicated queue limits how many jobs run at once. Only the caller writes the request and only
- * the job writes the result, so neither overwrites the other.
+ * waits for a cluster. Only the caller writes the request and only the job writes the result, so neither overwrites
+ * the other.
  */
 import { between, type Clock, type Millis, type Tick } from '../domain/time.ts';
 import { linkAbort } from '../kube/deadline.ts';
 import { done, type Key, keyText, type Next, type Reconcile } from '../kube/reconciler.ts';
+import { createSlots, type SlotRequest, type Slots } from '../kube/slots.ts';
 import type { WorkQueue } from '../kube/work-queue.ts';
 
 export interface WorkerPool {
   /** Names the queue in logs and metrics. */
   readonly name: string;
+  /** Paces the starts. A run that waits frees its worker, so only a job's `slot` limits how many run at once. */
   readonly workers: number;
   /** The time limit for one run. Default: `RUN_DEADLINE`. */
   readonly deadline?: Millis;
@@ -56,6 +58,8 @@ export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
     readonly inputKey: (request: Request) => string;
     readonly refreshAfter: (result: Result) => Millis;
   };
+  /** Limits the runs that share a key. Default: no limit. */
+  readonly slot?: (request: Request, result: Result | undefined) => SlotRequest;
   /** Whether the caller must be told of a new result. Default: always. */
   readonly isNews?: (before: Result | undefined, result: Result | undefined) => boolean;
   /** Schedules the next run. Default: none until the job is started again. */
@@ -78,6 +82,7 @@ export function createBackgroundJobs<Request, Result>(
 ): BackgroundJobs<Request, Result> {
   const { queue, merged = (request: Request) => request } = deps;
   const jobs = new Map<string, Job<Request, Result>>();
+  const limited = { ...deps, slots: createSlots() };
   return {
     start(key, request) {
       const name = keyText(key);
@@ -95,7 +100,7 @@ export function createBackgroundJobs<Request, Result>(
     },
     async reconcile(key, signal) {
       const job = jobs.get(keyText(key));
-      return job?.request === undefined ? done : runJob(key, job, job.request, deps, signal);
+      return job?.request === undefined ? done : runJob(key, job, job.request, limited, signal);
     },
   };
 }
@@ -104,7 +109,15 @@ async function runJob<Request, Result>(
   key: Key,
   job: Job<Request, Result>,
   request: Request,
-  { work, cache, callers, isNews = () => true, next = () => done }: BackgroundJobsDeps<Request, Result>,
+  {
+    work,
+    cache,
+    callers,
+    slot,
+    slots,
+    isNews = () => true,
+    next = () => done,
+  }: BackgroundJobsDeps<Request, Result> & { readonly slots: Slots },
   signal: AbortSignal,
 ): Promise<Next> {
   const { result, lastRun } = job;
@@ -117,8 +130,14 @@ async function runJob<Request, Result>(
   const stop = new AbortController();
   const unfollow = linkAbort(signal, stop);
   job.stop = stop;
+  const run = async (): Promise<void> => {
+    // The request may have been replaced while it waited for its slot.
+    const latest = job.request ?? request;
+    job.result = await work(latest, result, stop.signal);
+    if (cache !== undefined) job.lastRun = { inputKey: cache.inputKey(latest), endedAt: cache.clock.tick() };
+  };
   try {
-    job.result = await work(request, result, stop.signal);
+    await (slot === undefined ? run() : slots.run(slot(request, result), stop.signal, run));
   } catch (error) {
     signal.throwIfAborted();
     if (!stop.signal.aborted) throw error;
@@ -127,7 +146,6 @@ async function runJob<Request, Result>(
     unfollow();
     job.stop = undefined;
   }
-  if (cache !== undefined) job.lastRun = { inputKey: cache.inputKey(request), endedAt: cache.clock.tick() };
   if (job.result !== result && isNews(result, job.result)) callers.add(keyText(key));
   return next(job.result);
 }

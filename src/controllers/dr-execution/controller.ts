@@ -26,6 +26,7 @@ import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Principal } from '../../kube/cluster.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
+import { createSlots } from '../../kube/slots.ts';
 import { cancelRead } from '../background-read.ts';
 import { isWatched } from './act.ts';
 import { awaitCapture } from './await-capture.ts';
@@ -43,7 +44,6 @@ import {
 } from './deps.ts';
 import { createDrTestSlots } from './dr-test-slots.ts';
 import { drTestWarnings } from './dr-test-warnings.ts';
-import { exclusively } from './exclusively.ts';
 import { handOverFields } from './field-ownership.ts';
 import {
   type ActWorld,
@@ -84,7 +84,7 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
     deps.workloadThrottle?.leave(keyText(key));
     testSlots.end(keyText(key));
   };
-  const withAdmissionLock = exclusively();
+  const admissions = createSlots();
   const testSlots = createDrTestSlots();
   return async (key, signal) => {
     const readScenario: ScenarioReader = async (...request) =>
@@ -131,7 +131,7 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
           return after(waiting.retryAfter);
         }
         // Serialise admission per scenario, or two new executions would each see that no other is running.
-        return withAdmissionLock(`${namespace}/${spec.scenario}`, () =>
+        return admissions.run({ key: `${namespace}/${spec.scenario}`, limit: 1 }, signal, () =>
           beginExecution(world.execution, cacheOf(key), confined, signal),
         );
       }

@@ -1,7 +1,9 @@
 /** The background job that checks feasibility, in passes of a few seconds per scenario. */
+
 import { millis } from '../../../domain/time.ts';
 import { after, done } from '../../../kube/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { pointSlot } from '../point-slot.ts';
 import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps } from './check.ts';
 import type { FeasibilityRequest } from './request.ts';
 
@@ -15,6 +17,8 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): Fe
     queue: deps.queue,
     callers: deps.callers,
     work: (request, cache, signal) => checkFeasibility(request, cache, deps, signal),
+    // A check that has begun holds its point between passes, so it goes first.
+    slot: ({ spec }, cache) => ({ ...pointSlot(spec), deadline: cache?.inProgress === undefined ? 1 : 0 }),
     next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
     merged: withFingerprint,
   });

@@ -22,6 +22,7 @@ import { ReadTimeoutError, readWithDeadline } from '../../background-read.ts';
 import type { Decision } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
+import { pointSlot } from '../point-slot.ts';
 
 export interface IntegrityRequest {
   readonly scenario: ScenarioIdentity;
@@ -74,6 +75,7 @@ export function createIntegrityChecks(
     queue: deps.queue,
     callers: deps.callers,
     cache: { clock: deps.clock, inputKey: ({ scenario }) => scenario.uid, refreshAfter: () => RUN_INTERVAL },
+    slot: ({ points }) => pointSlot(points[0]?.spec),
     // The first run only starts the interval: a process that has just started has more urgent work.
     work: async (request, last, signal) =>
       last === undefined

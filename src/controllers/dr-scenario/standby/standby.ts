@@ -2,6 +2,7 @@
  * The background job that syncs a scenario's warm standby. It applies the newest recovery point when that changes and
  * at intervals, and removes the standby when it is no longer wanted. standby-view.ts turns the results into status.
  */
+
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { currentAsOf } from '../../../domain/protection/point-age.ts';
@@ -19,6 +20,7 @@ import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { isPreviousRegion } from '../fencing/view.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import { pointSlot } from '../point-slot.ts';
 
 interface StandbyTarget {
   readonly scenario: ScenarioIdentity;
@@ -133,6 +135,7 @@ export function createStandbys(deps: StandbyDeps & JobQueues): BackgroundJobs<St
   return createBackgroundJobs({
     queue: deps.queue,
     callers: deps.callers,
+    slot: ({ spec }) => pointSlot(spec),
     work: (request, cache, signal) => syncStandby(request, cache, deps, signal),
   });
 }
