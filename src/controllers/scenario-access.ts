@@ -58,7 +58,7 @@ interface Session {
 
 export function createScenarioAccess(
   deps: ScenarioAccessDeps,
-): ScenarioAccess & { readonly engines: Pick<Engines, 'forget'> } {
+): ScenarioAccess & { readonly engines: Omit<Engines, 'of'> } {
   const { stores, policy } = deps;
   const sessionOf = sessions(deps);
   const clusters: ScenarioClusters = {

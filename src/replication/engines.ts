@@ -6,9 +6,12 @@ import type { Clock } from '../domain/time.ts';
 import type { ScenarioClusters } from '../kube/cluster.ts';
 import type { Log } from '../kube/log.ts';
 import { type Stores, storeSpecKey } from '../store/stores.ts';
+import { listedKindMatcher } from './capture/collect.ts';
 import type { Engine } from './engine.ts';
 import { type NativeEngineDeps, nativeEngine } from './native.ts';
 import type { ClusterLimits } from './restore/cluster-limits.ts';
+import type { ScenarioIdentity } from './scenario.ts';
+import { expectView } from './source/view.ts';
 import { importVeleroBackup } from './velero/backup/import.ts';
 import { veleroEngine } from './velero/engine.ts';
 import { settingsOf } from './velero/settings.ts';
@@ -32,6 +35,8 @@ export interface Engines {
   readonly of: (spec: DRScenarioSpec) => Engine;
   /** Calls {@link Engine.forget} on every engine, because a deleted scenario's engine is no longer known. */
   readonly forget: Engine['forget'];
+  /** Announces the first capture of a scenario that an earlier process has captured from that region. */
+  readonly expect: (scenario: ScenarioIdentity, spec: DRScenarioSpec, region: string) => void;
 }
 
 export function createEngines(deps: EnginesDeps): Engines {
@@ -59,6 +64,13 @@ export function createEngines(deps: EnginesDeps): Engines {
   };
   return {
     of,
+    expect: (scenario, spec, region) => {
+      const access = deps.clusters.region(region, scenario);
+      if (access.kind === 'available' && captures !== undefined && spec.replication.engine !== 'velero')
+        expectView(captures, { ...scenario, spec, source: access.cluster }, (kinds) =>
+          listedKindMatcher(spec, kinds),
+        );
+    },
     forget: (scenario) => {
       for (const engine of engines.values()) engine.forget(scenario);
     },

@@ -19,4 +19,6 @@ export interface RestoringScenario extends ScenarioIdentity {
 /** A scenario with the record that its recovery points carry. */
 export interface CapturedScenario extends ScenarioIdentity {
   readonly record?: ScenarioRecord | undefined;
+  /** The digest of its newest verified point, which can be confirmed although another process has captured it. */
+  readonly verified?: string | undefined;
 }

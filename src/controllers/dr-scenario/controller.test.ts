@@ -257,7 +257,10 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       standby: { start: () => undefined, cancel: ignore },
     },
     transfers: { of: () => [] },
-    engines: { forget: ({ namespace, name }) => void forgotten.push(`${namespace}/${name}`) },
+    engines: {
+      expect: () => undefined,
+      forget: ({ namespace, name }) => void forgotten.push(`${namespace}/${name}`),
+    },
     assertLeading: ignore,
   });
   return {

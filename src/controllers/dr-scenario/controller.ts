@@ -58,7 +58,7 @@ export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsD
   /** Default: each scenario is checked alone. */
   readonly regionOrder?: Pick<RegionOrder, 'standingOf'>;
   readonly transfers: Pick<Transfers, 'of'>;
-  readonly engines: Pick<Engines, 'forget'>;
+  readonly engines: Omit<Engines, 'of'>;
   /** Throws when this replica is no longer the leader. Called before every side effect. */
   readonly assertLeading: () => void;
 }
@@ -84,6 +84,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
   return async (key, signal) => {
     const gathered = await gather(key, deps, signal);
     if (gathered.kind === 'gone') return forgetScenario(key, context);
+    if (!histories.has(keyText(key))) expectCapture(gathered, deps);
 
     const fencing = await reconcileFencing(key, gathered, context, signal);
     if (fencing.kind === 'stop') return fencing.next;
@@ -114,6 +115,14 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
       isStartUnreported ? REPORT_START_AFTER : requeueDelay(decision, capture !== undefined, histories.size),
     );
   };
+}
+
+/** Only a scenario whose last capture succeeded is known to fit into memory. */
+function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): void {
+  const { acceptedSpec, activeRegion, replication } = inputs.parsed.status;
+  if (acceptedSpec?.suspend === true || replication?.lastResult !== 'Succeeded') return;
+  if (acceptedSpec !== undefined && activeRegion !== undefined)
+    engines.expect(identityOf(inputs), acceptedSpec, activeRegion);
 }
 
 function forgetScenario(key: Key, context: Context): Next {

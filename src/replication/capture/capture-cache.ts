@@ -1,7 +1,8 @@
 /**
  * An in-memory cache of each scenario's last capture, which makes capturing an unchanged source nearly free.
- * Losing the cache on restart only causes one extra recovery point with the same content as the previous one.
+ * After a restart, the newest point is read back and compared by its digests instead.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest, ScenarioRecord } from '../../domain/protection/point.ts';
 import type { Tick } from '../../domain/time.ts';
@@ -59,8 +60,12 @@ export function hasCopiedData({ volumes = [] }: Pick<PointManifest, 'volumes'>):
 export function isSameRecord(a: ScenarioRecord | undefined, b: ScenarioRecord | undefined): boolean {
   const decisive = (record: ScenarioRecord | undefined): string =>
     JSON.stringify([{ ...record?.spec, suspend: undefined }, record?.placement?.['epoch']]);
-  return decisive(a) === decisive(b);
+  return isSameJson(decisive(a), decisive(b));
 }
+
+/** A manifest from the store has its fields in another order. */
+const isSameJson = (a: string, b: string): boolean =>
+  a === b || isDeepStrictEqual(JSON.parse(a), JSON.parse(b));
 
 /** A manifest can be compared before it is published. */
 type Content = Omit<PointManifest, 'archive'>;
@@ -73,7 +78,7 @@ type Content = Omit<PointManifest, 'archive'>;
  */
 export function isSameContent(now: Content, earlier: Content): boolean {
   const isSameFormat = now.formatVersion === earlier.formatVersion;
-  return isSameFormat && areSameObjects(now, earlier) && contentKey(now) === contentKey(earlier);
+  return isSameFormat && areSameObjects(now, earlier) && isSameJson(contentKey(now), contentKey(earlier));
 }
 
 /** Objects are compared first: that is where points usually differ, and serialising the rest is expensive. */
@@ -82,9 +87,10 @@ function areSameObjects({ objects: now }: Content, { objects: earlier }: Content
     now.length === earlier.length &&
     now.every((object, index) => {
       const { key, apiVersion, digest, why, stood, ran, instance, shown = [] } = earlier[index] ?? {};
-      const isSameMetadata =
-        JSON.stringify([object.why, object.stood, object.ran, object.instance]) ===
-        JSON.stringify([why, stood, ran, instance]);
+      const isSameMetadata = isSameJson(
+        JSON.stringify([object.why, object.stood, object.ran, object.instance]),
+        JSON.stringify([why, stood, ran, instance]),
+      );
       const isSame = object.key === key && object.apiVersion === apiVersion && object.digest === digest;
       const isKnown = (object.shown ?? []).every((sign) => shown.includes(sign));
       return isSame && isKnown && isSameMetadata;

@@ -6,7 +6,6 @@
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
-import type { PointManifest } from '../../domain/protection/point.ts';
 import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
 import type { RecoveryKey } from '../../domain/recovery-key.ts';
 import { instant } from '../../domain/time.ts';
@@ -14,7 +13,7 @@ import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import type { Log } from '../../kube/log.ts';
 import { currentKey, type Store } from '../../store/store.ts';
-import type { CaptureResult, Regions } from '../engine.ts';
+import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';
 import { type ManifestCache, nextPointSequence } from '../points/list.ts';
 import { newestPoint } from '../points/points.ts';
@@ -43,7 +42,7 @@ import {
   isSameRecord,
   scenarioKey,
 } from './capture-cache.ts';
-import { isStored, loadLastCapture } from './check-stored-point.ts';
+import { damageWarnings, isStored, loadLastCapture } from './check-stored-point.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from './collect.ts';
 import { measureObjects } from './measure-objects.ts';
 import { readerWarnings } from './reader-warnings.ts';
@@ -146,13 +145,23 @@ const observationOf = ({ deps, regions }: Capture): BaselineCheck => ({
   at: deps.clock.now(),
 });
 
-/** Returns the previous point's manifest. After a restart it is read from the store. */
-async function previousManifest(
+/** Returns the previous point. After a restart it is read from the store. */
+async function previousPoint(
   { deps: { store, manifests, log }, scenario, last }: Capture,
   signal: AbortSignal,
-): Promise<PointManifest | undefined> {
-  return (last?.point ?? (await newestPoint(store, scenario, manifests, log, signal)))?.manifest;
+): Promise<PublishedPoint | undefined> {
+  return last?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
 }
+
+/** Whether an earlier process of this operator has verified the point. A fenced source always gets a new one. */
+const isInherited = (
+  { deps, scenario, regions, last }: Capture,
+  { digest, manifest }: PublishedPoint,
+): boolean =>
+  last === undefined &&
+  regions.isSourceFenced !== true &&
+  digest === scenario.verified &&
+  manifest.objective === deps.objective;
 
 function unchanged({ deps, scenario, view, inputsKey }: Capture, last: CachedCapture): CaptureResult {
   const { point } = last;
@@ -198,7 +207,8 @@ async function conclude(
   if (order.kind !== 'graph') return order;
   await measureObjects(collection, signal);
   const dependencies = dependencyDetailsOf(collection);
-  const before = await previousManifest(current, signal);
+  const previous = await previousPoint(current, signal);
+  const before = previous?.manifest;
   const previousBaselines = last?.baselines ?? baselinesFromManifest(before, spec.source.region);
   const baselines = updateBaselines(collection, previousBaselines, observationOf(current));
   const excluded = excludedSince(before, collection.leftOut);
@@ -232,6 +242,19 @@ async function conclude(
   // Reuse the last point if only uncaptured things changed, such as object status or excluded objects.
   if (last !== undefined && isReusable(current, last) && isSameContent(draft, last.point.manifest)) {
     if (await isStored(deps.store, last.point, signal)) return unchanged(current, { ...last, baselines });
+  }
+  if (previous !== undefined && isInherited(current, previous) && isSameContent(draft, previous.manifest)) {
+    const { forbidden } = collection;
+    const inherited = {
+      point: previous,
+      inputsKey: current.inputsKey,
+      reads: [],
+      forbidden,
+      baselines,
+      verifiedAt: deps.clock.tick(),
+    };
+    if (isReusable(current, inherited) && (await damageWarnings(deps, previous, signal)).length === 0)
+      return unchanged(current, inherited);
   }
   return publishPoint(current, draft, collection, baselines, signal);
 }

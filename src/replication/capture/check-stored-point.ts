@@ -65,16 +65,28 @@ export async function loadLastCapture(
   const now = clock.tick();
   if (between(last.verifiedAt, now) < REVERIFY_INTERVAL || !(await isStored(store, last.point, signal)))
     return intact;
-  try {
-    await checkPoint(store, last.point.manifest.name, last.point.digest, signal);
-  } catch (error) {
-    if (!(error instanceof PointDamagedError)) throw error;
+  const warnings = await damageWarnings({ store, log }, last.point, signal);
+  if (warnings.length > 0) {
     forgetPoint(cache, last.point);
-    const { name } = last.point.manifest;
-    log.warn({ point: name, store: store.location }, error.message);
-    return { last: undefined, warnings: [`this recovery point replaces a damaged one: ${error.message}`] };
+    return { last: undefined, warnings };
   }
   const reverified = { ...last, verifiedAt: now };
   cache.set(scenarioKey(scenario), reverified);
   return { last: reverified, warnings: [] };
+}
+
+/** Reads a point back. @returns the warnings for its replacement, or none if it is intact. @throws StoreError */
+export async function damageWarnings(
+  { store, log }: Pick<StoredDeps, 'store' | 'log'>,
+  { manifest: { name }, digest }: PublishedPoint,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  try {
+    await checkPoint(store, name, digest, signal);
+    return [];
+  } catch (error) {
+    if (!(error instanceof PointDamagedError)) throw error;
+    log.warn({ point: name, store: store.location }, error.message);
+    return [`this recovery point replaces a damaged one: ${error.message}`];
+  }
 }

@@ -100,11 +100,7 @@ export async function collectFrom(
   const rules = compiledRules(spec);
   const { kinds } = source;
   const excluded = exclusionMatcher(resources, kinds.lookup);
-  const isChosen = selectedKindMatcher(resources, kinds.lookup);
-  const isExcluded = ({ group, kind }: Kind): boolean => excluded({ group, kind, name: '' });
-  const isWanted = (type: Kind): boolean =>
-    isChosen(type) || (dependencies.infer && NAMESPACED_SERVING_KINDS.has(kindName(type.group, type.kind)));
-  const wanted = (type: Kind): boolean => !isExcluded(type) && isWanted(type);
+  const wanted = listedKindMatcher(spec, kinds);
   const listed = await listNamespaces(source, resources.namespaces, wanted, signal);
   const denial: SupportOptions['denial'] = (target) =>
     referenceDenial(target, source.grant, resources.namespaces, kinds.lookup);
@@ -140,6 +136,19 @@ export async function collectFrom(
     grant: source.grant,
     support: options,
   };
+}
+
+/** Matches the kinds that are listed in each selected namespace. */
+export function listedKindMatcher(
+  { resources, dependencies }: DRScenarioSpec,
+  kinds: Kinds,
+): (type: Kind) => boolean {
+  const excluded = exclusionMatcher(resources, kinds.lookup);
+  const isChosen = selectedKindMatcher(resources, kinds.lookup);
+  const isExcluded = ({ group, kind }: Kind): boolean => excluded({ group, kind, name: '' });
+  const isWanted = (type: Kind): boolean =>
+    isChosen(type) || (dependencies.infer && NAMESPACED_SERVING_KINDS.has(kindName(type.group, type.kind)));
+  return (type) => !isExcluded(type) && isWanted(type);
 }
 
 function entryOf(listed: Listed, object: KubeObject): readonly (readonly [string, SourceObject])[] {

@@ -346,3 +346,20 @@ test('many scenarios share a recent API discovery, and their views are dated by 
   expect(await ageAfter(3)).toBe(0);
   expect(await ageAfter(1, millis(0))).toBe(0);
 });
+
+test('announced reads share the first watch, so that their first capture lists nothing', async () => {
+  const { mirror, lease, look, hear, state, clock } = source();
+  mirror.expect('dr/shop', () => new Map([[partKey(part), part]]), minutes(10));
+  await mirror.servedKinds(millis(0), signal);
+  lease('blog');
+  await mirror.maintain(signal);
+  hear('100');
+  await mirror.maintain(signal);
+
+  expect(await look()).toMatchObject({ asked: [], items: state.secrets });
+  lease('shop');
+  await mirror.maintain(signal);
+  expect([state.started.length, mirror.isWarmingUp()]).toEqual([1, true]);
+  await clock.advance(minutes(1));
+  expect(mirror.isWarmingUp()).toBe(false);
+});

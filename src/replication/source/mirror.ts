@@ -2,7 +2,7 @@
  * A watch-based mirror of one source cluster, shared by all scenarios that replicate from it. It has one watch per
  * kind, covering every protected namespace. The watches follow what each scenario's last capture read, so new kinds
  * are added and unused ones dropped. A scenario's first capture reads from the API. Its watches start in the next
- * round, together with those of any other new scenarios.
+ * round, together with those of any other new scenarios. After a restart, the reads are announced in advance instead.
  */
 import { textAt } from '../../api/fields.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
@@ -42,6 +42,9 @@ const DENIAL_GRACE_PERIOD: Millis = seconds(20);
 /** A kind that cannot be watched is listed on every capture. The watch is retried after this interval. */
 const WATCH_RETRY_INTERVAL: Millis = minutes(1);
 
+/** How long rounds stay short after reads were announced. A new watch is usable only after the next mark. */
+const WARM_UP: Millis = seconds(15);
+
 export interface MirrorDeps {
   readonly clock: Clock;
   readonly log: Log;
@@ -70,6 +73,9 @@ export interface Mirror {
   currentAsOf(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
   /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
   lease(scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void;
+  /** Announces the parts that a scenario's first capture will read. They are leased once the kinds are known. */
+  expect(scenario: string, partsOf: (kinds: Kinds) => Lease['parts'], hold: Millis): void;
+  isWarmingUp(): boolean;
   /** Ends a scenario's lease and frees its cached objects. The watches that others need restart in the next round. */
   evict(scenario: string): void;
   /** Returns the kinds that cannot be watched, which every capture must list. */
@@ -87,6 +93,8 @@ interface State extends MirrorDeps {
   /** Replacement watches, with wider coverage or another timeout, that are still syncing. */
   readonly next: Map<string, MirroredKind>;
   readonly leases: Map<string, Lease>;
+  readonly expected: Map<string, (kinds: Kinds) => Lease>;
+  warmUntil?: Tick;
   /** Kinds whose watch has been denied in every round since the given time. */
   readonly deniedSince: Map<string, Tick>;
   /** Kinds that cannot be watched. */
@@ -109,6 +117,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
     kinds: new Map(),
     next: new Map(),
     leases: new Map(),
+    expected: new Map(),
     deniedSince: new Map(),
     refused: new Map(),
     marks: [],
@@ -127,6 +136,12 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
       const until = tick(deps.clock.tick() + hold);
       state.leases.set(scenario, { until, parts });
     },
+    expect: (scenario, partsOf, hold) => {
+      const until = tick(deps.clock.tick() + hold);
+      if (!state.leases.has(scenario))
+        state.expected.set(scenario, (kinds) => ({ until, parts: partsOf(kinds) }));
+    },
+    isWarmingUp: () => state.warmUntil !== undefined && deps.clock.tick() < state.warmUntil,
     evict: (scenario) => evict(state, scenario),
     unwatched: () => [...state.refused].flatMap(([id, { isServed }]) => (isServed ? [id] : [])).toSorted(),
     maintain: (signal) => maintain(state, signal),
@@ -150,6 +165,7 @@ async function servedKinds(state: State, maxAge: Millis, signal: AbortSignal): P
 
 async function maintain(state: State, signal: AbortSignal): Promise<void> {
   const now = state.clock.tick();
+  leaseExpected(state);
   for (const [scenario, { until }] of state.leases) if (until < now) state.leases.delete(scenario);
   await takeMark(state, signal);
   promoteSynced(state);
@@ -157,7 +173,19 @@ async function maintain(state: State, signal: AbortSignal): Promise<void> {
   startAndStop(state);
 }
 
-function evict({ leases, kinds, next }: State, scenario: string): void {
+function leaseExpected(state: State): void {
+  const { expected, leases, served, clock } = state;
+  if (served === undefined) return;
+  for (const [scenario, leaseOf] of expected) {
+    if (leases.has(scenario)) continue;
+    leases.set(scenario, leaseOf(served.kinds));
+    state.warmUntil = tick(clock.tick() + WARM_UP);
+  }
+  expected.clear();
+}
+
+function evict({ leases, expected, kinds, next }: State, scenario: string): void {
+  expected.delete(scenario);
   if (!leases.delete(scenario)) return;
   const wanted = wantedOf(leases);
   for (const running of [kinds, next]) {

@@ -1,5 +1,5 @@
 /** Manages the mirrors of all source clusters. Each runs for as long as a scenario reads from it. */
-import { type Millis } from '../../domain/time.ts';
+import { type Millis, millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { sharedClient } from '../../kube/confined-cluster.ts';
 import { linkAbort } from '../../kube/deadline.ts';
@@ -67,7 +67,7 @@ async function run(
   try {
     while (mirror.isWanted()) {
       await mirror.maintain(stop.signal);
-      await clock.sleep(interval, stop.signal);
+      await clock.sleep(mirror.isWarmingUp() ? millis(interval / 10) : interval, stop.signal);
     }
   } catch (error) {
     if (!stop.signal.aborted) throw error;

@@ -11,7 +11,7 @@ import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { isDenied } from './direct-reader.ts';
 import type { ReadScope } from './mirror-kind.ts';
-import type { SourceReader } from './reader.ts';
+import type { Kinds, SourceReader } from './reader.ts';
 
 /** The maximum number of concurrent reads. It is below one client's concurrency share on a small API server. */
 const PARALLEL = 8;
@@ -56,6 +56,20 @@ export async function listNamespaces(
   for (const [key, found] of listed.objects) objects.set(key, found);
   const missingNamespaces = namespaces.filter((name) => !present.includes(name));
   return { ...listed, objects, namespaces: present, missingNamespaces };
+}
+
+/** The reads that {@link listNamespaces} makes if all namespaces exist. */
+export function namespaceReads(
+  kinds: Kinds,
+  namespaces: readonly string[],
+  wanted: (type: ResourceType) => boolean,
+): readonly ReadScope[] {
+  const listed = kinds.all.filter((type) => type.namespaced && isCopyable(type) && wanted(type));
+  const namespaceType = kinds.lookup('', 'Namespace');
+  return namespaces.flatMap((namespace): readonly ReadScope[] => [
+    ...(namespaceType === undefined ? [] : [{ type: namespaceType, namespace: undefined, name: namespace }]),
+    ...listed.map((type) => ({ type, namespace, name: undefined })),
+  ]);
 }
 
 /** Lists the creatable kinds among `types` in the given namespaces. @throws KubeError as {@link listNamespaces} */

@@ -18,9 +18,11 @@ import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { enforce, grantOf } from '../../kube/confined-cluster.ts';
 import type { Memory } from '../../memory/size-limits.ts';
 import { directReader } from './direct-reader.ts';
+import type { ReadScope } from './mirror-kind.ts';
 import { kindsFingerprint, mirrorReader, partKey, type Read } from './mirror-reader.ts';
 import type { Mirrors } from './mirrors.ts';
-import type { SourceReader } from './reader.ts';
+import type { Kinds, SourceReader } from './reader.ts';
+import { namespaceReads } from './source.ts';
 
 export interface ViewDeps {
   readonly clock: Clock;
@@ -86,10 +88,31 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
     unwatched: mirror.unwatched(),
     done: () => {
       const parts = reader.reads().map(({ type, namespace, name }) => ({ type, namespace, name }));
-      mirror.lease(scenario, new Map(parts.map((part) => [partKey(part), part])), leaseDuration(rpo));
+      mirror.lease(scenario, byKey(parts), leaseDuration(rpo));
       mirrors.keep(source);
     },
   };
+}
+
+const byKey = (parts: readonly ReadScope[]): ReadonlyMap<string, ReadScope> =>
+  new Map(parts.map((part) => [partKey(part), part]));
+
+/** Lets the mirror list each kind once for all scenarios that are about to read the source. */
+export function expectView(
+  { mirrors }: Pick<ViewDeps, 'mirrors'>,
+  { namespace, name, spec, source }: ViewRequest,
+  wanted: (kinds: Kinds) => (type: ResourceType) => boolean,
+): void {
+  const allowed = spec.resources.namespaces.filter(
+    (selected) => denialOf(grantOf(source), toUse(selected, 'namespaces')) === undefined,
+  );
+  mirrors
+    ?.of(source)
+    .expect(
+      `${namespace}/${name}`,
+      (kinds) => byKey(namespaceReads(kinds, allowed, wanted(kinds))),
+      leaseDuration(millis(0)),
+    );
 }
 
 /** A mirror holds the objects of all scenarios, so the check of the scenario's client is repeated here. */

@@ -327,3 +327,48 @@ test('a point that was damaged in the store is replaced within the hour, althoug
   expect((await engine.open(after.manifest.name, signal)).digest).toBe(after.digest);
   expect(await settledPoint()).toMatchObject({ digest: after.digest });
 });
+
+describe('the first capture of a new process', () => {
+  const afterRestart = (digest: string | undefined, isSourceFenced = false) =>
+    nativeEngine({
+      store: directoryStore(directory),
+      clock,
+      log: silent,
+      mirrors: createMirrors({ clock, log: silent }, AbortSignal.abort()),
+    }).capture(
+      { ...scenario, verified: digest },
+      spec,
+      { source: client.cluster, recovery: undefined, isSourceFenced },
+      signal,
+    );
+  let point: PublishedPoint;
+  const expectNewPoint = async (result: Promise<CaptureResult>) => {
+    const before = point;
+    point = await verified(await result);
+    expect(point.digest).not.toBe(before.digest);
+  };
+
+  test('confirms the verified point', async () => {
+    point = await verified(await afterRestart(undefined));
+    expect(await afterRestart(point.digest)).toMatchObject({
+      kind: 'unchanged',
+      point: { digest: point.digest },
+    });
+  });
+
+  test('replaces one that was not verified', () => expectNewPoint(afterRestart('sha256:other')));
+
+  test('replaces it in a fenced source', () => expectNewPoint(afterRestart(point.digest, true)));
+
+  test('replaces one that is damaged or missing', async () => {
+    await writeFile(join(directory, archiveKey(point.manifest.name)), 'damaged');
+    await expectNewPoint(afterRestart(point.digest));
+    await rm(join(directory, archiveKey(point.manifest.name)));
+    await expectNewPoint(afterRestart(point.digest));
+  });
+
+  test('sees a change that was made while no process ran', async () => {
+    await client.cluster.create(configMap('meanwhile', 'new'), signal);
+    expect(await afterRestart(point.digest)).toMatchObject({ kind: 'captured' });
+  });
+});

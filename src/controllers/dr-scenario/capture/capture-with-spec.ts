@@ -99,7 +99,12 @@ async function captureAndVerify(
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
   const record = { spec: written, placement: inputs.parsed.status.placement };
   const result = await engine
-    .capture({ ...scenario, record }, spec, regions, signal)
+    .capture(
+      { ...scenario, record, verified: inputs.parsed.status.recoveryPoint?.digest },
+      spec,
+      regions,
+      signal,
+    )
     .catch((error: unknown) => {
       if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
       throw error;
