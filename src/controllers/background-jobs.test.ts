@@ -27,6 +27,25 @@ function running(more: Partial<BackgroundJobsDeps<string, string>> = {}) {
 }
 
 describe('background jobs', () => {
+  it('staggers the first runs of many keys, unless a request cannot wait', async () => {
+    const clock = manualClock();
+    const { jobs, notified, release } = running({
+      staggered: { clock, canWait: (request) => request === 'routine' },
+    });
+    release();
+    const keys = Array.from({ length: 1000 }, (_, index) => keyFromText(`dr/app-${index}`));
+    const finishedAfter = async (time: number) => {
+      await clock.advance(seconds(time));
+      for (const one of keys) await jobs.reconcile(one, signal);
+      return new Set(notified).size;
+    };
+    for (const one of keys) jobs.start(one, one === keys.at(-1) ? 'edited' : 'routine');
+
+    expect(await finishedAfter(0)).toBe(21);
+    expect(await finishedAfter(300)).toBeLessThan(600);
+    expect(await finishedAfter(180)).toBe(1000);
+  });
+
   it('queues a request and returns its result on the next start', async () => {
     const { jobs, queued, notified, release } = running();
     release();

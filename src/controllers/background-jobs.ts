@@ -3,9 +3,9 @@
  * waits for a cluster. Only the caller writes the request and only the job writes the result, so neither overwrites
  * the other.
  */
-import { between, type Clock, type Millis, type Tick } from '../domain/time.ts';
+import { between, type Clock, type Millis, millis, seconds, type Tick } from '../domain/time.ts';
 import { linkAbort } from '../kube/deadline.ts';
-import { done, type Key, keyText, type Next, type Reconcile } from '../kube/reconciler.ts';
+import { after, done, type Key, keyText, type Next, type Reconcile } from '../kube/reconciler.ts';
 import { createSlots, type SlotRequest, type Slots } from '../kube/slots.ts';
 import type { WorkQueue } from '../kube/work-queue.ts';
 
@@ -58,6 +58,11 @@ export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
     readonly inputKey: (request: Request) => string;
     readonly refreshAfter: (result: Result) => Millis;
   };
+  /** For work that a restart would repeat for all keys at once, while captures need the capacity. */
+  readonly staggered?: {
+    readonly clock: Pick<Clock, 'tick'>;
+    readonly canWait: (request: Request) => boolean;
+  };
   /** Limits the runs that share a key. Default: no limit. */
   readonly slot?: (request: Request, result: Result | undefined) => SlotRequest;
   /** Whether the caller must be told of a new result. Default: always. */
@@ -68,7 +73,12 @@ export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
   readonly merged?: (request: Request, before: Request | undefined) => Request;
 }
 
+/** The first keys start at once, and the others one a second from the second to the eighth minute. */
+const staggerDelay = (position: number): Millis => seconds(position < 20 ? 0 : 120 + (position % 360));
+
 interface Job<Request, Result> {
+  /** How many jobs there were when this one was added. */
+  readonly position: number;
   request: Request | undefined;
   result: Result | undefined;
   /** The last completed run. Only recorded for jobs with a `cache`. */
@@ -80,13 +90,19 @@ interface Job<Request, Result> {
 export function createBackgroundJobs<Request, Result>(
   deps: BackgroundJobsDeps<Request, Result>,
 ): BackgroundJobs<Request, Result> {
-  const { queue, merged = (request: Request) => request } = deps;
+  const { queue, staggered, merged = (request: Request) => request } = deps;
   const jobs = new Map<string, Job<Request, Result>>();
   const limited = { ...deps, slots: createSlots() };
+  let firstStart: Tick | undefined;
+  const delayOf = ({ position, result }: Job<Request, Result>, request: Request): number =>
+    firstStart !== undefined && result === undefined && staggered?.canWait(request) === true
+      ? staggerDelay(position) - between(firstStart, staggered.clock.tick())
+      : 0;
   return {
     start(key, request) {
+      firstStart ??= staggered?.clock.tick();
       const name = keyText(key);
-      const job = jobs.get(name) ?? { request: undefined, result: undefined };
+      const job = jobs.get(name) ?? { position: jobs.size, request: undefined, result: undefined };
       jobs.set(name, job);
       job.request = request === undefined ? undefined : merged(request, job.request);
       if (request === undefined) abortRun(job);
@@ -100,7 +116,9 @@ export function createBackgroundJobs<Request, Result>(
     },
     async reconcile(key, signal) {
       const job = jobs.get(keyText(key));
-      return job?.request === undefined ? done : runJob(key, job, job.request, limited, signal);
+      if (job?.request === undefined) return done;
+      const delay = delayOf(job, job.request);
+      return delay > 0 ? after(millis(delay)) : runJob(key, job, job.request, limited, signal);
     },
   };
 }

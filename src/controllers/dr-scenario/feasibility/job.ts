@@ -20,6 +20,10 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): Fe
     // A check that has begun holds its point between passes, so it goes first.
     slot: ({ spec }, cache) => ({ ...pointSlot(spec), deadline: cache?.inProgress === undefined ? 1 : 0 }),
     next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
+    staggered: {
+      clock: deps.clock,
+      canWait: ({ hasPassed, outage }) => hasPassed === true && outage === undefined,
+    },
     merged: withFingerprint,
   });
 }

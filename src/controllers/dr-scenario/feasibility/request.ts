@@ -5,6 +5,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import type { Autoscaling, ManagementCluster } from '../../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../../../domain/access/grant.ts';
+import { findCondition } from '../../../domain/conditions.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
@@ -35,6 +36,8 @@ export interface FeasibilityRequest {
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
   readonly managementCluster?: ManagementCluster | undefined;
+  /** The status says that this generation is feasible. */
+  readonly hasPassed?: boolean;
   /** The access rules of both regions. */
   readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
@@ -60,7 +63,9 @@ export function feasibilityRequestOf(
   const fenced = isPreviousRegion(status, region) ? status.placement?.left : undefined;
   const replacesPvcs =
     status.gates?.some((gate) => gate.region === region && gate.closable === true) === true;
+  const feasible = findCondition(status.conditions ?? [], 'Feasible');
   return {
+    hasPassed: feasible?.status === 'True' && feasible.observedGeneration === acceptedGeneration,
     scenario: { ...identityOf(inputs), adoption: adoptionOf(effectiveSpec, { replacesPvcs, fenced }) },
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,

@@ -44,6 +44,7 @@ export function createGarbageCollection(deps: GarbageDeps): GarbageCollection {
     queue: deps.queue,
     // The result does not appear in the status.
     callers: { add: () => undefined },
+    staggered: { clock: deps.clock, canWait: () => true },
     work: (request, last, signal) => collectGarbage(request, last, deps, signal),
   });
 }
