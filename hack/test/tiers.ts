@@ -13,7 +13,6 @@ export const CORE_FILES: readonly string[] = [
   'failover/region-loss',
   'mover/cycle',
   'moves/released-fence',
-  'moves/there-and-back',
   'points/restore',
 ].map((name) => `test/e2e/${name}.test.ts`);
 
