@@ -12,6 +12,8 @@ export function isFields(value: unknown): value is Fields {
 
 /** Parses JSON. Returns undefined if the text is not valid JSON. */
 export function parseJson(text: string): unknown {
+  // Callers pass this for an absent annotation, and an exception is slow.
+  if (text === '') return undefined;
   try {
     const value: unknown = JSON.parse(text);
     return value;

@@ -153,6 +153,12 @@ async function restart(
       unit: 's',
     },
     { what: '  highest recovery point age', value: highestAge(samples), unit: 's', limit: RPO_SECONDS },
+    {
+      what: '  and while the postponed checks run',
+      value: highestAge(await watch(antipode, change, afterMinutes(8))),
+      unit: 's',
+      limit: RPO_SECONDS,
+    },
   ];
 }
 

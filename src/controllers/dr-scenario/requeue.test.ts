@@ -18,3 +18,11 @@ test('a capture is not late because there are many scenarios', () => {
   const capture = { kind: 'wait', delay: seconds(3), because: '' } as const;
   expect(requeueDelay({ effectiveSpec: shopSpec, capture }, false, 1000)).toBe(seconds(3));
 });
+
+test.each([
+  [100, 10],
+  [2000, 30],
+])('an idle scenario among %i is reconciled after %i s', (scenarios, expected) => {
+  const capture = { kind: 'wait', delay: seconds(300), because: '' } as const;
+  expect(requeueDelay({ effectiveSpec: shopSpec, capture }, false, scenarios)).toBe(seconds(expected));
+});

@@ -1,9 +1,12 @@
 /** Decides when a scenario is reconciled again if no event triggers it earlier. Pure. */
+import { replicatorsOf } from '../../domain/replicators/subjects.ts';
 import { type Millis, millis, seconds } from '../../domain/time.ts';
 import type { Decision } from './decide.ts';
 
 /** The interval when no capture is due. */
 const IDLE_INTERVAL = seconds(10);
+/** With hundreds of scenarios, reconciles that change nothing would take the capacity that their captures need. */
+const ROUTINE_INTERVAL = { forEach: millis(60), longest: seconds(30) };
 /**
  * A scenario that is failing over or has failed over has no periodic work, and events trigger it. When a region fails
  * this applies to all scenarios, so the interval grows with their number to leave capacity for the failovers.
@@ -18,7 +21,15 @@ export function requeueDelay(
 ): Millis {
   if (effectiveSpec === undefined) return IDLE_INTERVAL;
   if (hasCaptureEnded) return millis(200);
-  if (capture.kind === 'wait') return millis(Math.min(capture.delay, IDLE_INTERVAL));
+  // A replicator's lag reaches the status only with a reconcile.
+  const routine =
+    replicatorsOf(effectiveSpec).length > 0
+      ? IDLE_INTERVAL
+      : millis(
+          Math.max(IDLE_INTERVAL, Math.min(scenarios * ROUTINE_INTERVAL.forEach, ROUTINE_INTERVAL.longest)),
+        );
+  if (capture.kind === 'wait') return millis(Math.min(capture.delay, routine));
+  if (capture.kind === 'now') return routine;
   const isDormant = capture.kind === 'held' && ['ExecutionRunning', 'FailedOver'].includes(capture.reason);
   return isDormant
     ? millis(

@@ -1,4 +1,6 @@
 /** Reconciles a RecoveryPoint: applies `spec.keep` in the store, and removes the point when its object is deleted. */
+import { at } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import { drScenarioKind, drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import {
@@ -20,8 +22,17 @@ import { publishPointStatus } from './status.ts';
 
 const RETRY_LATER = after(minutes(1));
 
-export function recoveryPointReconciler(deps: RemovalDeps): Reconcile {
+const isSettled = (object: KubeObject): boolean =>
+  object.metadata.deletionTimestamp === undefined &&
+  at(object, 'spec', 'keep') === at(object, 'status', 'kept');
+
+export function recoveryPointReconciler(
+  deps: RemovalDeps & { readonly cachedObjective?: Cluster },
+): Reconcile {
   return async (key, signal) => {
+    // A restart queues every point. Those with work to do are read again, because a removal must not use stale data.
+    const cached = await deps.cachedObjective?.get(resourceOf(recoveryPointKind), key, signal);
+    if (cached !== undefined && isSettled(cached)) return done;
     const object = await deps.objective.get(resourceOf(recoveryPointKind), key, signal);
     if (object === undefined) return done;
     const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });

@@ -22,7 +22,7 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): Fe
     next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
     staggered: {
       clock: deps.clock,
-      canWait: ({ hasPassed, outage }) => hasPassed === true && outage === undefined,
+      canWait: ({ wasChecked, outage }) => wasChecked === true && outage === undefined,
     },
     merged: withFingerprint,
   });

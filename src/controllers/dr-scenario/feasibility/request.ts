@@ -36,8 +36,8 @@ export interface FeasibilityRequest {
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
   readonly managementCluster?: ManagementCluster | undefined;
-  /** The status says that this generation is feasible. */
-  readonly hasPassed?: boolean;
+  /** The status already has a result for this generation. */
+  readonly wasChecked?: boolean;
   /** The access rules of both regions. */
   readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
@@ -65,7 +65,8 @@ export function feasibilityRequestOf(
     status.gates?.some((gate) => gate.region === region && gate.closable === true) === true;
   const feasible = findCondition(status.conditions ?? [], 'Feasible');
   return {
-    hasPassed: feasible?.status === 'True' && feasible.observedGeneration === acceptedGeneration,
+    wasChecked:
+      status.feasibility?.accepted !== undefined && feasible?.observedGeneration === acceptedGeneration,
     scenario: { ...identityOf(inputs), adoption: adoptionOf(effectiveSpec, { replacesPvcs, fenced }) },
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,

@@ -79,6 +79,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
       inputKey: searchKey,
       refreshAfter: ({ delay }) => delay,
     },
+    staggered: { clock: deps.clock, canWait: ({ isSourceFailed }) => isSourceFailed === false },
     isNews: (before, result) => result?.points.length !== 0 || result.problem !== before?.problem,
     work: (request, before, signal) => searchStore(request, before, deps, signal),
   });
