@@ -13,6 +13,9 @@ const ROUTINE_INTERVAL = { forEach: millis(60), longest: seconds(30) };
  */
 const FAILED_OVER_INTERVAL = { forEach: millis(500), longest: seconds(60) };
 
+const scaled = ({ forEach, longest }: typeof ROUTINE_INTERVAL, scenarios: number): Millis =>
+  millis(Math.max(IDLE_INTERVAL, Math.min(scenarios * forEach, longest)));
+
 /** @param scenarios the number of scenarios in the installation */
 export function requeueDelay(
   { effectiveSpec, capture }: Pick<Decision, 'effectiveSpec' | 'capture'>,
@@ -23,20 +26,9 @@ export function requeueDelay(
   if (hasCaptureEnded) return millis(200);
   // A replicator's lag reaches the status only with a reconcile.
   const routine =
-    replicatorsOf(effectiveSpec).length > 0
-      ? IDLE_INTERVAL
-      : millis(
-          Math.max(IDLE_INTERVAL, Math.min(scenarios * ROUTINE_INTERVAL.forEach, ROUTINE_INTERVAL.longest)),
-        );
+    replicatorsOf(effectiveSpec).length > 0 ? IDLE_INTERVAL : scaled(ROUTINE_INTERVAL, scenarios);
   if (capture.kind === 'wait') return millis(Math.min(capture.delay, routine));
   if (capture.kind === 'now') return routine;
   const isDormant = capture.kind === 'held' && ['ExecutionRunning', 'FailedOver'].includes(capture.reason);
-  return isDormant
-    ? millis(
-        Math.max(
-          IDLE_INTERVAL,
-          Math.min(scenarios * FAILED_OVER_INTERVAL.forEach, FAILED_OVER_INTERVAL.longest),
-        ),
-      )
-    : IDLE_INTERVAL;
+  return isDormant ? scaled(FAILED_OVER_INTERVAL, scenarios) : IDLE_INTERVAL;
 }
