@@ -194,7 +194,6 @@ export async function maintainPair(
   const replica = await handOver(clusters.replica, to, signal);
   if (!isLinkable(primary) || !isLinkable(replica)) return undefined;
   const uncopied = await copyPrerequisites(primary, pair, signal);
-  if (uncopied !== undefined) return uncopied;
   const [source, recovery] = await Promise.all([
     addressOf('source', pair, signal),
     addressOf('recovery', pair, signal),
@@ -206,6 +205,8 @@ export async function maintainPair(
     copyCertificates(replica, to, from, subject, signal),
   ]);
   if (copied.includes(false)) return 'CloudNativePG has not issued the certificates yet';
+  // The link and the settings would name an ObjectStore that the replica lacks.
+  if (uncopied !== undefined) return uncopied;
   const ownedList = describeOwnedList(primary, from, to);
   if (ownedList === undefined)
     await relink(
