@@ -36,7 +36,7 @@ export const scenarioCommand = (program: Command, name: string, description: str
     program.command(name).description(description).argument('<scenario>', 'NAMESPACE/NAME of the DRScenario'),
   )
     .option('-n, --namespace <name>', 'namespace of the scenario, if the argument has only its name')
-    .option('--point <name>', 'recovery point (default: the newest intact one)');
+    .option('--point <name>', 'recovery point (default: the newest)');
 
 /** @param use receives the options with `--at` resolved to a point */
 export function withScenario<Options extends ScenarioOptions>(
