@@ -19,13 +19,32 @@ export class DeadlineExceededError extends Error {
   }
 }
 
+/** Node searches all listeners of a signal to add or remove one, and the process-wide signal has thousands. */
+const listenersOf = new WeakMap<AbortSignal, Set<() => void>>();
+
+function notifyListeners(this: AbortSignal): void {
+  for (const listener of listenersOf.get(this) ?? []) listener();
+  listenersOf.delete(this);
+}
+
 /** Calls `listener` once when `signal` aborts, or immediately if it already has. Returns a function to unsubscribe. */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
-  // The process-wide signal has hundreds of listeners that are all removed later, so Node's leak warning is wrong.
-  setMaxListeners(0, signal);
-  if (signal.aborted) listener();
-  else signal.addEventListener('abort', listener, { once: true });
-  return () => signal.removeEventListener('abort', listener);
+  if (signal.aborted) {
+    listener();
+    return () => undefined;
+  }
+  const listeners = listenersOf.get(signal) ?? new Set();
+  if (listeners.size === 0) {
+    // Libraries add many listeners too, and remove them later, so Node's leak warning is wrong.
+    setMaxListeners(0, signal);
+    listenersOf.set(signal, listeners);
+    signal.addEventListener('abort', notifyListeners, { once: true });
+  }
+  listeners.add(listener);
+  return () => {
+    if (listeners.delete(listener) && listeners.size === 0)
+      signal.removeEventListener('abort', notifyListeners);
+  };
 }
 
 /** Aborts `controller` when `parent` is or becomes aborted; call the result to undo it. */
