@@ -34,11 +34,14 @@ export function cacheDirectory(environment: NodeJS.ProcessEnv): string {
   return join(base, 'antipode', 'lab');
 }
 
-/** The `go build` flags, except the output path. Debug information is not compiled, since `-w` would drop it. */
-export function buildFlags(module: BinaryModule): readonly string[] {
+/**
+ * The `go build` flags, except the output path. Debug information is not compiled, since `-w` would drop it.
+ * @param isQuick turns optimisation off, which is most of the compiler's work
+ */
+export function buildFlags(module: BinaryModule, isQuick = false): readonly string[] {
   const linker = ['-s', '-w', ...(module.linkerFlags ?? [])].join(' ');
   const tags = module.tags === undefined ? [] : ['-tags', module.tags.join(',')];
-  return ['-trimpath', '-gcflags=all=-dwarf=false', '-ldflags', linker, ...tags];
+  return ['-trimpath', `-gcflags=all=-dwarf=false${isQuick ? ' -N -l' : ''}`, '-ldflags', linker, ...tags];
 }
 
 /**
@@ -51,12 +54,17 @@ export async function buildModule(
   events: BuildEvents = {},
 ): Promise<ReadonlyMap<BinaryName, string>> {
   const source = join(MODULES_DIRECTORY, module.module);
-  const flags = buildFlags(module);
   const compiler = await compilerVersion(source, environment);
   const cache = cacheDirectory(environment);
-  // Programs from the same module may differ only in their package.
-  const cacheKeyFlags = module.package === '.' ? flags : [...flags, module.package];
-  const target = join(cache, fingerprint({ files: sourceFiles(source), compiler, flags: cacheKeyFlags }));
+  const targetOf = (used: readonly string[]): string => {
+    // Programs from the same module may differ only in their package.
+    const cacheKeyFlags = module.package === '.' ? used : [...used, module.package];
+    return join(cache, fingerprint({ files: sourceFiles(source), compiler, flags: cacheKeyFlags }));
+  };
+  // The programs that do much work are those that can be prebuilt.
+  const mayBeSlow = environment['ANTIPODE_LAB_PREBUILT'] === '1' && module.prebuilt === undefined;
+  const flags = buildFlags(module, mayBeSlow && !existsSync(targetOf(buildFlags(module))));
+  const target = targetOf(flags);
   if (!existsSync(target)) {
     const isDone = () => existsSync(target);
     const onWait = (holder: { readonly pid: number }) => events.onWait?.(holder.pid);
