@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
+import { FIRST_FAILOVERS } from '../../domain/failover-queue/order.ts';
 import { millis } from '../../domain/time.ts';
 import {
   BACKLOG_TIMEOUT,
@@ -75,4 +76,23 @@ test('a request gives up after a while, and takes no place afterwards', async ()
 
   expect([...results]).toEqual([['low', undefined]]);
   expect(await admitted(BACKLOG_TIMEOUT)).toEqual([]);
+});
+
+test('the queue is long once the first failovers have ended, and short again in the next outage', async () => {
+  const { throttle, request, admitted, results } = await setUp();
+  const join = (name: string, priority: number) => throttle.join(name, { region: 'eu-north', priority });
+  await request('low');
+  for (let ended = 0; ended < FIRST_FAILOVERS; ended += 1) {
+    expect(await admitted()).toEqual([]);
+    join('first', 200);
+    throttle.leave('first');
+  }
+  expect(await admitted()).toEqual(['low']);
+
+  for (const name of ['high', 'equal', 'middle', 'low']) throttle.leave(name);
+  results.clear();
+  join('high', 100);
+  join('low', 0);
+  await request('low');
+  expect(await admitted()).toEqual([]);
 });

@@ -4,13 +4,16 @@
  * priority is running, a workload is therefore applied only if few others are waiting for their controller. Failovers
  * with the highest priority never wait, and the others use whatever capacity is left.
  */
-import { type Clock, seconds } from '../../domain/time.ts';
+import { FIRST_FAILOVERS } from '../../domain/failover-queue/order.ts';
+import { type Clock, millis, seconds } from '../../domain/time.ts';
 import { FINISHED, waitAtMost } from '../../kube/deadline.ts';
 
 /** Enough to keep a controller busy. With its default rate limit, it needs about a second for them. */
 export const MAX_BACKLOG = 4;
 /** A workload leaves the backlog after this time, in case its controller or the watch is not working. */
 export const BACKLOG_TIMEOUT = seconds(2);
+/** Both grow by this factor after the first failovers. In a long queue, a controller handles several changes at once. */
+const LONG_QUEUE = 8;
 /** After this time, the step reports that it is waiting and tries again. */
 export const MAX_WAIT = seconds(5);
 
@@ -48,9 +51,12 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
   const members = new Map<string, Member>();
   const backlogs = new Map<string, number>();
   const waiters = new Set<Waiter>();
+  /** By region: the failovers that have ended since it last had none. */
+  const ended = new Map<string, number>();
 
+  const scaleOf = (region: string): number => ((ended.get(region) ?? 0) < FIRST_FAILOVERS ? 1 : LONG_QUEUE);
   const mayApply = ({ region, priority }: Member): boolean =>
-    (backlogs.get(region) ?? 0) < MAX_BACKLOG ||
+    (backlogs.get(region) ?? 0) < MAX_BACKLOG * scaleOf(region) ||
     ![...members.values()].some((other) => other.region === region && other.priority > priority);
   const count = (region: string, change: number): void => {
     backlogs.set(region, (backlogs.get(region) ?? 0) + change);
@@ -63,7 +69,7 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
       dispatch();
     };
     count(region, 1);
-    clock.sleep(BACKLOG_TIMEOUT, removed.signal).then(release, release);
+    clock.sleep(millis(BACKLOG_TIMEOUT * scaleOf(region)), removed.signal).then(release, release);
     return { remove: () => removed.abort(FINISHED), removed: removed.signal };
   };
   const dispatch = (): void => {
@@ -74,7 +80,12 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
   return {
     join: (execution, member) => void members.set(execution, member),
     leave(execution) {
-      if (members.delete(execution)) dispatch();
+      const { region } = members.get(execution) ?? {};
+      if (region === undefined) return;
+      members.delete(execution);
+      const isBusy = [...members.values()].some((other) => other.region === region);
+      ended.set(region, isBusy ? (ended.get(region) ?? 0) + 1 : 0);
+      dispatch();
     },
     heldBack: () => new Map([...waiters].map(({ execution, priority }) => [execution, priority])),
     async admit(execution, signal) {

@@ -18,6 +18,8 @@ export interface FailoverLimits {
 export const STALL_TIMEOUT = seconds(10);
 /** How long an offered slot is reserved, for the execution to be created and to read its recovery point. */
 export const SLOT_RESERVATION = seconds(30);
+/** This many failovers of an outage get the region to themselves. The others are batched, which is faster in total. */
+export const FIRST_FAILOVERS = 10;
 export const HOUR = minutes(60);
 
 /** A failover that has not started. Its execution may not exist yet. */
@@ -73,12 +75,17 @@ export function orderQueue({
     .toSorted((a, b) => a - b);
   const hourlyRemaining = remainingUnder(limits.perHour, starts.length);
   const allowed = Math.min(remainingUnder(limits.atOnce, running.length), hourlyRemaining, candidates.length);
+  const areFirstRunning = limits.atOnce > 0 && starts.length - running.length < FIRST_FAILOVERS;
+  const room = Math.min(
+    allowed,
+    areFirstRunning ? remainingUnder(FIRST_FAILOVERS, running.length) : Infinity,
+  );
   const queued = candidates
     .filter(({ calledFor }) => calledFor < SLOT_RESERVATION)
     .toSorted((a, b) => b.priority - a.priority || (a.key < b.key ? -1 : 1));
   const firstHeld =
     limits.atOnce === 0 ? -1 : queued.findIndex(({ priority }) => priority <= heldBackPriority);
-  const freeSlots = firstHeld < 0 ? allowed : Math.min(allowed, firstHeld);
+  const freeSlots = firstHeld < 0 ? room : Math.min(room, firstHeld);
   const keys = queued.map(({ key }) => key);
   // There may be more starts than the limit if it was lowered recently.
   const [oldest] = starts.slice(-limits.perHour);
