@@ -1,6 +1,6 @@
 /** `status.feasibility` of a DRScenario: the results of the preflight checks. */
 import { z } from 'zod';
-import { messageText } from './common.ts';
+import { messageText, timestamp } from './common.ts';
 
 /** Ordered by severity: recovery would fail, would miss the RTO, would miss the RPO. */
 export const findingReason = z.enum([
@@ -44,6 +44,11 @@ export const feasibilityStatus = z.object({
     .optional()
     .describe(
       'Number of objects that could not be dry-run, e.g. because their namespace does not exist there yet.',
+    ),
+  dryRunAt: timestamp
+    .optional()
+    .describe(
+      'Internal: time of the last dry run, to within ten minutes. A restart postpones the next one only if this is recent.',
     ),
   findings: z
     .array(finding)

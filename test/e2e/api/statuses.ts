@@ -155,6 +155,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   ],
   rto: { achievedMillis: 12_000, predictedP50Millis: 9000, predictedP95Millis: 21_000, basis: 'mixed' },
   feasibility: {
+    dryRunAt: '2026-01-01T00:00:00Z',
     accepted: 40,
     notRehearsed: 17,
     findings: [

@@ -7156,6 +7156,11 @@ spec:
                       description: Number of objects that could not be dry-run, e.g. because their namespace does not exist there yet.
                       type: integer
                       format: int64
+                    dryRunAt:
+                      description: 'Internal: time of the last dry run, to within ten minutes. A restart postpones the next one only if this is recent.'
+                      type: string
+                      format: date-time
+                      maxLength: 40
                     findings:
                       description: Problems that prevent meeting the objectives, most severe first.
                       type: array

@@ -337,7 +337,12 @@ describe('the feasibility status', () => {
     const view = viewOf(inputs, await pass(inputs, undefined));
 
     const status = feasibilityStatus({ rto: { achievedMillis: 5 } }, view);
-    expect(status.feasibility).toEqual({ accepted: 1, notRehearsed: 2, findings: [] });
+    expect(status.feasibility).toEqual({
+      accepted: 1,
+      notRehearsed: 2,
+      dryRunAt: expect.any(String),
+      findings: [],
+    });
     expect(status.rto).toMatchObject({ achievedMillis: 5, basis: 'prior' });
     expect(status.rto?.predictedP95Millis).toBeGreaterThan(status.rto?.predictedP50Millis ?? 0);
     expect(view && feasibleCondition(view)).toMatchObject({

@@ -14,7 +14,7 @@ import type { MissingDependency } from '../../../domain/feasibility/missing-depe
 import type { OutsideCall } from '../../../domain/graph/infer/service-names.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { callsOfPoint } from '../../../domain/region/calls.ts';
-import { between, type Millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import { between, type Instant, type Millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import type { DeployedRegion } from '../../../gitops/deployer-hosts.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -58,6 +58,8 @@ export interface FeasibilityCache {
   /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: RecoveryDryRun;
   readonly checkedAt: Tick | undefined;
+  /** When the last dry run ended, for the next process. */
+  readonly dryRunAt?: Instant;
   readonly inProgress: { readonly opened: OpenedPoint; readonly rehearsal: DryRunProgress } | undefined;
 }
 
@@ -255,7 +257,7 @@ async function runPass(
     ...(capacity.scaleUp ? [capacity.scaleUp] : []),
     ...source.notes,
   ];
-  return { ...current, lacks, answer: rehearsed, checkedAt: deps.clock.tick() };
+  return { ...current, lacks, answer: rehearsed, checkedAt: deps.clock.tick(), dryRunAt: deps.clock.now() };
 }
 
 /** Findings for objects that were excluded from the dry run because a transform failed on them. */

@@ -5,6 +5,7 @@ import { after, done } from '../../../kube/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { pointSlot } from '../point-slot.ts';
 import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps } from './check.ts';
+import { isRecentDryRun } from './earlier-result.ts';
 import type { FeasibilityRequest } from './request.ts';
 
 export type FeasibilityJob = BackgroundJobs<FeasibilityRequest, FeasibilityCache>;
@@ -22,7 +23,7 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): Fe
     next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
     staggered: {
       clock: deps.clock,
-      canWait: ({ wasChecked, outage }) => wasChecked === true && outage === undefined,
+      canWait: ({ dryRunAt, outage }) => isRecentDryRun(dryRunAt, deps.clock.now()) && outage === undefined,
     },
     merged: withFingerprint,
   });

@@ -36,8 +36,8 @@ export interface FeasibilityRequest {
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
   readonly managementCluster?: ManagementCluster | undefined;
-  /** The status already has a result for this generation. */
-  readonly wasChecked?: boolean;
+  /** From the status, if its result is for this generation. */
+  readonly dryRunAt?: string | undefined;
   /** The access rules of both regions. */
   readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
@@ -65,8 +65,7 @@ export function feasibilityRequestOf(
     status.gates?.some((gate) => gate.region === region && gate.closable === true) === true;
   const feasible = findCondition(status.conditions ?? [], 'Feasible');
   return {
-    wasChecked:
-      status.feasibility?.accepted !== undefined && feasible?.observedGeneration === acceptedGeneration,
+    dryRunAt: feasible?.observedGeneration === acceptedGeneration ? status.feasibility?.dryRunAt : undefined,
     scenario: { ...identityOf(inputs), adoption: adoptionOf(effectiveSpec, { replacesPvcs, fenced }) },
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,

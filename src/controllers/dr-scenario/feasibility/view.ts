@@ -19,17 +19,19 @@ import { route53Notes } from '../../../domain/feasibility/source-region/route-53
 import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
 import { volumeRpos } from '../../../domain/feasibility/volume-rpo.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
-import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
+import { type Instant, type Millis, millis, parseDuration } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
 import type { Standing } from '../../region-order.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import type { FeasibilityCache } from './check.ts';
+import { dryRunTime } from './earlier-result.ts';
 
 export interface FeasibilityView {
   readonly verdict: Feasibility;
   readonly forecast: Forecast | undefined;
   readonly recovery: RecoveryDryRun;
+  readonly dryRunAt?: Instant | undefined;
   readonly lacks: readonly MissingDependency[];
 }
 
@@ -96,7 +98,7 @@ export function feasibilityView(
     ],
     lacks,
   });
-  return { verdict, forecast: predicted, recovery, lacks };
+  return { verdict, forecast: predicted, recovery, dryRunAt: cache?.dryRunAt, lacks };
 }
 
 const NO_POINT: RecoveryDryRun = {
@@ -155,6 +157,7 @@ export function feasibilityStatus(
       ? {
           accepted: recovery.accepted,
           notRehearsed: skippedCount(recovery),
+          dryRunAt: dryRunTime(before.feasibility?.dryRunAt, view.dryRunAt),
         }
       : {};
   const findings = verdict.findings
