@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-blocks bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-blocks bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-mover bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -52,7 +52,7 @@ test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1 VOLUMES=Mover; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts
-	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo e2e/region postgresql-faults argo-cd-management
+	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo mover/unchanged e2e/region postgresql-faults argo-cd-management
 
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)
 	@npx vitest run --project kind
@@ -85,6 +85,9 @@ bench-history: node_modules/.installed ## Compare a file download with restic du
 
 bench-large-objects: node_modules/.installed ## Measure peak memory with 300 Secrets of 700 kB (ARGS="--s3 --count 1000")
 	@node --import tsx test/bench/large-objects.ts $(ARGS)
+
+bench-mover: node_modules/.installed ## Measure the downtime of planned moves, and the number of copies (ARGS="moves" or "copies")
+	@node --import tsx test/bench/mover.ts $(ARGS)
 
 bench-region: node_modules/.installed ## Compare a regional failover of 100 shops with kubectl apply (ARGS="--complete 20" for 20 with fencing, DNS and volumes)
 	@node --import tsx test/bench/region.ts $(ARGS)

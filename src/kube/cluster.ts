@@ -218,6 +218,8 @@ export interface Cluster {
 export interface InformerOptions extends ListOptions {
   /** Called with the key of what changed (and, on a relist, of everything present or gone). Only enqueue here. */
   readonly onChange?: (ref: ObjectRef) => void;
+  /** Called after each list. Objects that came and went before it were never seen. */
+  readonly onList?: () => void;
   /** Applied before caching. Default: drops managedFields. */
   readonly transform?: (object: KubeObject) => KubeObject;
   /** How long each watch lasts. The server sends a bookmark just before it ends. Default: 5 to 10 minutes. */

@@ -132,5 +132,6 @@ async function relist(running: InformerState): Promise<void> {
   running.lastActivity = running.deps.clock.tick();
   const changed = running.cache.replaceAll(items);
   running.resourceVersion = resourceVersion;
+  running.options.onList?.();
   for (const ref of changed) notify(running, ref);
 }

@@ -7,7 +7,7 @@ import { type BackupOperation, failure, type MoverResult } from '../domain/mover
 import { findMissingPacks } from './check.ts';
 import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
-import { EXIT, failureOf, type Restic, type ResticRun, type RunOptions } from './restic.ts';
+import { EXIT, failureOf, query, type Restic, type ResticRun, type RunOptions } from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
 import { FileSampler } from './sample-files.ts';
 import { asSource } from './server-folders.ts';
@@ -38,7 +38,8 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const sample = sampler.sample(volume, place.onWarning);
   const isSmall = bytes <= SMALL.bytes && sample.files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, sweeper?.patterns ?? [], operation, place);
-  const damage = await checking;
+  // A small volume needs little memory too, so its copy does not wait for the check.
+  const damage = isSmall ? undefined : await checking;
   if (damage !== undefined) return damage;
   const cwd = topLevel(source).length === 0 ? placeholderIn(place.scratch) : volume;
   const args = [
@@ -49,14 +50,30 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const run = await saveSnapshot(operation, args, restic, { cwd, progress: { bytesTotal: bytes } });
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
   const result = await resultOf(run, place, parent === undefined, temporary);
+  const foundMeanwhile = await checking;
+  if (foundMeanwhile !== undefined)
+    return { ...foundMeanwhile, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
   return result.kind === 'BackedUp'
     ? {
         ...result,
         sample,
+        ...((await isUnchanged(result, operation, restic)) && { isUnchanged: true }),
         ...(sweeper && { sweptTo: sweeper.position }),
         ...(exclude.length > 0 && { hasExcluded: true }),
       }
     : result;
+}
+
+/** An upload of nothing is not enough: the volume may have returned to an earlier state. */
+async function isUnchanged(
+  { snapshot, bytesUploaded }: Extract<MoverResult, { kind: 'BackedUp' }>,
+  { previous }: BackupOperation,
+  restic: Restic,
+): Promise<boolean> {
+  if (previous === undefined || bytesUploaded > 0) return false;
+  const { value } = await query(restic, ['snapshots', previous, snapshot]);
+  const [before, after] = Array.isArray(value) ? value.map((found) => textAt(found, 'tree')) : [];
+  return before !== undefined && before === after;
 }
 
 /** Stores the working directory, and creates the repository if there is none. */

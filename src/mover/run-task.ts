@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { parseJson } from '../api/fields.ts';
 import { bucketTask, failure, type MoverResult, moverTask, PATHS, TASK_FILE } from '../domain/mover/task.ts';
 import { backUp } from './backup.ts';
-import { runBlockTask } from './blocks/run-task.ts';
 import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
 import { prune } from './prune.ts';
@@ -25,8 +24,9 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
     return failure('InvalidTask', parsed.error.issues.map(({ path }) => path.join('.')).join(', '));
   const { operation } = parsed.data;
   if (operation.kind === 'Provision') return { kind: 'Checked' };
+  // Loading its gRPC client would delay every other task.
   if (operation.kind === 'BackupBlocks' || operation.kind === 'RestoreBlocks')
-    return runBlockTask(operation, parsed.data, context);
+    return (await import('./blocks/run-task.ts')).runBlockTask(operation, parsed.data, context);
   const scratch = pathOf('scratch');
   const restic = createRestic(parsed.data, scratch, context);
   if (operation.kind === 'Forget' || operation.kind === 'Prune') return prune(operation, restic);

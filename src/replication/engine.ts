@@ -45,6 +45,8 @@ export interface Regions {
   readonly recovery: Cluster | undefined;
   /** Whether the source is Healthy. Only then does an unready object become part of the readiness baseline. */
   readonly isSourceHealthy?: boolean;
+  /** Whether someone waits for a point of this moment, so that nothing is taken from watches. */
+  readonly isRequested?: boolean;
   /**
    * Whether the application has been stopped for a planned move. The capture must then contain every write, so it
    * reuses no point or cached object and resumes no earlier capture. It runs no hooks, because no Pods are running.
@@ -240,7 +242,7 @@ export interface Engine {
    */
   maintainVolumes(request: MaintenanceRequest, recovery: Cluster, signal: AbortSignal): Promise<Maintained>;
   /**
-   * Does the next step of comparing the whole content of the pre-filled volumes with a point, and repairs what differs.
+   * Does the next step of comparing the pre-filled volumes with a point, and repairs what differs.
    * @returns undefined once all have been compared
    * @throws KubeError, StoreError
    */

@@ -8,7 +8,12 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
 import { mergeFindings } from '../../domain/execution/findings.ts';
-import { batchTime, SINGLE_STEP_WAIT, WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
+import {
+  batchTime,
+  plannedMovePoll,
+  SINGLE_STEP_WAIT,
+  WATCHED_POLL_INTERVAL,
+} from '../../domain/execution/pacing.ts';
 import { backoffBefore, type Observation, runningSteps } from '../../domain/execution/reducer.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
@@ -33,16 +38,27 @@ import { STEPS } from './steps/steps.ts';
 const EFFECT_DEADLINE = seconds(75);
 
 /** Returns the steps whose backoff has elapsed, least recently tried first. Ties keep the order of `status.steps`. */
-export function dueSteps(steps: readonly StepStatus[], cache: Cache, tick: Tick): readonly StepStatus[] {
+export function dueSteps(
+  steps: readonly StepStatus[],
+  cache: Cache,
+  tick: Tick,
+  isPlannedMove = false,
+): readonly StepStatus[] {
   const triedAt = ({ id }: StepStatus): number => cache.lastTried.get(id) ?? Number.NEGATIVE_INFINITY;
   return steps
-    .filter((step) => !cache.runs.has(step.id) && tick - triedAt(step) >= pauseBefore(step, cache))
+    .filter(
+      (step) =>
+        !cache.runs.has(step.id) &&
+        tick - triedAt(step) >=
+          pauseBefore(step, cache, isPlannedMove ? plannedMovePoll(ageOf(cache, step.id, tick)) : undefined),
+    )
     .toSorted((a, b) => (triedAt(a) === triedAt(b) ? 0 : triedAt(a) - triedAt(b)));
 }
 
-function pauseBefore(step: StepStatus, cache: Cache): Millis {
+function pauseBefore(step: StepStatus, cache: Cache, poll: Millis | undefined): Millis {
   if (cache.watches.get(step.id)?.some(({ hasSettled }) => hasSettled()) === true) return millis(0);
-  return isWatched(step, cache) ? WATCHED_POLL_INTERVAL : backoffBefore(step);
+  if (isWatched(step, cache)) return WATCHED_POLL_INTERVAL;
+  return poll !== undefined && (step.attempts ?? 0) <= 1 ? poll : backoffBefore(step);
 }
 
 /** Whether watches will report when the objects of the step are ready. */

@@ -18,7 +18,7 @@ import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { isAutomatic, refuse } from '../../domain/execution/admit.ts';
 import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-progress.ts';
 import { pvcDataStates } from '../../domain/execution/findings.ts';
-import { WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
+import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
 import { kindOf } from '../../domain/execution/plan-kind.ts';
 import { restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { runningSteps } from '../../domain/execution/reducer.ts';
@@ -28,12 +28,14 @@ import type { Principal } from '../../kube/cluster.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { createSlots } from '../../kube/slots.ts';
 import { cancelRead } from '../background-read.ts';
+import type { IsForeign } from '../shard.ts';
 import { isWatched } from './act.ts';
 import { awaitCapture } from './await-capture.ts';
 import { awaitDependency } from './await-dependency.ts';
 import { beginExecution, refuseExecution } from './begin.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed, waitingStatus } from './decide.ts';
 import {
+  ageOf,
   type Cache,
   type ControllerDeps,
   depsFor,
@@ -68,7 +70,9 @@ const REQUEUE_NOW = after(millis(0));
 const REQUEUE_SOON = after(millis(500));
 const REQUEUE_LATER = after(seconds(5));
 
-export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
+export function drExecutionReconciler(
+  deps: ControllerDeps & { readonly isForeign?: IsForeign | undefined },
+): Reconcile {
   const caches = new Map<string, Cache>();
   const cacheOf = (key: Key): Cache => {
     const cache = caches.get(keyText(key)) ?? emptyCache();
@@ -87,6 +91,10 @@ export function drExecutionReconciler(deps: ControllerDeps): Reconcile {
   const admissions = createSlots();
   const testSlots = createDrTestSlots();
   return async (key, signal) => {
+    if (await deps.isForeign?.(key, signal)) {
+      await forget(key);
+      return done;
+    }
     const readScenario: ScenarioReader = async (...request) =>
       (cacheOf(key).scenario = await scenarioOf(...request));
     // A journal that is stale because a user has just changed the spec cannot be published, so no step starts from it.
@@ -234,7 +242,7 @@ async function advance(
   const { steps, findings, replanned } = journal;
   const now = deps.clock.now();
   if (defer(acting, journal, cache, deps.clock.tick()))
-    return nextPass(world.steps, steps, cache, deps.clock.tick());
+    return nextPass(world, steps, cache, deps.clock.tick());
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
   const isAtEnd = isOver(steps) && !isPaused(control);
   const observed = isAtEnd ? await conclude(acting, journal, cache, deps, signal) : {};
@@ -247,7 +255,7 @@ async function advance(
   };
   await publish(execution, status, deps, signal);
   if (isAtEnd) return done;
-  return nextPass(world.steps, steps, cache, deps.clock.tick());
+  return nextPass(world, steps, cache, deps.clock.tick());
 }
 
 /** Hands the restored fields over, and completes the input of the report. */
@@ -292,7 +300,7 @@ function defer(
 }
 
 function nextPass(
-  before: readonly StepStatus[],
+  { steps: before, plan }: RunningWorld,
   steps: readonly StepStatus[],
   cache: Cache,
   now: Tick,
@@ -303,7 +311,7 @@ function nextPass(
   const isAllWatched = running.length > 0 && running.every((step) => isWatched(step, cache));
   const untilPublished =
     cache.deferred === undefined ? Infinity : MAX_DEFERRAL - between(cache.deferred.since, now);
-  return isAllWatched
-    ? after(millis(Math.min(WATCHED_POLL_INTERVAL, Math.ceil(untilPublished))))
-    : REQUEUE_SOON;
+  if (isAllWatched) return after(millis(Math.min(WATCHED_POLL_INTERVAL, Math.ceil(untilPublished))));
+  const youngest = millis(Math.min(...running.map(({ id }) => ageOf(cache, id, now))));
+  return plan.move?.planned === true ? after(plannedMovePoll(youngest)) : REQUEUE_SOON;
 }

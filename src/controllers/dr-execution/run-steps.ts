@@ -29,7 +29,7 @@ export async function runSteps(
 ): Promise<Journal> {
   const { runs } = cache;
   const running = runningSteps(world.steps);
-  const due = dueSteps(running, cache, deps.clock.tick());
+  const due = dueSteps(running, cache, deps.clock.tick(), world.plan.move?.planned);
   const observations =
     (await failIfTargetLost(due, world, deps, signal)) ?? (await act(due, world, cache, deps, signal));
   const journal = nextJournal(world, observations, isRetry, cache, deps);

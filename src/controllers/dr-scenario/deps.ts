@@ -11,9 +11,9 @@ export interface CaptureDeps {
   readonly clusters: ScenarioClusters;
   readonly engine: (spec: DRScenarioSpec, principal: Principal) => Engine;
   readonly outlines: Outlines;
+  readonly clock: Clock;
 }
 
 export interface ReplicationDeps extends CaptureDeps {
   readonly announcer: DnsPublisher;
-  readonly clock: Clock;
 }

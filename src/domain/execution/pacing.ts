@@ -19,3 +19,6 @@ export const batchTime = (steps: number): Millis =>
 
 /** How long an object that has become ready waits for others. It is shorter, because they may take minutes. */
 export const readinessBatchTime = (steps: number): Millis => millis(batchTime(steps) / 4);
+
+/** A planned move's downtime is a chain of short waits, so a step that has just begun is checked more often. */
+export const plannedMovePoll = (stepAge: Millis): Millis => millis(stepAge < seconds(5) ? 100 : 500);

@@ -38,7 +38,11 @@ test('data that was never read, or whose record is dated in the future, is due a
 
 test('an image that compares no content is asked once, and gives no evidence', () => {
   const before = { rotation: firstRotation(start), startedAt: start };
-  const after = afterRestored(before, { kind: 'Restored', snapshot: 'a', bytesWritten: 0 }, 1);
+  const after = afterRestored(
+    before,
+    { kind: 'Restored', snapshot: 'a', bytesWritten: 0 },
+    { snapshot: 'a', bytes: 1 },
+  );
   expect(sliceToReread(before, { since: start }, 1, start)).toEqual(WHOLE);
   expect(sliceToReread(after, { since: start }, 1, start)).toBeUndefined();
   expect(after.rotation.readAt).toBeUndefined();

@@ -89,6 +89,8 @@ const backup = z.object({
       sweep: sweep.optional(),
     })
     .optional(),
+  /** The last snapshot, even if every file is read. The result says whether the new one differs from it. */
+  previous: snapshotId.optional(),
   /** Literal paths below the top directory. Earlier images copy them too. */
   exclude: z.array(z.string()).optional(),
   /** The volume is a file-by-file copy, with new inodes and ctimes. Earlier images read every file. */
@@ -266,6 +268,8 @@ export const moverResult = z.discriminatedUnion('kind', [
     omittedAt: z.int().optional(),
     sample: contentSample.optional(),
     wasFullRead: z.boolean(),
+    /** Everything below the top directory is as in `previous`. */
+    isUnchanged: z.boolean().optional(),
     /** Where the sweep stopped. Absent with earlier images. */
     sweptTo: z.string().optional(),
     wasRepaired: z.boolean().optional(),

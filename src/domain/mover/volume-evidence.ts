@@ -1,8 +1,11 @@
 /** What has been read from a staging volume. Like the fill journal, it is kept in the annotations of its PVC. Pure. */
+
 import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import type { ResticCopy } from '../protection/point.ts';
 import { type Instant, instant, type Millis } from '../time.ts';
+import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
 import { afterSlice, dueSlice, firstRotation, rotation, WHOLE } from './rotation.ts';
 import type { MoverResult, Slice } from './task.ts';
 
@@ -14,7 +17,9 @@ const volumeEvidence = z.object({
   startedAt: z.number().optional(),
   answeredAt: z.number().optional(),
   /** The volume's fingerprint when it was last equal to a snapshot. */
-  equal: z.object({ snapshot: z.string(), fingerprint: z.string() }).optional(),
+  equal: z
+    .object({ snapshot: z.string(), fingerprint: z.string(), sameAs: z.string().optional() })
+    .optional(),
   /** Of a device: the snapshots that earlier Pods may have begun to write since then, and that of the last Pod. */
   attempted: z.array(z.string()).optional(),
   attempting: z.string().optional(),
@@ -29,6 +34,28 @@ export const evidenceOf = ({ metadata }: KubeObject, now: Instant): VolumeEviden
 export const evidencePatch = (evidence: VolumeEvidence): Readonly<Record<string, string>> => ({
   [ANNOTATION]: JSON.stringify(evidence),
 });
+
+type Content = Pick<ResticCopy, 'snapshot' | 'sameAs'>;
+
+/** Snapshots with the same result have the same files and metadata. */
+export const contentIdOf = ({ snapshot, sameAs }: Content): string => sameAs ?? snapshot;
+
+/** @returns the patch with which a volume holds `goal` without being written, if it holds another snapshot with that content */
+export function sameContentPatch(
+  staged: KubeObject,
+  goal: Content,
+): Readonly<Record<string, string>> | undefined {
+  const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
+  const { equal, ...evidence } = evidenceOf(staged, instant(0));
+  const { snapshot, sameAs } = goal;
+  if (equal === undefined || equal.snapshot !== holds || filling !== undefined) return undefined;
+  return holds !== snapshot && contentIdOf(equal) === contentIdOf(goal)
+    ? {
+        [HOLDS_ANNOTATION]: snapshot,
+        ...evidencePatch({ ...evidence, equal: { ...equal, snapshot, sameAs } }),
+      }
+    : undefined;
+}
 
 /** A request to compare content: the slice that is due, or without `period` everything. */
 export interface Reread {
@@ -51,14 +78,16 @@ export function sliceToReread(
 export function afterRestored(
   before: VolumeEvidence,
   { snapshot, fingerprint, reread }: Extract<MoverResult, { kind: 'Restored' }>,
-  bytes: number,
+  { bytes, ...goal }: Content & Pick<ResticCopy, 'bytes'>,
 ): VolumeEvidence {
+  // The Pod may have been started for another snapshot.
+  const sameAs = goal.snapshot === snapshot ? goal.sameAs : undefined;
   const { rotation: state, startedAt = 0 } = before;
   return {
     rotation: reread === undefined ? state : afterSlice(state, reread, bytes, instant(startedAt)),
     startedAt,
     answeredAt: startedAt,
-    equal: fingerprint === undefined ? undefined : { snapshot, fingerprint },
+    equal: fingerprint === undefined ? undefined : { snapshot, fingerprint, sameAs },
   };
 }
 

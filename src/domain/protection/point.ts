@@ -87,6 +87,8 @@ export const resticCopy = z.object({
   /** Path below `antipode/volumes/`. */
   repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
+  /** The first of the consecutive snapshots that have the same files and metadata as this one. */
+  sameAs: z.string().optional(),
   /** The public half of the recovery key, which identifies the key that decrypts it. */
   key: z.string(),
   /** A copy of files has `root`, and a copy of a device has `blocks`. Earlier releases thus refuse the latter. */
@@ -168,6 +170,8 @@ const pointVolume = z.object({
   /** Why this capture could not copy the PVC. Any data is then that of the earlier point `carriedFrom`. */
   copyError: z.string().optional(),
   carriedFrom: z.string().optional(),
+  /** No Pod has used the volume since `readAt` (RFC 3339), so this is the copy that was made for `point`. */
+  reused: z.object({ point: z.string(), readAt: z.string() }).optional(),
   /** The number of points in a row that could not copy it. */
   failures: z.int().optional(),
   /** Defaults to Crash if the data is replicated. */

@@ -39,6 +39,8 @@ export interface PvcFacts {
   readonly isMountedDevice?: boolean;
   /** No Pod uses it, and a fence keeps new ones from starting. */
   readonly isStopped?: boolean;
+  /** No Pod has used it since the mover copied it, so it is not read again. */
+  readonly isUnused?: boolean;
 }
 
 /** Whether the recovery region can provision volumes from the source region's snapshots. */
@@ -256,6 +258,11 @@ function checkMover(facts: PvcFacts, abilities: ReplicationCapabilities, rejecti
   const { volume } = facts;
   const problem = abilities.moverProblem ?? facts.moverBlocker;
   if (problem !== undefined) return { kind: 'no', why: `no mover: ${problem}` };
+  if (facts.isUnused === true)
+    return {
+      kind: 'mover',
+      reason: 'the mover keeps its last copy, because no Pod has used the volume since',
+    };
   if (volume.kind === 'csi' && abilities.sourceSnapshotProblem === undefined) {
     const { snapshotClass, properties } = abilities.driver(volume.driver);
     const why = whyReadDirectly(facts, volume.driver, properties);

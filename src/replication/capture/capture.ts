@@ -87,12 +87,16 @@ export async function capture(
   regions: Regions,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
-  const { source, isSourceFenced = false } = regions;
+  const { source, isSourceFenced = false, isRequested = false } = regions;
   const spec = isSourceFenced ? withoutHooks(requested) : requested;
   if (isSourceFenced) deps.cache.delete(scenarioKey(scenario));
   const cached = deps.cache.get(scenarioKey(scenario));
   if (cached === undefined) await checkStoreWritable(deps.store, scenario, signal);
-  const view = await viewOf(deps, { ...scenario, spec, source, bypassCache: isSourceFenced }, signal);
+  const view = await viewOf(
+    deps,
+    { ...scenario, spec, source, bypassCache: isSourceFenced || isRequested },
+    signal,
+  );
   const { kinds } = view.reader;
   if (kinds.failed.length > 0) {
     const { store, log, manifests } = deps;
@@ -114,14 +118,16 @@ const withoutHooks = (spec: DRScenarioSpec): DRScenarioSpec => ({
 });
 
 /** Whether the last point can be reused if the source has not changed. */
-function isReusable({ deps, scenario, key, inputsKey }: Capture, last: CachedCapture): boolean {
+const isReusable = (current: Capture, last: CachedCapture): boolean =>
+  hasSameSettings(current, last) && !hasCopiedData(last.point.manifest);
+
+function hasSameSettings({ deps, scenario, key, inputsKey }: Capture, last: CachedCapture): boolean {
   return (
     deps.mirrors !== undefined &&
     last.verifiedAt !== undefined &&
     last.inputsKey === inputsKey &&
     last.point.key === key?.id &&
-    isSameRecord(scenario.record, last.point.manifest.scenarioRecord) &&
-    !hasCopiedData(last.point.manifest)
+    isSameRecord(scenario.record, last.point.manifest.scenarioRecord)
   );
 }
 
@@ -171,7 +177,7 @@ function unchanged({ deps, scenario, view, inputsKey }: Capture, last: CachedCap
 }
 
 async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<CaptureResult> {
-  const { deps, scenario, spec, view } = current;
+  const { deps, scenario, spec, view, last, regions } = current;
   const collection = await collectFrom(spec, view.reader, signal);
   view.done();
   const order = restoreOrderOf(collection, spec);
@@ -185,8 +191,10 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
   const volumes = { clock, log, trials, maker, mover };
   const concludeWithData = (seen: VolumeCaptureResult, name: string) =>
     conclude(current, collection, seen, name, signal);
+  const mayReuseCopies = regions.isRequested !== true && last !== undefined && hasSameSettings(current, last);
+  const podWatch = mayReuseCopies ? deps.mirrors?.of(regions.source) : undefined;
   return captureWithData(
-    { ...deps, ...current, view: deps, volumes, conclude: concludeWithData },
+    { ...deps, ...current, view: deps, volumes, podWatch, conclude: concludeWithData },
     pvcs,
     signal,
   );
@@ -223,7 +231,7 @@ async function conclude(
       // Nothing writes between the copies of a fenced source.
       current.regions.isSourceFenced === true
         ? []
-        : data.volumes.filter(({ carriedFrom }) => carriedFrom === undefined),
+        : data.volumes.filter(({ carriedFrom, reused }) => (carriedFrom ?? reused) === undefined),
       orderOf(order.graph),
     ),
     ...hookWarnings,
@@ -253,8 +261,12 @@ async function conclude(
       baselines,
       verifiedAt: deps.clock.tick(),
     };
-    if (isReusable(current, inherited) && (await damageWarnings(deps, previous, signal)).length === 0)
-      return unchanged(current, inherited);
+    if (isReusable(current, inherited)) {
+      const damage = await damageWarnings(deps, previous, signal);
+      if (damage.length === 0) return unchanged(current, inherited);
+      const replacement = { ...draft, warnings: [...damage, ...(draft.warnings ?? [])] };
+      return publishPoint(current, replacement, collection, baselines, signal);
+    }
   }
   return publishPoint(current, draft, collection, baselines, signal);
 }

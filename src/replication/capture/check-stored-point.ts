@@ -44,8 +44,8 @@ export async function isStored(
   signal: AbortSignal,
 ): Promise<boolean> {
   const parts = [manifestKey(manifest.name), storedArchiveKey(manifest)];
-  const found = await Promise.all(parts.map(async (key) => (await store.list(key, signal)).includes(key)));
-  return found.every(Boolean);
+  const found = await Promise.all(parts.map((key) => store.getRange(key, { offset: 0, length: 1 }, signal)));
+  return !found.includes(undefined);
 }
 
 /**

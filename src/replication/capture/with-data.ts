@@ -3,6 +3,7 @@
  * point's timestamp is that of the snapshots and the reported data loss is accurate. The PVCs come from an earlier
  * read. If another PVC has appeared or been bound since then, the capture is repeated once.
  */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
@@ -19,11 +20,12 @@ import { type View, type ViewDeps, viewOf } from '../source/view.ts';
 import type { VolumeCapture } from '../volumes/capture-volumes.ts';
 import { captureVolumesWithHooks } from '../volumes/capture-with-hooks.ts';
 import { excluded, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
+import type { FactsRequest } from '../volumes/choose/facts.ts';
 import { hasVolume } from '../volumes/kinds.ts';
 import type { VolumeDeps } from '../volumes/plan-capture.ts';
 import { type Collection, collectFrom } from './collect.ts';
 
-export interface DataCapture {
+export interface DataCapture extends Pick<FactsRequest, 'podWatch'> {
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
@@ -131,8 +133,17 @@ async function captureOnce(
   pvcs: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<AttemptResult> {
-  const { spec, regions, volumes, previous, previousPoint, copiedBefore } = capture;
-  const request = { point: name, claims: pvcs, spec, regions, copiedBefore, previous, previousPoint };
+  const { spec, regions, volumes, previous, previousPoint, copiedBefore, podWatch } = capture;
+  const request = {
+    point: name,
+    claims: pvcs,
+    spec,
+    regions,
+    copiedBefore,
+    previous,
+    previousPoint,
+    podWatch,
+  };
   const result = await captureVolumesWithHooks(request, volumes, signal);
   if (result.kind === 'incomplete') return result;
   const { cut, warnings } = result;

@@ -137,7 +137,9 @@ const belongsTo = (
 
 export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
   const { name, sequence, capturedAt, scenario, sourceRegion, objective, lastWith } = manifest;
-  const carriedFrom = manifest.volumes?.flatMap((volume) => volume.carriedFrom ?? []) ?? [];
+  const carriedFrom =
+    manifest.volumes?.flatMap((volume) => [volume.carriedFrom ?? [], volume.reused?.point ?? []].flat()) ??
+    [];
   const copied = manifest.volumes?.filter(isCopied) ?? [];
   const isDataInStore = copied.length > 0 && copied.every((volume) => traitsOf(volume)?.location === 'store');
   const fileBytes = copied.reduce((sum, { restic }) => sum + (restic?.bytes ?? 0), 0);

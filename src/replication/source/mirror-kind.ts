@@ -2,6 +2,7 @@
  * The mirror of one kind: a watch-based cache of the objects that scenarios read, and how recently it is known to have
  * been current. mirror.ts decides which kinds are mirrored.
  */
+
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import { between, type Millis, type Tick } from '../../domain/time.ts';
@@ -10,6 +11,7 @@ import type { Key } from '../../kube/reconciler.ts';
 import { type Size, SizeTally, sizeOf } from '../../memory/object-size.ts';
 import { exceeds } from '../../memory/size-limits.ts';
 import { caughtUpAt, isSameVersionSequence, type Mark } from './mirror-marks.ts';
+import type { PvcUse } from './pvc-use.ts';
 import { compactSourceObject, type SourceList } from './reader.ts';
 
 /** The cached part of a kind: namespaces for a namespaced kind; names, or everything, for a cluster-scoped one. */
@@ -32,6 +34,7 @@ export interface MirroredKind {
   readonly coverage: Coverage;
   readonly informer: Informer;
   readonly watchTimeout: Millis | undefined;
+  readonly pvcUse: PvcUse | undefined;
   /** The last mark before the watch started. */
   readonly startedAfter: Mark;
   /** Whether its resource versions are comparable with marks; undefined until a mark follows its first list. */
@@ -47,6 +50,8 @@ export interface WatchOptions {
   /** For the objects of one namespace, which can grow at any time between two captures. */
   readonly limit: Size | undefined;
   readonly watchTimeout: Millis | undefined;
+  /** Only for Pods. */
+  readonly pvcUse: PvcUse | undefined;
 }
 
 export function startKind(
@@ -54,7 +59,7 @@ export function startKind(
   type: ResourceType,
   coverage: Coverage,
   startedAfter: Mark,
-  { limit, watchTimeout }: WatchOptions,
+  { limit, watchTimeout, pvcUse }: WatchOptions,
 ): MirroredKind {
   const stop = new AbortController();
   const keep = ({ metadata: { namespace, name } }: KubeObject): boolean =>
@@ -64,6 +69,7 @@ export function startKind(
   const sizes = new Map<string, SizeTally>();
   let oversized: string | undefined;
   const transform = (object: KubeObject): KubeObject => {
+    pvcUse?.record(object);
     const compact = compactSourceObject(object);
     if (limit === undefined) return compact;
     const { namespace = '', name } = object.metadata;
@@ -79,12 +85,14 @@ export function startKind(
   const onChange = (ref: ObjectRef): void => {
     if (informer.get(ref) === undefined) sizes.get(ref.namespace ?? '')?.delete(ref.name);
   };
-  const informer = cluster.informer(type, { keep, transform, onChange, watchTimeout }, stop.signal);
+  const onList = (): void => pvcUse?.reset();
+  const informer = cluster.informer(type, { keep, transform, onChange, onList, watchTimeout }, stop.signal);
   return {
     type,
     coverage,
     informer,
     watchTimeout,
+    pvcUse,
     oversized: () => oversized,
     startedAfter,
     comparable: undefined,

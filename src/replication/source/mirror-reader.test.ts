@@ -363,3 +363,35 @@ test('announced reads share the first watch, so that their first capture lists n
   await clock.advance(minutes(1));
   expect(mirror.isWarmingUp()).toBe(false);
 });
+
+test('a PVC is unused from its last Pod or the last list, until the mark that the watch has reached', async () => {
+  const { mirror, state, clock, hear } = source();
+  const pods = { ...part, type: { ...secrets, resource: 'pods', kind: 'Pod' } };
+  const unused = (name: string, namespace = 'shop') => mirror.unusedPeriod({ namespace, name });
+  mirror.lease('dr/shop', new Map([[partKey(pods), pods]]), minutes(60));
+  await mirror.maintain(signal);
+  const [watch, listedAt] = [state.started[0], clock.now()];
+  watch?.onList?.();
+  hear('100');
+  await clock.advance(seconds(5));
+  const spec = { nodeName: 'a', volumes: [{ persistentVolumeClaim: { claimName: 'used' } }] };
+  const pod = { ...secret('job', '100'), kind: 'Pod', spec };
+  watch?.transform?.(pod);
+  await clock.advance(seconds(5));
+  await mirror.maintain(signal);
+  const until = clock.now();
+  await clock.advance(seconds(10));
+  state.version = 200;
+  await mirror.maintain(signal);
+
+  expect(unused('other')).toEqual({ from: listedAt, until });
+  expect(unused('used')).toEqual({ from: listedAt + 5000, until });
+  expect(unused('other', 'unwatched')).toBeUndefined();
+  hear(undefined);
+  expect(unused('other')).toBeUndefined();
+  state.secrets = [pod];
+  hear('200');
+  watch?.onList?.();
+  expect(unused('other')?.from).toBe(clock.now());
+  expect(unused('used')).toBeUndefined();
+});

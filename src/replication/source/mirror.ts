@@ -4,16 +4,30 @@
  * are added and unused ones dropped. A scenario's first capture reads from the API. Its watches start in the next
  * round, together with those of any other new scenarios. After a restart, the reads are announced in advance instead.
  */
+
 import { textAt } from '../../api/fields.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
-import { between, type Clock, type Millis, minutes, seconds, type Tick, tick } from '../../domain/time.ts';
+import type { UnusedPeriod } from '../../domain/mover/unused-volume.ts';
+import {
+  between,
+  type Clock,
+  instant,
+  type Millis,
+  minutes,
+  seconds,
+  type Tick,
+  tick,
+} from '../../domain/time.ts';
+import { podsUsingPvc } from '../../domain/volumes/pvc-users.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Log } from '../../kube/log.ts';
+import type { Key } from '../../kube/reconciler.ts';
 import type { Size } from '../../memory/object-size.ts';
 import {
   type Coverage,
   checkHistory,
+  contentOf,
   covers,
   coversAll,
   currentAsOf,
@@ -21,7 +35,8 @@ import {
   type ReadScope,
   startKind,
 } from './mirror-kind.ts';
-import { type Mark, withMark } from './mirror-marks.ts';
+import { caughtUpAt, type Mark, withMark } from './mirror-marks.ts';
+import { PvcUse } from './pvc-use.ts';
 import { discoverKinds, type Kinds } from './reader.ts';
 import { checkStarted } from './server-ready.ts';
 
@@ -71,6 +86,8 @@ export interface Mirror {
   kind(part: ReadScope): MirroredKind | undefined;
   /** See {@link currentAsOf}. */
   currentAsOf(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
+  /** Returns the latest period in which no Pod used the PVC, if the watch of Pods shows one. */
+  unusedPeriod(pvc: Key): UnusedPeriod | undefined;
   /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
   lease(scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void;
   /** Announces the parts that a scenario's first capture will read. They are leased once the kinds are known. */
@@ -132,6 +149,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
       return isSame && kind.oversized() === undefined && covers(kind.coverage, part) ? kind : undefined;
     },
     currentAsOf: (kind, namespace) => currentAsOf(kind, state.marks, namespace),
+    unusedPeriod: (pvc) => unusedPeriod(state, pvc),
     lease: (scenario, parts, hold) => {
       const until = tick(deps.clock.tick() + hold);
       state.leases.set(scenario, { until, parts });
@@ -151,6 +169,19 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
 }
 
 const idOf = ({ group, kind }: ResourceType): string => kindName(group, kind);
+
+function unusedPeriod({ kinds, marks, clock }: State, pvc: Key): UnusedPeriod | undefined {
+  const { namespace = '', name } = pvc;
+  const pods = kinds.get('Pod');
+  const position = pods?.informer.position();
+  if (pods?.comparable !== true || position === undefined || !pods.coverage.namespaces.has(namespace))
+    return undefined;
+  const [from, until] = [pods.pvcUse?.quietSince(pvc), caughtUpAt(marks, position)];
+  if (from === undefined || until === undefined || podsUsingPvc(name, contentOf(pods, namespace)).length > 0)
+    return undefined;
+  const offset = clock.now() - clock.tick();
+  return { from: instant(Math.ceil(from + offset)), until: instant(Math.floor(until + offset)) };
+}
 
 async function servedKinds(state: State, maxAge: Millis, signal: AbortSignal): Promise<ServedKinds> {
   const { cluster, clock, leases, served } = state;
@@ -274,19 +305,30 @@ function startAndStop(state: State): void {
   }
   const mark = marks.at(-1);
   if (mark === undefined) return;
-  const watchTimeout = state.leases.size >= MANY_SCENARIOS ? MARK_INTERVAL : undefined;
   for (const [id, { type, coverage }] of wanted) {
     if (!type.verbs.includes('watch')) continue;
+    // The data of an unused PVC is dated by the last bookmark of Pods.
+    const watchTimeout = id === 'Pod' || state.leases.size >= MANY_SCENARIOS ? MARK_INTERVAL : undefined;
     const newest = next.get(id) ?? kinds.get(id);
     // A view is as old as its oldest kind, so one watch with a long timeout would defeat all the short ones.
     const isAsWanted = newest?.type.version === type.version && newest.watchTimeout === watchTimeout;
-    if (isAsWanted && coversAll(newest.coverage, coverage)) continue;
+    if (isAsWanted && (isTooSoonToWiden(state, newest) || coversAll(newest.coverage, coverage))) continue;
     const last = refused.get(id);
     if (last !== undefined && between(last.at, clock.tick()) < WATCH_RETRY_INTERVAL) continue;
     if (last !== undefined) refused.set(id, { ...last, at: clock.tick() });
     next.get(id)?.stop();
-    next.set(id, startKind(cluster, type, coverage, mark, { limit: state.limit, watchTimeout }));
+    const pvcUse = id === 'Pod' ? new PvcUse(clock) : undefined;
+    next.set(id, startKind(cluster, type, coverage, mark, { limit: state.limit, watchTimeout, pvcUse }));
   }
+}
+
+/** A wider watch lists the whole kind again. While many scenarios are being added, they share that once a minute. */
+function isTooSoonToWiden(
+  { leases, clock, warmUntil = tick(0) }: State,
+  { startedAfter }: MirroredKind,
+): boolean {
+  const now = clock.tick();
+  return leases.size >= MANY_SCENARIOS && now >= warmUntil && between(startedAfter.at, now) < minutes(1);
 }
 
 /** Whether the watch is forbidden or unsupported, as opposed to failing temporarily. */

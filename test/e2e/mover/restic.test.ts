@@ -396,9 +396,10 @@ test('a repair heals the snapshots whose data the source has, and lets pruning g
   const lost = await backUp({ point: 'b' });
   fs.rmSync(join(source, 'gone'));
   for (const pack of dataPacks(repository)) fs.rmSync(pack);
-  expect(await start(backupOf({ integrity: 'Check' }), { volume: source }).result()).toMatchObject({
-    reason: 'RepositoryDamaged',
-  });
+  const refused = await start(backupOf({ integrity: 'Check' }), { volume: source }).result();
+  expect(refused).toMatchObject({ reason: 'RepositoryDamaged', discard: [expect.any(String)] });
+  for (const id of ('discard' in refused && refused.discard) || [])
+    fs.rmSync(join(repository, 'snapshots', id));
 
   expect(await backUp({ point: 'c', integrity: 'Repair' })).toMatchObject({ wasRepaired: true });
 
@@ -411,4 +412,14 @@ test('a repair heals the snapshots whose data the source has, and lets pruning g
   });
   expect(await start({ kind: 'Check', slice: { index: 0, count: 1 } }).result()).toEqual({ kind: 'Checked' });
   await expectRestored(healed);
+});
+
+test('a copy is unchanged only if it has the content and metadata of the previous one', async () => {
+  const first = await backUp();
+  expect((await backUp({ previous: first.snapshot })).isUnchanged).toBe(true);
+  expect((await backUp({ previous: 'f'.repeat(64) })).isUnchanged).toBeUndefined();
+  fs.chmodSync(join(source, 'photos/2026/7.jpg'), 0o400);
+  await backUp();
+  const changed = await backUp({ previous: first.snapshot });
+  expect([changed.bytesUploaded, changed.isUnchanged]).toEqual([0, undefined]);
 });

@@ -17,6 +17,7 @@ import { MAX_FENCING_REQUESTS } from '../../../fencing/requests.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
+import { fillWhileWaiting } from './early-fill.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
@@ -34,6 +35,7 @@ export const clear = fenceStep({
           message: `nothing is cleared in ${side.region}, because another application runs there`,
         };
       const fenced = await fenceRegion(fence, fence.placement, side, signal);
+      if (fenced.kind === 'waiting') return fillWhileWaiting(fenced.message, context, signal);
       return fenced.kind === 'done' ? clearLeftovers({ ...fence, side }, restoring, signal) : fenced;
     }),
 });
@@ -80,7 +82,7 @@ async function clearLeftovers(
   const until = keptUntil(world.acceptedSpec, deps.clock.now());
   await adoptDeployed(fence, clearing, context, signal);
   const awaited = await clearRegion(fence, clearing, { point: point.manifest.name, until }, signal);
-  if (awaited.length > 0) return { kind: 'waiting', message: joinMessages(awaited) };
+  if (awaited.length > 0) return fillWhileWaiting(joinMessages(awaited), context, signal);
   // Restore the PVCs now. Once the region is unfenced, a controller would recreate a missing PVC empty.
   const liveNamespaces = await liveObjects(
     target,

@@ -1,4 +1,5 @@
 /** The steps that fence and unfence a region: `close` and `open` for a move, `withdraw` and `reopen` for a rollback. */
+
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
@@ -15,6 +16,7 @@ import { STATEFUL_SETS } from '../../../kube/resource-types.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { regionFacts } from '../gather.ts';
+import { fillWhileWaiting } from './early-fill.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 export interface FenceContext extends FenceTarget {
@@ -83,7 +85,14 @@ const liftFence =
 
 export const close = fenceStep({ side: 'from', stage: 'over', work: applyFence });
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
-export const open = fenceStep({ side: 'to', stage: 'over', work: liftFence(nudgeControllers) });
+export const open = fenceStep({
+  side: 'to',
+  stage: 'over',
+  work: async (fence, context, signal) => {
+    const opened = await liftFence(nudgeControllers)(fence, context, signal);
+    return opened.kind === 'waiting' ? fillWhileWaiting(opened.message, context, signal) : opened;
+  },
+});
 export const withdraw = fenceStep({ side: 'to', stage: 'back', whenLost: 'done', work: applyFence });
 
 /** The region is open by then, so a Pod that cannot be created must not fail the rollback. */

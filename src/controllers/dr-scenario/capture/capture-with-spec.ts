@@ -7,6 +7,7 @@ import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts'
 import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { pointData } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
+import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { copyErrorsOf } from '../../../domain/volumes/carry-forward.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -90,6 +91,7 @@ async function captureAndVerify(
     source: access.cluster,
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
+    isRequested: isCaptureRequested(inputs.executions, inputs.parsed.status, deps.clock.now()),
   };
   const scenario = identityOf(inputs);
   const engine = deps.engine(spec, identityOf(inputs));

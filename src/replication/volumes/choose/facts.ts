@@ -2,11 +2,13 @@
  * Reads from both regions the facts needed to choose a replication method: the volume behind each PVC, the
  * available snapshot classes and drivers, and what Antipode is permitted to create.
  */
+
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isCopiedAsBlocks, isRawBlock } from '../../../domain/mover/block-copy.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
+import { millis, parseDuration } from '../../../domain/time.ts';
 import { type DriverProperties, driverOf, driverProperties } from '../../../domain/volumes/drivers.ts';
 import { methodNameOf } from '../../../domain/volumes/methods.ts';
 import { areQuiesced, podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
@@ -23,6 +25,7 @@ import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Regions } from '../../engine.ts';
+import type { Mirror } from '../../source/mirror.ts';
 import {
   getOne,
   hasVolume,
@@ -38,6 +41,7 @@ import {
 } from '../kinds.ts';
 import type { Mover } from '../mover/access.ts';
 import { recordedRepository } from '../mover/marks.ts';
+import { intactReusedCopy } from '../mover/unused.ts';
 import { volSyncProblem } from '../volsync/kinds.ts';
 import { moverBlockerFor, moverProblem } from './mover-facts.ts';
 import { DRY_RUN_NAME, mayCreate } from './permission-check.ts';
@@ -63,6 +67,8 @@ export interface SurveyedPvc {
   /** Hooks prepare all of those Pods for the copy. */
   readonly isQuiesced: boolean;
   readonly facts: PvcFacts;
+  /** Its last copy by the mover, if that is still current. */
+  readonly reused?: PointVolume;
 }
 
 export interface VolumeFacts {
@@ -82,6 +88,9 @@ export interface FactsRequest {
   readonly copiedBefore: ReadonlySet<string>;
   /** The volumes of the scenario's newest recovery point, in either direction. */
   readonly previous?: readonly PointVolume[] | undefined;
+  readonly previousPoint?: string | undefined;
+  /** Without it, every volume is read. */
+  readonly podWatch?: Pick<Mirror, 'unusedPeriod'> | undefined;
   readonly maker: Pick<PointOwner, 'owner'>;
   readonly mover?: Mover | undefined;
 }
@@ -141,7 +150,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
   });
   const requestedClass = spec.replication.volumes.snapshotClass;
   return {
-    claims: surveyed,
+    claims: await inParallel(surveyed, CONCURRENCY, (pvc) => withReusedCopy(pvc, request, signal)),
     recovery,
     abilities: (handles) => ({
       engine: spec.replication.engine,
@@ -160,6 +169,21 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       }),
     }),
   };
+}
+
+async function withReusedCopy(
+  pvc: SurveyedPvc,
+  { spec, mover, podWatch, previous, previousPoint: point }: FactsRequest,
+  signal: AbortSignal,
+): Promise<SurveyedPvc> {
+  const { claim, source, users, facts } = pvc;
+  if (users.length > 0 || source === undefined || point === undefined || mover === undefined) return pvc;
+  const period = podWatch?.unusedPeriod(claim.metadata);
+  const last = previous?.find((volume) => volume.claim === facts.claim);
+  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const reused =
+    period && last && (await intactReusedCopy({ claim, source, period, last, point }, rpo, mover, signal));
+  return reused === undefined ? pvc : { ...pvc, reused, facts: { ...facts, isUnused: true } };
 }
 
 /** Lists the Pods in the PVCs' namespaces, keyed by namespace. */

@@ -1,4 +1,6 @@
 /** Copies one PVC into its repository with a mover Pod in the source region. */
+
+import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { trackingPeriodOf } from '../../../domain/mover/block-copy.ts';
@@ -13,6 +15,7 @@ import {
   podToFollow,
 } from '../../../domain/mover/source-node.ts';
 import type { BackupOperation, MoverResult, MoverTask } from '../../../domain/mover/task.ts';
+import { contentIdOf } from '../../../domain/mover/volume-evidence.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { between, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
@@ -115,9 +118,11 @@ export function backUp(
             ),
             fullRead: parent.restic.fullRead,
           };
+    const isSame = result.isUnchanged === true && isDeepStrictEqual(root, parent?.restic.root);
     const restic = {
       repository,
       snapshot,
+      ...(isSame && parent && { sameAs: contentIdOf(parent.restic) }),
       key: keyOfRepository(repository, keyring).id,
       ...(plan === undefined
         ? { root }
@@ -167,6 +172,7 @@ async function run(
       ? {
           kind: 'Backup',
           parent: parentOf(request, startedAt),
+          previous: request.parent?.restic.snapshot,
           exclude: [...request.exclude],
           hasNewInodes: clone?.properties.clone === 'FileCopy',
         }

@@ -1,4 +1,4 @@
-/** Compares the whole content of the pre-filled volumes before a planned move stops the application. */
+/** Compares the pre-filled volumes with a point during a planned move, and repairs what differs. */
 
 import { explainFailure } from '../../../domain/mover/pod.ts';
 import { failure } from '../../../domain/mover/task.ts';
@@ -11,8 +11,8 @@ import { withChosenVolume } from './spare.ts';
 import { type Staging, type StagingProgress, stagedClaims, stagingSelector } from './staging.ts';
 
 export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
-  /** Earlier comparisons do not count. */
-  readonly since: Instant;
+  /** The whole content must have been compared since then. Default: only as much as a hand-over needs. */
+  readonly since?: Instant;
 }
 
 const CONCURRENCY = 8;
@@ -32,7 +32,14 @@ export async function comparePrefilled(
       if (mover === undefined || restic === undefined || claim === undefined) return [];
       const state = await compareOne(
         await withChosenVolume(
-          { ...request, mover, claim, restic, operation: 'Restore', reread: { since } },
+          {
+            ...request,
+            mover,
+            claim,
+            restic,
+            operation: 'Restore',
+            reread: since === undefined ? undefined : { since },
+          },
           false,
           signal,
         ),

@@ -6,6 +6,7 @@ import type { PointVolume, ResticCopy } from '../../../domain/protection/point.t
 import {
   fromRfc3339,
   type Instant,
+  instant,
   laterBy,
   millis,
   parseDuration,
@@ -53,9 +54,10 @@ export async function prepareCopies(
     problems: new Map([...problemsIn(firstPass), ...(await untilUnmounted(claims, context, signal))]),
     start: async () => {
       const at = clock.now();
+      const instants = direct.map(({ surveyed }) => fromRfc3339(surveyed.reused?.instant ?? '') ?? at);
       let secondPass: Copies = new Map();
       return {
-        at: direct.length === 0 ? undefined : at,
+        at: direct.length === 0 ? undefined : instant(Math.min(...instants)),
         untilConsistent: async (frozen) => {
           const copied = quiesced.filter(
             ({ surveyed }) => typeof firstPass.get(objectKey(surveyed.claim)) !== 'string',
@@ -110,7 +112,8 @@ async function copyAll(
   const isFullRead =
     regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
   const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
-    const { claim, volume, users, isQuiesced, properties } = assignment.surveyed;
+    const { claim, volume, users, isQuiesced, properties, reused } = assignment.surveyed;
+    if (reused !== undefined) return { ...reused, reason: assignment.choice.reason };
     if (volume === undefined) return 'its PersistentVolume is gone';
     const repository = await currentRepository(repositoryFor(context.maker, claim, volume), access, signal);
     const isBlockCopy = isCopiedAsBlocks(claim, spec.replication.volumes);
@@ -178,10 +181,13 @@ function earlierCopy(
   const candidates = [...(firstPass?.values() ?? []), ...previous].filter(
     (volume) => typeof volume !== 'string',
   );
-  const { restic, instant: time = '' } =
-    candidates.find((volume) => volume.restic?.repository === repository) ?? {};
-  const instant = fromRfc3339(time);
-  return restic === undefined || instant === undefined ? undefined : { restic, instant };
+  const {
+    restic,
+    reused,
+    instant: time = '',
+  } = candidates.find((volume) => volume.restic?.repository === repository) ?? {};
+  const readAt = fromRfc3339(reused?.readAt ?? time);
+  return restic === undefined || readAt === undefined ? undefined : { restic, instant: readAt };
 }
 
 function describe(
@@ -230,7 +236,7 @@ async function removeSpentSnapshots(
     const [current, copy] = [taken.get(key), copies.get(key)];
     const isBase = typeof copy === 'object' && copy.restic?.blocks?.base !== undefined;
     return [
-      typeof copy === 'object' ? earlier.get(key) : undefined,
+      typeof copy === 'object' && copy.reused === undefined ? earlier.get(key) : undefined,
       current === undefined || isBase || properties.keepSnapshot || isInKeptGroup(current)
         ? undefined
         : current.name,

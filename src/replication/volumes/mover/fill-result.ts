@@ -66,7 +66,7 @@ async function recordSuccess(
 ): Promise<void> {
   const { mover, region, restic, claim, operation } = staging;
   const { snapshot, bytesWritten, lacksOwners, wasDownloaded, reread } = result;
-  const evidence = afterRestored(evidenceOf(staged, mover.clock.now()), result, restic.bytes);
+  const evidence = afterRestored(evidenceOf(staged, mover.clock.now()), result, restic);
   const annotations = {
     ...afterFill(staged.metadata.annotations, { ...goalOf(staging), snapshot }, mover.clock.now()),
     ...evidencePatch(evidence),

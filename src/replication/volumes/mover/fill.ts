@@ -1,4 +1,5 @@
 /** Brings a staging volume to a snapshot. Each call does the next step and returns, so it can resume anywhere. */
+
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import {
   COMPARED_ANNOTATION,
@@ -11,10 +12,11 @@ import { explainFailure, podState } from '../../../domain/mover/pod.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure, type MoverResult } from '../../../domain/mover/task.ts';
+import { sameContentPatch } from '../../../domain/mover/volume-evidence.ts';
 import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { getOne, POD, PVC, removeOne } from '../kinds.ts';
+import { getOne, POD, PVC, patchOne, removeOne } from '../kinds.ts';
 import { recordInJournal } from './fill-result.ts';
 import { isDamage } from './health.ts';
 import { lacksTask, REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
@@ -63,7 +65,7 @@ export async function withStagingLock<T>(
 export async function fillStep(staging: Staging, signal: AbortSignal): Promise<FillState> {
   const { region, mover } = staging;
   const [found] = await stagedClaims(region, stagingSelector(staging), signal);
-  const staged = found ?? (await createStagedClaim(staging, signal));
+  let staged = found ?? (await createStagedClaim(staging, signal));
   if (typeof staged === 'string') return { kind: 'failed', message: staged };
   const pod = await getOne(region, POD, staged.metadata, signal);
   if (pod !== undefined) return followPod(pod, staged, staging, signal);
@@ -79,6 +81,9 @@ export async function fillStep(staging: Staging, signal: AbortSignal): Promise<F
   }
   const refusal = volume && (await refuseSharedFolder(staged, volume, region, signal));
   if (refusal !== undefined) return { kind: 'failed', message: refusal };
+  const annotations = sameContentPatch(staged, staging.restic);
+  if (annotations !== undefined)
+    staged = await patchOne(region, staged, { metadata: { annotations } }, signal);
   if (
     volume !== undefined &&
     rereadOf(staged, staging) === undefined &&
@@ -173,5 +178,6 @@ async function recordResult(
     kind: 'waiting',
     message: result.kind === 'Restored' ? 'its data is restored' : 'restoring its data',
     isProgressing: true,
+    isBrief: true,
   };
 }

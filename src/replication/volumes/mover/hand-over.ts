@@ -16,7 +16,7 @@ import {
 } from '../../../domain/mover/fill-journal.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
-import { toRfc3339 } from '../../../domain/time.ts';
+import { millis, toRfc3339 } from '../../../domain/time.ts';
 import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -36,7 +36,11 @@ const LABELS = [SCENARIO_LABEL, PURPOSE_LABEL, MOVER_LABEL];
 
 export type HandOverState = StagingProgress | { readonly kind: 'reserved'; readonly volume: KubeObject };
 
-const HANDING_OVER: StagingProgress = { kind: 'waiting', message: 'handing its filled volume over' };
+const HANDING_OVER: StagingProgress = {
+  kind: 'waiting',
+  message: 'handing its filled volume over',
+  isBrief: true,
+};
 
 const claimRef = (volume: KubeObject, field: string): string | undefined =>
   textAt(volume, 'spec', 'claimRef', field) || undefined;
@@ -45,13 +49,29 @@ const claimRef = (volume: KubeObject, field: string): string | undefined =>
 const wasBound = (volume: KubeObject): boolean =>
   claimRef(volume, 'namespace') !== MOVER_NAMESPACE && claimRef(volume, 'uid') !== undefined;
 
-/** Does the next step towards a volume with the snapshot's data that is reserved for the PVC. @throws KubeError, StoreError */
+/** The application is down, and each of the steps would otherwise cost a pass of its execution. */
+const BRIEF_POLL = millis(50);
+const BRIEF_POLLS = 8;
+
+/** Does the next steps towards a volume with the snapshot's data that is reserved for the PVC. @throws KubeError, StoreError */
 export async function handOverStep(
   request: Staging,
   earlier: EarlierVolumes | undefined,
   signal: AbortSignal,
 ): Promise<HandOverState> {
   const staging = await withChosenVolume(request, false, signal);
+  for (let poll = 0; ; poll += 1) {
+    const state = await oneStep(staging, earlier, signal);
+    if (state.kind !== 'waiting' || state.isBrief !== true || poll === BRIEF_POLLS) return state;
+    await staging.mover.clock.sleep(BRIEF_POLL, signal);
+  }
+}
+
+function oneStep(
+  staging: Staging,
+  earlier: EarlierVolumes | undefined,
+  signal: AbortSignal,
+): Promise<HandOverState> {
   return withStagingLock(staging, signal, async () => {
     const { region, restic, isSpare } = staging;
     for (const volume of await handOversIn(region, stagingSelector(staging), signal)) {

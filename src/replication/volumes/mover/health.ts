@@ -74,7 +74,7 @@ export async function snapshotsIn(
 }
 
 /** restic names its files after their digest. */
-async function isIntact(store: Store, key: string, signal: AbortSignal): Promise<boolean> {
+export async function isIntact(store: Store, key: string, signal: AbortSignal): Promise<boolean> {
   const body = await store.get(key, signal);
   return body !== undefined && key.endsWith(`/${sha256(body)}`);
 }

@@ -3,7 +3,7 @@
  * that are refreshed in turn, and one of them always has a complete state.
  */
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
-import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
+import { evidenceOf, sameContentPatch } from '../../../domain/mover/volume-evidence.ts';
 import { handOversIn, type Staging, stagedClaims, stagingSelector } from './staging.ts';
 
 /**
@@ -25,6 +25,7 @@ export async function withChosenVolume(
     if (staged === undefined) return 0;
     const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
     if ((holds ?? filling) === restic.snapshot) return Number.MAX_VALUE;
+    if (sameContentPatch(staged, restic) !== undefined) return Number.MAX_SAFE_INTEGER;
     const { startedAt = 0 } = evidenceOf(staged, mover.clock.now());
     // A refresh continues an incomplete volume, or else takes the older one. An execution takes the newer one.
     return alternates && holds !== undefined ? -startedAt : startedAt + 1;

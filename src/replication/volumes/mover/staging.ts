@@ -44,8 +44,13 @@ export interface Staging {
 }
 
 export type StagingProgress =
-  /** `isProgressing`: a mover is copying, and stops if it stalls. */
-  | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: true }
+  /** `isProgressing`: a mover is copying, and stops if it stalls. `isBrief`: it waits only for a controller. */
+  | {
+      readonly kind: 'waiting';
+      readonly message: string;
+      readonly isProgressing?: true;
+      readonly isBrief?: true;
+    }
   /** The cause and the fix. Calling again starts another attempt. */
   | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };
 

@@ -141,12 +141,16 @@ async function launch(
     ...common,
     kind: base === snapshot ? 'Compare' : 'Restore',
     root,
-    base,
+    base: base !== snapshot && isTiny(restic) ? undefined : base,
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
     serverFolders: await serverFoldersOf(staged, staging, signal),
   };
   return start(operation, target, { seed });
 }
+
+/** Comparing all content then takes less time than another run of restic to list the changes. */
+const isTiny = ({ bytes, sample }: Staging['restic']): boolean =>
+  bytes <= 32 * 2 ** 20 && sample !== undefined && sample.files <= 2_000;
 
 async function serverFoldersOf(
   staged: KubeObject,

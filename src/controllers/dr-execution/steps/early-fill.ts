@@ -1,0 +1,21 @@
+/** Uses a wait of a planned move to bring the pre-filled volumes to its final capture. */
+import type { Observation } from '../../../domain/execution/reducer.ts';
+import { inRegion } from './in-region.ts';
+import type { StepContext } from './step.ts';
+
+/** A fill that fails here is repeated when its PVC is restored. @throws the errors of `inRegion` */
+export async function fillWhileWaiting(
+  message: string,
+  context: StepContext,
+  signal: AbortSignal,
+): Promise<Observation> {
+  if (context.world.plan.move?.planned !== true) return { kind: 'waiting', message };
+  return inRegion(context, signal, async ({ engine, identity, point, options, target }) => {
+    const state = await engine.compareVolumes?.(
+      { scenario: identity, point, volumes: options.volumes },
+      target,
+      signal,
+    );
+    return { kind: 'waiting', message: state?.kind === 'failed' ? `${message}; ${state.message}` : message };
+  });
+}

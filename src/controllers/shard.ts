@@ -1,0 +1,98 @@
+/**
+ * Divides the regions among several operators. Each holds a Lease for every region that it works on, so that a changed
+ * label never gives a region to two of them. One that loses a region exits, as a deposed leader does.
+ */
+import type { KubeObject } from '../api/object.ts';
+import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
+import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
+import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
+import { storedPoint } from '../api/v1alpha1/stored.ts';
+import { homeRegionOf, isAssigned, type Sharding, scenarioToFollow } from '../domain/shards.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { onAbort } from '../kube/deadline.ts';
+import { type ElectionDeps, type Leadership, runAsLeader } from '../kube/leader-election.ts';
+import { LEASE_NAME, leaseLock } from '../kube/lease-lock.ts';
+import type { Key } from '../kube/reconciler.ts';
+import { resourceOf } from './resources.ts';
+
+/** Whether another process works on this key. @throws KubeError */
+export type IsForeign = (key: Key, signal: AbortSignal) => Promise<boolean>;
+
+export interface Shard {
+  readonly isForeign: Readonly<Record<'region' | 'scenario' | 'execution' | 'point' | 'shared', IsForeign>>;
+  /** Holds the Leases of the assigned regions until `work` has ended. `signal` must end that work. */
+  holdRegions(work: Promise<unknown>, signal: AbortSignal): Promise<void>;
+}
+
+export interface ShardDeps {
+  readonly objective: Cluster;
+  readonly cachedObjective: Cluster;
+  readonly namespace: string;
+  readonly election: Omit<ElectionDeps, 'lock'>;
+  readonly regions: () => readonly KubeObject[];
+  readonly onGained: (region: string) => void;
+  /** Stops the operator. */
+  readonly quit: () => void;
+}
+
+export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
+  const { objective, cachedObjective, namespace, election, regions, quit } = deps;
+  const held = new Map<string, Leadership>();
+  const isMain = sharding.own === undefined;
+  const regionNamed = (name: string): KubeObject | undefined =>
+    regions().find(({ metadata }) => metadata.name === name);
+  const isForeignRegion = (name: string): boolean =>
+    regionNamed(name) === undefined ? !isMain : held.get(name)?.isLeading() !== true;
+  // An object that is too new for the cache must not fall to the main operator.
+  const read = async (kind: KindDefinition, key: Key, signal: AbortSignal): Promise<KubeObject | undefined> =>
+    (await cachedObjective.get(resourceOf(kind), key, signal)) ??
+    objective.get(resourceOf(kind), key, signal);
+  const scenario: IsForeign = async (key, signal) => {
+    const object = await read(drScenarioKind, key, signal);
+    return object === undefined ? !isMain : isForeignRegion(homeRegionOf(object));
+  };
+  const byScenario =
+    (kind: KindDefinition, scenarioOf: (object: KubeObject) => string | undefined): IsForeign =>
+    async (key, signal) => {
+      const object = await read(kind, key, signal);
+      const name = object && scenarioOf(object);
+      return name ? scenario({ ...key, name }, signal) : object !== undefined && !isMain;
+    };
+  const hold = (region: string, work: Promise<unknown>, signal: AbortSignal): Promise<unknown> => {
+    const lock = leaseLock(objective, { namespace, name: `${LEASE_NAME}-region-${region}` });
+    const lead = async (leadership: Leadership): Promise<void> => {
+      onAbort(leadership.signal, quit);
+      held.set(region, leadership);
+      deps.onGained(region);
+      await work;
+    };
+    return runAsLeader({ ...election, lock }, lead, signal);
+  };
+  return {
+    isForeign: {
+      region: async ({ name }) => isForeignRegion(name),
+      scenario,
+      execution: byScenario(drExecutionKind, scenarioToFollow),
+      point: byScenario(recoveryPointKind, (point) => storedPoint(point).spec?.scenario),
+      shared: async () => !isMain,
+    },
+    async holdRegions(work, signal) {
+      const holding = new Map<string, Promise<unknown>>();
+      while (!signal.aborted) {
+        for (const region of regions().filter((one) => isAssigned(one, sharding))) {
+          const { name } = region.metadata;
+          if (!holding.has(name)) holding.set(name, hold(name, work, signal));
+        }
+        const lost = [...holding.keys()].find((name) => !isAssigned(regionNamed(name), sharding));
+        if (lost !== undefined) {
+          election.log.info({ region: lost }, 'exiting to hand a region over to another shard');
+          quit();
+        }
+        // Rejects only when stopped, which ends the loop.
+        await election.clock.sleep(election.timing.retryPeriod, signal).catch(() => undefined);
+      }
+      await Promise.all(holding.values());
+    },
+  };
+}

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { instant } from '../time.ts';
+import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
+import { firstRotation } from './rotation.ts';
+import { afterRestored, evidenceOf, evidencePatch, sameContentPatch } from './volume-evidence.ts';
+
+const rotation = firstRotation(instant(5));
+const staged = (annotations = {}) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name: 'staged', annotations },
+});
+const filled = (snapshot: string, goal: { snapshot: string; sameAs?: string } = { snapshot }) => ({
+  [HOLDS_ANNOTATION]: snapshot,
+  ...evidencePatch(
+    afterRestored(
+      { rotation },
+      { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint: 'f' },
+      { ...goal, bytes: 1 },
+    ),
+  ),
+});
+const goal = { snapshot: 'c', sameAs: 'a' };
+
+test('a volume follows snapshots with its content, without counting as read', () => {
+  const patch = sameContentPatch(
+    staged(sameContentPatch(staged(filled('a')), { snapshot: 'b', sameAs: 'a' })),
+    goal,
+  );
+  expect(patch?.[HOLDS_ANNOTATION]).toBe('c');
+  expect(evidenceOf(staged(patch), instant(9))).toMatchObject({
+    rotation,
+    equal: { snapshot: 'c', fingerprint: 'f' },
+  });
+  expect(sameContentPatch(staged(patch), goal)).toBeUndefined();
+});
+
+test.for(
+  Object.entries({
+    'has other content': filled('x'),
+    'was filled by a Pod for another snapshot': filled('x', goal),
+    'is being written': { ...filled('a'), [FILLING_ANNOTATION]: 'a' },
+    'has no evidence': { [HOLDS_ANNOTATION]: 'a' },
+    'has outdated evidence': { ...filled('a'), [HOLDS_ANNOTATION]: 'x' },
+  }),
+)('a volume that %s needs a Pod', ([, annotations]) => {
+  expect(sameContentPatch(staged(annotations), goal)).toBeUndefined();
+});
