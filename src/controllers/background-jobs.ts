@@ -104,9 +104,10 @@ export function createBackgroundJobs<Request, Result>(
       const name = keyText(key);
       const job = jobs.get(name) ?? { position: jobs.size, request: undefined, result: undefined };
       jobs.set(name, job);
+      const isScheduled = job.request !== undefined && job.stop === undefined;
       job.request = request === undefined ? undefined : merged(request, job.request);
-      if (request === undefined) abortRun(job);
-      else queue.add(name);
+      if (job.request === undefined) abortRun(job);
+      else if (!isScheduled || !isFresh(job, job.request, deps.cache)) queue.add(name);
       return job.result;
     },
     cancel(key) {
@@ -123,6 +124,16 @@ export function createBackgroundJobs<Request, Result>(
   };
 }
 
+const isFresh = <Request, Result>(
+  { result, lastRun }: Job<Request, Result>,
+  request: Request,
+  cache: BackgroundJobsDeps<Request, Result>['cache'],
+): boolean =>
+  cache !== undefined &&
+  result !== undefined &&
+  lastRun?.inputKey === cache.inputKey(request) &&
+  between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result);
+
 async function runJob<Request, Result>(
   key: Key,
   job: Job<Request, Result>,
@@ -138,13 +149,8 @@ async function runJob<Request, Result>(
   }: BackgroundJobsDeps<Request, Result> & { readonly slots: Slots },
   signal: AbortSignal,
 ): Promise<Next> {
-  const { result, lastRun } = job;
-  const isFresh =
-    cache !== undefined &&
-    result !== undefined &&
-    lastRun?.inputKey === cache.inputKey(request) &&
-    between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result);
-  if (isFresh) return next(result);
+  const { result } = job;
+  if (isFresh(job, request, cache)) return next(result);
   const stop = new AbortController();
   const unfollow = linkAbort(signal, stop);
   job.stop = stop;

@@ -52,6 +52,8 @@ export interface RegionClusters extends Clusters {
 }
 
 interface Entry {
+  /** The Secret that a connection was read from. */
+  readonly secret?: KubeObject | undefined;
   readonly place: KubeconfigSecretRef;
   /** The kubeconfig that `state` was derived from. */
   readonly text: string;
@@ -159,7 +161,10 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
     const emptyRef = { region: name, namespace, secretName: '', key: '' };
     return { place: emptyRef, text: '', state: place };
   }
-  const read = kubeconfigText(secretOf(place.secretName), place);
+  const secret = secretOf(place.secretName);
+  if (before?.state.kind === 'connected' && before.secret === secret && before.place.key === place.key)
+    return before;
+  const read = kubeconfigText(secret, place);
   if (read.kind === 'unavailable') return { place, text: '', state: read };
   // An unchanged kubeconfig keeps its client and connections.
   if (before?.text === read.text && before.state.kind === 'connected') return before;
@@ -169,6 +174,7 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
   log.info({ cluster: name, server: connection.host }, 'using a new kubeconfig');
   return {
     place,
+    secret,
     text: read.text,
     state: { kind: 'connected', connection, cluster: connected(state, connection, name, before) },
   };

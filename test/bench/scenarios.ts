@@ -3,19 +3,24 @@
  * RPO is met, also across a restart, and the operator's memory, CPU time and requests. Exits with 1 if a limit is
  * exceeded.
  */
+
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundle } from '../../hack/bundle.ts';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { startLab } from '../../hack/lab/lab.ts';
-import type { Lab } from '../../hack/lab/types.ts';
+import type { Lab, LabCluster } from '../../hack/lab/types.ts';
+import { textAt } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
+import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { systemClock } from '../../src/clock.ts';
 import { groupBy } from '../../src/domain/graph/group-by.ts';
 import { seconds } from '../../src/domain/time.ts';
+import type { Cluster, Informer } from '../../src/kube/cluster.ts';
 import { connect } from '../e2e/connect.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../e2e/support/antipode.ts';
+import { type StartedCluster, startRegion } from '../e2e/support/extra-region.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 import { timed } from './replication-turns.ts';
 import { bareClient, mixedLoad } from './restore-load.ts';
@@ -24,16 +29,21 @@ import { type Sample, sampleOf } from './scrape.ts';
 const USAGE = `node --import tsx test/bench/scenarios.ts [options]
   --scenarios 50   number of scenarios
   --objects 104    objects per scenario besides its Namespace, a multiple of 8
+  --rpo 120        in seconds
+  --pairs 1        pairs of regions
   --memory 512     the operator's memory limit in MiB
   --minutes 5      how long to measure, once all scenarios have been protected for one RPO`;
 const NAMESPACE = 'many-dr';
-const RPO_SECONDS = 120;
 const SAMPLE_INTERVAL = seconds(2);
-const signal = new AbortController().signal;
+const SCRAPE_INTERVAL = seconds(30);
+const stop = new AbortController();
+const { signal } = stop;
 
 interface Options {
   readonly scenarios: number;
   readonly objects: number;
+  readonly rpo: number;
+  readonly pairs: number;
   readonly memory: number;
   readonly minutes: number;
 }
@@ -42,6 +52,8 @@ function optionsOf(args: readonly string[]): Options {
   const options = {
     scenarios: { type: 'string', default: '50' },
     objects: { type: 'string', default: '104' },
+    rpo: { type: 'string', default: '120' },
+    pairs: { type: 'string', default: '1' },
     memory: { type: 'string', default: '512' },
     minutes: { type: 'string', default: '5' },
   } as const;
@@ -53,6 +65,8 @@ function optionsOf(args: readonly string[]): Options {
   return {
     scenarios: count('scenarios'),
     objects: count('objects'),
+    rpo: count('rpo'),
+    pairs: count('pairs'),
     memory: count('memory'),
     minutes: count('minutes'),
   };
@@ -62,23 +76,34 @@ const timeoutSeconds = (scenarios: number): number => 600 + 2 * scenarios;
 
 const nameOf = (index: number): string => `many-${index}`;
 
-/** @returns a function that changes one object, in the next scenario each time */
-async function declare(lab: Lab, { scenarios, objects }: Options): Promise<() => Promise<void>> {
-  const source = await connect(lab.source);
-  const bare = await bareClient(lab.source, source);
-  const loads = Array.from({ length: scenarios }, (_, index) => mixedLoad(nameOf(index), objects));
-  for (const load of loads) await bare.write('create', load);
-  await apply(lab.objective, [
-    aNamespace(NAMESPACE),
-    ...loads.map((_, index) =>
-      aScenario(lab, {
-        namespace: NAMESPACE,
-        name: nameOf(index),
-        namespaces: [nameOf(index)],
-        spec: { objectives: { rpo: `${RPO_SECONDS}s`, rto: '10m' } },
-      }),
-    ),
-  ]);
+/**
+ * @param regions pairs of a source and its recovery region, which share the scenarios equally
+ * @returns a function that changes one object, in the next scenario each time
+ */
+async function declare(
+  lab: Lab,
+  regions: readonly (readonly [LabCluster, LabCluster])[],
+  { scenarios, objects, rpo }: Options,
+): Promise<() => Promise<void>> {
+  const sources: Cluster[] = [];
+  const declared: object[] = [];
+  for (const [first, [from, to]] of regions.entries()) {
+    const source = await connect(from);
+    const bare = await bareClient(from, source);
+    const spec = {
+      source: { region: from.name },
+      recovery: { region: to.name },
+      objectives: { rpo: `${rpo}s`, rto: '10m' },
+    };
+    sources.push(source);
+    for (let index = first; index < scenarios; index += regions.length) {
+      const name = nameOf(index);
+      await bare.write('create', mixedLoad(name, objects));
+      declared[index] = aScenario(lab, { namespace: NAMESPACE, name, namespaces: [name], spec });
+    }
+  }
+  await apply(lab.objective, [aNamespace(NAMESPACE)]);
+  while (declared.length > 0) await apply(lab.objective, declared.splice(0, 250));
   let turn = 0;
   return async () => {
     turn += 1;
@@ -88,31 +113,55 @@ async function declare(lab: Lab, { scenarios, objects }: Options): Promise<() =>
       metadata: { name: 'app-0', namespace: nameOf(turn % scenarios) },
       data: { theme: 'dark', changed: `${turn}` },
     };
-    await source.apply(changed, { fieldManager: 'bench', force: true }, signal);
+    await sources[(turn % scenarios) % sources.length]?.apply(
+      changed,
+      { fieldManager: 'bench', force: true },
+      signal,
+    );
   };
 }
 
-async function untilProtected(lab: Lab, { scenarios }: Options): Promise<void> {
-  // Listing hundreds of scenarios is expensive.
-  const timing = { seconds: timeoutSeconds(scenarios), every: 200 + 20 * scenarios };
+/** The operator with its scenarios. Their status is watched, because frequent lists or scrapes would be much of the load. */
+interface Subject {
+  readonly antipode: Antipode;
+  readonly statuses: Informer;
+  readonly change: () => Promise<void>;
+}
+
+async function watchStatuses(lab: Lab): Promise<Informer> {
+  const objective = await connect(lab.objective);
+  const type = await objective.typeFor({ apiVersion: API_VERSION, kind: 'DRScenario' }, signal);
+  if (type === undefined) throw new Error('DRScenarios are not served');
+  return objective.informer(type, { namespace: NAMESPACE }, signal);
+}
+
+function agesIn(statuses: Informer): readonly number[] {
+  return statuses.list().flatMap((scenario) => {
+    const time = (field: string): string | undefined => textAt(scenario, 'status', 'recoveryPoint', field);
+    const asOf = time('confirmedAt') ?? time('capturedAt');
+    return asOf === undefined ? [] : (Date.now() - Date.parse(asOf)) / 1000;
+  });
+}
+
+async function untilProtected({ statuses }: Subject, { scenarios }: Options): Promise<void> {
+  const timing = { seconds: timeoutSeconds(scenarios), every: 1000 };
   await waitFor({ what: `all ${scenarios} scenarios to be Protected`, ...timing }, async () => {
-    const phases = ['-n', NAMESPACE, 'get', 'drs', '-o', 'jsonpath={.items[*].status.phase}'];
-    const found = (await lab.objective.kubectl(phases)).split(' ');
-    return found.filter((phase) => phase === 'Protected').length === scenarios ? true : undefined;
+    const found = statuses.list().filter((scenario) => textAt(scenario, 'status', 'phase') === 'Protected');
+    return found.length === scenarios ? true : undefined;
   });
 }
 
 /** Changes one object before each sample, so that every scenario regularly has a change to capture. */
 async function watch(
-  antipode: Antipode,
-  change: () => Promise<void>,
+  { antipode, statuses, change }: Subject,
   isLast: (sample: Sample) => boolean,
 ): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
-  for (;;) {
-    const sample = await sampleOf(antipode.operator());
-    samples.push(sample);
-    if (isLast(sample)) return samples;
+  for (let scraped = await sampleOf(antipode.operator()); ; ) {
+    if (performance.now() - scraped.at > SCRAPE_INTERVAL) scraped = await sampleOf(antipode.operator());
+    const sample = { ...scraped, at: performance.now(), ages: agesIn(statuses) };
+    if (isLast(sample)) return [...samples, { ...(await sampleOf(antipode.operator())), ages: sample.ages }];
+    samples.push({ ...sample, mebibytes: await antipode.operator().memory() });
     await change();
     await systemClock.sleep(SAMPLE_INTERVAL, signal);
   }
@@ -132,32 +181,32 @@ function largestCohort({ ages }: Sample): number {
   return Math.max(...[...cohorts.values()].map(({ length }) => length));
 }
 
-async function restart(
-  antipode: Antipode,
-  change: () => Promise<void>,
-  { scenarios }: Options,
-): Promise<readonly Figure[]> {
+async function restart(subject: Subject, { scenarios }: Options): Promise<readonly Figure[]> {
   const killedAt = performance.now();
-  await antipode.killAndRestart();
-  const samples = await watch(antipode, change, ({ at, ages }) => {
+  await subject.antipode.killAndRestart();
+  const samples = await watch(subject, ({ at, ages }) => {
     const elapsed = (at - killedAt) / 1000;
     const renewed = ages.filter((age) => age < elapsed).length;
     if (renewed < scenarios && elapsed > timeoutSeconds(scenarios))
       throw new Error(`only ${renewed} of ${scenarios} scenarios were captured after the restart`);
     return renewed === scenarios;
   });
+  const took = (performance.now() - killedAt) / 1000;
+  const later = await watch(subject, afterMinutes(8));
+  const memory = Math.max(...[...samples, ...later].map(({ mebibytes }) => mebibytes));
   return [
+    { what: 'peak operator memory after a restart', value: memory, unit: 'MiB', limit: options.memory },
     {
       what: 'from a restart until all are captured again',
-      value: (performance.now() - killedAt) / 1000,
+      value: took,
       unit: 's',
     },
-    { what: '  highest recovery point age', value: highestAge(samples), unit: 's', limit: RPO_SECONDS },
+    { what: '  highest recovery point age', value: highestAge(samples), unit: 's', limit: options.rpo },
     {
       what: '  and while the postponed checks run',
-      value: highestAge(await watch(antipode, change, afterMinutes(8))),
+      value: highestAge(later),
       unit: 's',
-      limit: RPO_SECONDS,
+      limit: options.rpo,
     },
   ];
 }
@@ -179,7 +228,7 @@ function figuresOf(
       what: `highest recovery point age, ${scenarios} x ${objects} objects`,
       value: highestAge(samples),
       unit: 's',
-      limit: RPO_SECONDS,
+      limit: options.rpo,
     },
     {
       what: 'most scenarios with points of the same age',
@@ -203,33 +252,40 @@ function figuresOf(
 const options = optionsOf(process.argv.slice(2));
 await bundle();
 const lab = await startLab({ progress: (line) => console.log(line) });
+const added: (readonly [StartedCluster, StartedCluster])[] = [];
 try {
   const antipode = await installOn(lab, { memoryMiB: options.memory });
   try {
-    const change = await declare(lab, options);
-    const [, untilAll] = await timed(() => untilProtected(lab, options));
+    while (added.length < options.pairs - 1) {
+      const start = (role: string) => startRegion(lab, `${role}-${added.length}`, ['bothWays=true']);
+      added.push(await Promise.all([start('source'), start('recovery')]));
+    }
+    const change = await declare(lab, [[lab.source, lab.recovery], ...added], options);
+    const subject = { antipode, change, statuses: await watchStatuses(lab) };
+    const [, untilAll] = await timed(() => untilProtected(subject, options));
     console.log(
       `all ${options.scenarios} scenarios are protected; watching for one RPO, then ${options.minutes} min`,
     );
-    const settling = await watch(antipode, change, afterMinutes(RPO_SECONDS / 60));
+    const settling = await watch(subject, afterMinutes(options.rpo / 60));
     const figures: readonly Figure[] = [
       { what: 'from their creation until all are protected', value: untilAll, unit: 's' },
       {
         what: 'highest recovery point age in the first RPO after that',
         value: highestAge(settling),
         unit: 's',
-        limit: RPO_SECONDS,
+        limit: options.rpo,
       },
-      ...figuresOf(await watch(antipode, change, afterMinutes(options.minutes)), options),
-      ...(await restart(antipode, change, options)),
+      ...figuresOf(await watch(subject, afterMinutes(options.minutes)), options),
+      ...(await restart(subject, options)),
     ];
     print(figures);
     if (!withinLimits(figures)) process.exitCode = 1;
   } finally {
+    stop.abort();
     // The objects are removed with the lab. Deleting them one by one is slow.
     await antipode.operator().stop();
     await rm(dirname(antipode.storeDir), { recursive: true, force: true });
   }
 } finally {
-  await lab.stop();
+  await Promise.all([lab, ...added.flat()].map((started) => started.stop()));
 }

@@ -10,9 +10,10 @@ import {
   drScenarioKind,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
 import { confirmedCalls } from '../../domain/region/calls.ts';
-import { seconds } from '../../domain/time.ts';
+import { between, type Millis, millis, seconds, type Tick, tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { throttledLog } from '../../kube/watch-log.ts';
@@ -21,6 +22,7 @@ import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
 import type { RegionOrder } from '../region-order.ts';
 import { publishStatus } from '../resources.ts';
+import type { IsForeign } from '../shard.ts';
 import type { CaptureSubject } from './capture/capture.ts';
 import { recordGraph } from './capture/graph-record.ts';
 import { REPORT_START_AFTER } from './capture/replication-status.ts';
@@ -49,6 +51,7 @@ import { type ReportDeps, report } from './report.ts';
 import { requeueDelay } from './requeue.ts';
 import { standbyRequestOf } from './standby/standby.ts';
 import { standbyView } from './standby/standby-view.ts';
+import { isQuiet, startDelay } from './start-delay.ts';
 import { type JobResults, statusFor } from './status.ts';
 import { inspectionRequestOf } from './volumes/inspection.ts';
 import { maintenanceRequestOf } from './volumes/maintenance.ts';
@@ -66,6 +69,8 @@ export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsD
 interface Context extends DRScenarioDeps {
   /** The recent captures of each scenario, by `namespace/name`. */
   readonly histories: Map<string, PastCaptures>;
+  /** When this process begins to reconcile each scenario. */
+  readonly starts: Map<string, Tick>;
 }
 
 /** What the phases after `decide` work on. */
@@ -75,16 +80,23 @@ interface Run {
   readonly decision: Decision;
 }
 
-export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
+export function drScenarioReconciler(
+  deps: DRScenarioDeps & { readonly isForeign?: IsForeign | undefined },
+): Reconcile {
   const { jobs, clock } = deps;
   const histories = new Map<string, PastCaptures>();
-  const context: Context = { ...deps, histories };
+  const context: Context = { ...deps, histories, starts: new Map() };
   // While a source region is down, every capture fails with the same message.
   const log = throttledLog(deps.log, clock, (fields) => textAt(fields, 'scenario') ?? '');
   return async (key, signal) => {
+    if (await deps.isForeign?.(key, signal)) return forgetScenario(key, context);
     const gathered = await gather(key, deps, signal);
     if (gathered.kind === 'gone') return forgetScenario(key, context);
-    if (!histories.has(keyText(key))) expectCapture(gathered, deps);
+    if (!histories.has(keyText(key))) {
+      expectCapture(gathered, deps);
+      const delay = untilStart(key, gathered, context);
+      if (delay > 0) return after(delay);
+    }
 
     const fencing = await reconcileFencing(key, gathered, context, signal);
     if (fencing.kind === 'stop') return fencing.next;
@@ -112,21 +124,32 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     const isStartUnreported =
       outcome.replication.kind === 'running' && status?.replication?.nextAt !== undefined;
     return after(
-      isStartUnreported ? REPORT_START_AFTER : requeueDelay(decision, capture !== undefined, histories.size),
+      isStartUnreported
+        ? REPORT_START_AFTER
+        : requeueDelay(decision, capture !== undefined, context.starts.size, clock.tick()),
     );
   };
 }
 
+function untilStart(key: Key, inputs: ScenarioInputs, { starts, clock }: Context): Millis {
+  const now = clock.tick();
+  const start = starts.get(keyText(key)) ?? tick(now + startDelay(inputs, starts.size, clock.now()));
+  starts.set(keyText(key), start);
+  return start > now && isQuiet(inputs) ? between(now, start) : millis(0);
+}
+
 /** Only a scenario whose last capture succeeded is known to fit into memory. */
 function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): void {
-  const { acceptedSpec, activeRegion, replication } = inputs.parsed.status;
-  if (acceptedSpec?.suspend === true || replication?.lastResult !== 'Succeeded') return;
-  if (acceptedSpec !== undefined && activeRegion !== undefined)
-    engines.expect(identityOf(inputs), acceptedSpec, activeRegion);
+  const { activeRegion, replication } = inputs.parsed.status;
+  const spec = effectiveSpec(inputs.parsed.status);
+  if (spec?.suspend === true || replication?.lastResult !== 'Succeeded') return;
+  if (spec !== undefined && activeRegion !== undefined)
+    engines.expect(identityOf(inputs), spec, activeRegion);
 }
 
 function forgetScenario(key: Key, context: Context): Next {
   resetReplication(key, context);
+  context.starts.delete(keyText(key));
   context.jobs.fencing.cancel(key);
   context.jobs.moveRecords.cancel(key);
   context.metrics.forgetScenario(keyText(key));
@@ -161,7 +184,7 @@ async function reconcileFencing(
   const mustLocate = (recoveryPoint === undefined && placement === undefined) || fencing.isStarting(key);
   // The first attempt to read the store ends within seconds, and queues the scenario.
   if (mustLocate && recordRequest !== undefined && recorded === undefined)
-    return { kind: 'stop', next: after(seconds(2)) };
+    return { kind: 'stop', next: after(seconds(30)) };
   const request = fencingRequestOf(gathered, recorded?.records);
   const view = fencingView(gathered, request, fencing.start(key, request));
   const { object, parsed } = view.inputs;
@@ -171,7 +194,8 @@ async function reconcileFencing(
   if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isChecked(), context, signal) };
 
   // The fence reconciler queues the scenario as soon as it has read them.
-  if (mustLocate && !isChecked()) return { kind: 'stop', next: after(seconds(2)) };
+  if (mustLocate && !isChecked())
+    return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
   if (hasFences(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view };
 }

@@ -14,7 +14,7 @@ import {
 } from '../../../domain/protection/earliest-deadline.ts';
 import { between, type Clock, type Instant, seconds, type Tick } from '../../../domain/time.ts';
 import { linkAbort } from '../../../kube/deadline.ts';
-import { done, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
+import { after, done, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
 import type { JobQueues } from '../../background-jobs.ts';
 import type { CaptureSubject } from './capture.ts';
 import type { CaptureEnd } from './run-capture.ts';
@@ -24,6 +24,8 @@ const MAX_CAPTURES_PER_REGION = 4;
 
 /** Every waiting scenario asks for its position regularly, and sorting them all each time would take quadratic time. */
 const MAX_SCHEDULE_AGE = seconds(1);
+/** From this length, a new request also waits for the next schedule. */
+const LONG_QUEUE = 50;
 
 /** The latest capture request of a scenario. */
 export interface DesiredCapture extends CaptureSubject {
@@ -96,7 +98,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
     request(key, desired) {
       const name = keyText(key);
       const slot = slots.get(name);
-      if (slot?.desired.length !== desired.length) latest = undefined;
+      if (slot === undefined ? slots.size < LONG_QUEUE : slot.desired.length !== desired.length)
+        latest = undefined;
       if (slot === undefined)
         slots.set(name, { requestedAt: deps.clock.tick(), desired, running: undefined });
       else if (slot.running === undefined) slot.desired = desired;
@@ -114,7 +117,14 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const slot = slots.get(keyText(key));
       if (slot === undefined) return { kind: 'idle' };
       if (slot.running !== undefined) return { kind: 'running', since: slot.running.since };
-      return { kind: 'waiting', ahead: recentSchedule().ahead.get(keyText(key)) ?? 0 };
+      const { start, ahead } = recentSchedule();
+      if (start.includes(keyText(key))) return { kind: 'waiting', ahead: 0 };
+      const isRival = (other: Slot): boolean =>
+        other !== slot && regionOf(other.desired) === regionOf(slot.desired);
+      return {
+        kind: 'waiting',
+        ahead: ahead.get(keyText(key)) ?? [...slots.values()].filter(isRival).length,
+      };
     },
     outcome: (key) => outcomes.get(keyText(key)),
     acknowledge(key, published) {
@@ -129,7 +139,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       if (!start.includes(name)) {
         // Its request may have changed since it was offered a slot.
         offerFreeSlots(start);
-        return done;
+        return recentSchedule().ahead.has(name) ? done : after(MAX_SCHEDULE_AGE);
       }
       const stop = new AbortController();
       const unfollow = linkAbort(signal, stop);

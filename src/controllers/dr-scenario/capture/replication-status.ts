@@ -29,7 +29,11 @@ export function replicationStatus(
       return { ...known, lastStartedAt: toRfc3339(state.since) };
     case 'waiting':
       // The longer the queue, the less often each position is written, or these writes would slow the queue down.
-      if (plannedAt !== undefined && elapsed(plannedAt, now) < seconds(5 + state.ahead)) return before;
+      if (
+        plannedAt !== undefined &&
+        elapsed(plannedAt, now) < seconds(5 + state.ahead * Math.max(1, state.ahead / 20))
+      )
+        return before;
       return { ...known, nextAt: toRfc3339(now), nextReason: waitingReason(state.ahead) };
     case 'idle':
       break;

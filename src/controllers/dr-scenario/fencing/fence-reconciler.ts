@@ -9,6 +9,7 @@ import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../kube/reconciler.ts';
 import { createSlots } from '../../../kube/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { routineInterval } from '../requeue.ts';
 import { removeExpiredLeftovers } from './after-fencing.ts';
 import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
@@ -54,12 +55,15 @@ function unreachableRegion(result: FencingResult | undefined): string | undefine
   )?.region;
 }
 
-function intervalAfter(result: FencingResult | undefined): Millis {
+function intervalAfter(result: FencingResult | undefined, scenarios: number): Millis {
   const isFencingEarlier = result?.gates.some(
     ({ region, state: fence }) => fence === 'Closing' && region !== result.placement?.left?.region,
   );
   const isBehind = (result?.whereabouts?.doubt ?? result?.placement?.dnsOutdated) !== undefined;
-  if (!isChanging(result?.state) && isFencingEarlier !== true) return isBehind ? RETRY_DELAY : IDLE_INTERVAL;
+  const idle = millis(
+    Math.max(IDLE_INTERVAL, result?.placement === undefined ? routineInterval(scenarios) : 0),
+  );
+  if (!isChanging(result?.state) && isFencingEarlier !== true) return isBehind ? RETRY_DELAY : idle;
   return result?.hasFailed === true && result.placement?.closedAt !== undefined
     ? RETRY_DELAY
     : TRANSITION_INTERVAL;
@@ -82,9 +86,12 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     readFence: (place, signal) => index(place, isPeriodic ? MAX_INDEX_AGE : millis(0), signal),
   });
   const lastRuns = new Map<string, LastRun>();
-  const createdAt = clock.tick();
-  const isStarting = (key: Key): boolean =>
-    !lastRuns.has(keyText(key)) && between(createdAt, clock.tick()) < START_TIMEOUT;
+  const firstAskedAt = new Map<string, Tick>();
+  const isStarting = (key: Key): boolean => {
+    const since = firstAskedAt.get(keyText(key)) ?? clock.tick();
+    firstAskedAt.set(keyText(key), since);
+    return !lastRuns.has(keyText(key)) && between(since, clock.tick()) < START_TIMEOUT;
+  };
   const accessOf = ({ scenario, regions }: FencingRequest) =>
     regions.map(({ region }) => clusters.region(region, scenario).kind).join();
   const hasChecked = (request: FencingRequest): boolean => {
@@ -97,7 +104,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     work: async (request, before, signal) => {
       const name = keyText(request.scenario);
       const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
-      const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before);
+      const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before, lastRuns.size);
       const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
       const wasChecked = hasChecked(request);
       // The poller still notices when the lost region returns.
@@ -117,10 +124,11 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       // A scenario may be waiting for its request to be checked, even if the result is the same.
       return wasChecked && isDeepStrictEqual(result, before) ? before : result;
     },
-    next: (result) => after(millis(intervalAfter(result) / 2)),
+    next: (result) => after(millis(intervalAfter(result, lastRuns.size) / 2)),
   });
   const cancel = (key: Key): void => {
     lastRuns.delete(keyText(key));
+    firstAskedAt.delete(keyText(key));
     poller.waitFor(keyText(key), undefined);
     jobs.cancel(key);
   };

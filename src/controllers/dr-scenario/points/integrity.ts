@@ -3,6 +3,7 @@
  * runs while the source is down. Each run checks one point.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
@@ -76,6 +77,7 @@ export function createIntegrityChecks(
     callers: deps.callers,
     cache: { clock: deps.clock, inputKey: ({ scenario }) => scenario.uid, refreshAfter: () => RUN_INTERVAL },
     slot: ({ points }) => pointSlot(points[0]?.spec),
+    isNews: (before, result) => !isDeepStrictEqual(before?.damaged ?? new Map(), result?.damaged),
     // The first run only starts the interval: a process that has just started has more urgent work.
     work: async (request, last, signal) =>
       last === undefined
