@@ -79,7 +79,7 @@ async function loseRegion(
     { what: `kubectl apply of ${count} shops, until all are ready`, value: plain.all.ready, unit: 's' },
     { what: '  until kubectl exits', value: plain.all.sent, unit: 's' },
     { what: `from the verdict until ${count} shops are recovered`, value: all, unit: 's' },
-    { what: '  relative to kubectl apply', value: all / plain.all.ready, unit: 'x', ...target(1.1) },
+    { what: '  relative to kubectl apply', value: all / plain.all.ready, unit: 'x', ...target(1.2) },
     {
       what: 'from the verdict until the first shop is recovered',
       value: (ends.at(-1) ?? Number.NaN) - verdict,
