@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from './controllers/background-jobs.ts';
 import { HOOKS_DEADLINE } from './controllers/dr-execution/hook-runs.ts';
 import { createObserverLinks } from './controllers/region-health/observer-links.ts';
+import { createShard, type ShardDeps } from './controllers/shard.ts';
 import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock, minutes, seconds } from './domain/time.ts';
 import { serveDownloads } from './inspect/downloads.ts';
@@ -13,9 +14,10 @@ import type { Cluster } from './kube/cluster.ts';
 import { createCluster } from './kube/cluster-client.ts';
 import { clusterUid } from './kube/cluster-uid.ts';
 import { RUN_DEADLINE, runController } from './kube/controller-loop.ts';
+import { linkAbort } from './kube/deadline.ts';
 import type { Connection } from './kube/kubeconfig.ts';
 import { type Leadership, runAsLeader } from './kube/leader-election.ts';
-import { LEASE_NAME, leaseLock } from './kube/lease-lock.ts';
+import { leaseLock, leaseNameOf } from './kube/lease-lock.ts';
 import type { Log } from './kube/log.ts';
 import { createReadCache } from './kube/read-cache.ts';
 import type { Reconcile } from './kube/reconciler.ts';
@@ -69,7 +71,7 @@ export async function runOperator(
   const server = await serve(options.listen, { missing: () => [...missing] }, metrics);
   log.info({ listen: server.address, objective: objective.server }, 'started');
   const election = {
-    lock: leaseLock(objective, { namespace: options.namespace, name: LEASE_NAME }),
+    lock: leaseLock(objective, { namespace: options.namespace, name: leaseNameOf(options.sharding.own) }),
     identity: options.identity,
     timing: {
       leaseDuration: options.lease.duration,
@@ -78,22 +80,28 @@ export async function runOperator(
     },
     ...ambient,
   };
+  const stop = new AbortController();
+  const unfollow = linkAbort(signal, stop);
+  const quit = (): void => stop.abort();
+  metrics.expectLeaders(options.sharding.names.length + 1);
   try {
     const lead = async (leadership: Leadership) => {
       metrics.leading(true);
       missing.add('initial sync with the objective cluster');
       const run = options.isObserver ? runObserver : runControllers;
-      await run(options, { ...ambient, objective, metrics, connect, leadership }, () => missing.clear());
+      const running = { ...ambient, objective, metrics, connect, leadership, election, quit };
+      await run(options, running, () => missing.clear());
     };
-    await runAsLeader(election, lead, signal);
+    await runAsLeader(election, lead, stop.signal);
   } finally {
+    unfollow();
     metrics.leading(false);
     await server.close();
     await objective.close();
   }
 }
 
-interface Running extends Ambient {
+interface Running extends Ambient, Pick<ShardDeps, 'election' | 'quit'> {
   readonly objective: Cluster;
   readonly metrics: Metrics;
   readonly connect: (connection: Connection, name: string) => RenewableCluster;
@@ -152,7 +160,17 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
       ? undefined
       : { namespace: options.namespace, name: options.downloadService };
   const downloads = await serveDownloads(service, signal);
-  const deps = { ...running, downloads, objectiveUid, watched, observerLinks, declareJob };
+  const { sharding, namespace } = options;
+  const shard =
+    sharding.names.length === 0
+      ? undefined
+      : createShard(sharding, {
+          ...running,
+          namespace,
+          regions: watched.regions,
+          onGained: triggers.regionGained,
+        });
+  const deps = { ...running, shard, downloads, objectiveUid, watched, observerLinks, declareJob };
   const reconcilers = createReconcilers(options, deps, clusters, queues);
   const addLoop = (name: keyof typeof queues, workers: number, deadline = RUN_DEADLINE): void => {
     loops.push({ name, workers, deadline, queue: queues[name], reconcile: reconcilers[name] });
@@ -169,10 +187,11 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
   addLoop('capacity', 2);
   addLoop('news', 1);
   addLoop('deliveries', 4);
-  await Promise.all(
+  const work = Promise.all(
     loops.map(({ deadline = RUN_DEADLINE, ...loop }) =>
       runController({ ...loop, log, clock, observer, runDeadline: deadline }, signal),
     ),
   );
+  await Promise.all([work, shard?.holdRegions(work, signal)]);
   await observerLinks.close();
 }

@@ -11,7 +11,7 @@ describe('the command line', () => {
         namespace: 'antipode',
         identity: 'pod-1',
         listen: { host: undefined, port: 8080 },
-        failovers: { atOnce: 10, perHour: 0 },
+        failovers: { atOnce: 30, perHour: 0 },
         lease: { duration: 15_000 },
       },
     });
@@ -27,6 +27,8 @@ describe('the command line', () => {
     [[...required, '--lease-duration', 'soon'], 'durations such as 15s'],
     [[...required, '--failovers-at-once=-1'], '--failovers-at-once is "-1": write a whole number'],
     [[...required, '--failovers-per-hour='], '--failovers-per-hour is "": write a whole number'],
+    [[...required, '--shards=eu,US'], '--shards has "US"'],
+    [[...required, '--shards=eu', '--shard=us'], '--shard is "us": add it to --shards'],
     [[...required, '--nonsense'], '--nonsense'],
     [
       [...required, '--notify', '[{"name":"pager","webhook":{"url":"pager"}}]'],

@@ -1,4 +1,5 @@
 /** Parses and validates the operator's command line. */
+
 import { parseArgs } from 'node:util';
 import type { ZodType } from 'zod';
 import { scopedReceiver, scopedStore } from './api/allowlists.ts';
@@ -7,6 +8,7 @@ import { notify } from './api/v1alpha1/dr-scenario-notify.ts';
 import type { NotifyOptions } from './controllers/notifications/audience.ts';
 import type { AccessPolicy } from './domain/access/grant.ts';
 import type { FailoverLimits } from './domain/failover-queue/order.ts';
+import type { Sharding } from './domain/shards.ts';
 import { type Millis, parseDuration } from './domain/time.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
 
@@ -31,6 +33,7 @@ export interface Options {
   readonly downloadService: string | undefined;
   readonly notify: NotifyOptions;
   readonly failovers: FailoverLimits;
+  readonly sharding: Sharding;
   readonly lease: { readonly duration: Millis; readonly renewDeadline: Millis; readonly retryPeriod: Millis };
 }
 
@@ -64,8 +67,10 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
                             define none (default [])
   --allowed-receivers LIST  comma-separated URLs that spec.notify may use, including all paths below them
                             or the chart value access.receivers as JSON (default: any; none with --closed-regions)
-  --failovers-at-once N     maximum concurrent automatic failovers; 0 is unlimited (default 10)
+  --failovers-at-once N     maximum concurrent automatic failovers; 0 is unlimited (default 30)
   --failovers-per-hour N    maximum automatic failovers started per hour; 0 is unlimited (default 0)
+  --shards LIST             comma-separated names of the shards that work beside the main operator (default: none)
+  --shard NAME              run as this one of them, for the regions with the label antipode.dev/shard=NAME
   --log-level LEVEL         ${LOG_LEVELS.join(', ')} (default info)
   --lease-duration 15s      wait before replacing a lost leader; also --lease-renew-deadline 10s, --lease-retry-period 2s
 `;
@@ -92,6 +97,8 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof lease === 'string') return { kind: 'invalid', message: lease };
   const failovers = parseFailovers(read);
   if (typeof failovers === 'string') return { kind: 'invalid', message: failovers };
+  const sharding = parseSharding(read.shards, read.shard);
+  if (typeof sharding === 'string') return { kind: 'invalid', message: sharding };
   const receivers = notify.safeParse(parseJson(read.notify));
   if (!receivers.success)
     return {
@@ -110,6 +117,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     kubeconfig,
     lease,
     failovers,
+    sharding,
     storeDir: read['store-dir'],
     logLevel: read['log-level'],
     isObserver: read.observer,
@@ -147,8 +155,10 @@ function readFlags(args: readonly string[]) {
         'download-service': { type: 'string' },
         notify: { type: 'string', default: '[]' },
         'allowed-receivers': { type: 'string' },
-        'failovers-at-once': { type: 'string', default: '10' },
+        'failovers-at-once': { type: 'string', default: '30' },
         'failovers-per-hour': { type: 'string', default: '0' },
+        shards: { type: 'string' },
+        shard: { type: 'string' },
         'log-level': { type: 'string', default: 'info' },
         'lease-duration': { type: 'string', default: '15s' },
         'lease-renew-deadline': { type: 'string', default: '10s' },
@@ -182,6 +192,16 @@ function allowedOf<Scoped>(
     if (parsed.data !== '') entries.push(parsed.data);
   }
   return entries;
+}
+
+function parseSharding(list: string | undefined, own: string | undefined): Sharding | string {
+  const names = [...new Set(list?.split(',').map((name) => name.trim()))];
+  const invalid = names.find((name) => !/^[a-z0-9]([-a-z0-9]{0,18}[a-z0-9])?$/.test(name));
+  if (invalid !== undefined)
+    return `--shards has "${invalid}": write up to 20 lower-case letters, digits and inner hyphens`;
+  return own === undefined || names.includes(own)
+    ? { names, own }
+    : `--shard is "${own}": add it to --shards`;
 }
 
 const LIMIT_FLAGS = ['failovers-at-once', 'failovers-per-hour'] as const;

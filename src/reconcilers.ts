@@ -20,6 +20,7 @@ import { regionHealthReconciler } from './controllers/region-health/controller.t
 import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
 import { createRegionOrder } from './controllers/region-order.ts';
 import { createScenarioAccess } from './controllers/scenario-access.ts';
+import type { IsForeign, Shard } from './controllers/shard.ts';
 import { authority, DNS_QUERY_TIMEOUT } from './dns/authoritative.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
 import { hostResolver } from './dns/resolve-host.ts';
@@ -33,7 +34,7 @@ import type { Cluster, Clusters } from './kube/cluster.ts';
 import { createEventRecorder } from './kube/event-recorder.ts';
 import { type Leadership } from './kube/leader-election.ts';
 import type { Log } from './kube/log.ts';
-import type { Reconcile } from './kube/reconciler.ts';
+import { done, type Reconcile } from './kube/reconciler.ts';
 import { secretReader } from './kube/secrets.ts';
 import { createSlots } from './kube/slots.ts';
 import { type WorkQueue } from './kube/work-queue.ts';
@@ -75,7 +76,14 @@ export interface ReconcilerDeps {
   readonly declareJob: DeclareJob;
   readonly downloads: Downloads;
   readonly children: ChildProcesses;
+  /** Undefined if this operator is the only one. */
+  readonly shard: Shard | undefined;
 }
+
+const unless = (isForeign: IsForeign | undefined, reconcile: Reconcile): Reconcile =>
+  isForeign === undefined
+    ? reconcile
+    : async (key, signal) => ((await isForeign(key, signal)) ? done : reconcile(key, signal));
 
 export function createReconcilers(
   options: Options,
@@ -159,8 +167,18 @@ export function createReconcilers(
     limits: options.failovers,
   });
   const { notify, namespace } = options;
+  const foreign = deps.shard?.isForeign;
+  const { news, deliveries } = notificationReconcilers({
+    ...common,
+    ...queues,
+    watched,
+    notify,
+    namespace,
+    proxyFor: deps.proxyFor,
+  });
   return {
-    ...notificationReconcilers({ ...common, ...queues, watched, notify, namespace, proxyFor: deps.proxyFor }),
+    news: unless(foreign?.shared, news),
+    deliveries,
     hooks: hooks.reconcile,
     turns: turns.reconcile,
     evidence: evidenceReconciler({
@@ -170,23 +188,34 @@ export function createReconcilers(
       makeKeyPair,
       version: ANTIPODE_VERSION,
     }),
-    regions: regionHealthReconciler({
+    regions: unless(
+      foreign?.region,
+      regionHealthReconciler({
+        ...common,
+        clusters,
+        probes: proberFor(clock, deps.proxyFor),
+        watched,
+        observer: metrics,
+        observerName: objective.name,
+        objectiveUid,
+        observerLinks: deps.observerLinks,
+        lifetime: leadership.signal,
+      }),
+    ),
+    scenarios: drScenarioReconciler({
       ...common,
-      clusters,
-      probes: proberFor(clock, deps.proxyFor),
-      watched,
-      observer: metrics,
-      observerName: objective.name,
-      objectiveUid,
-      observerLinks: deps.observerLinks,
-      lifetime: leadership.signal,
+      metrics,
+      jobs,
+      keyring,
+      regionOrder,
+      isForeign: foreign?.scenario,
     }),
-    scenarios: drScenarioReconciler({ ...common, metrics, jobs, keyring, regionOrder }),
-    policies: drPolicyReconciler({ ...common, metrics }),
+    policies: unless(foreign?.shared, drPolicyReconciler({ ...common, metrics })),
     capacity: regionOrder.reconcile,
-    points: recoveryPointReconciler(common),
-    drills: drTestCleanupReconciler({ ...common, clusters, objectiveUid }),
+    points: unless(foreign?.point, recoveryPointReconciler(common)),
+    drills: unless(foreign?.region, drTestCleanupReconciler({ ...common, clusters, objectiveUid })),
     executions: drExecutionReconciler({
+      isForeign: foreign?.execution,
       mayMissMoves: true,
       region: { order: regionOrder.order, watched, operatorNamespace: namespace },
       inspection: { ...deps.children, downloads: deps.downloads, secrets },

@@ -3,6 +3,7 @@
  * reads its own inputs. A controller's status writes must not trigger that controller, so a key is queued only when
  * something that it depends on has changed.
  */
+
 import type { KubeObject } from './api/object.ts';
 import { drExecutionKind } from './api/v1alpha1/dr-execution.ts';
 import { drPolicyKind } from './api/v1alpha1/dr-policy.ts';
@@ -20,6 +21,7 @@ import { isAutomatic } from './domain/execution/admit.ts';
 import { isEndPhase } from './domain/execution/ended.ts';
 import { priorityOf } from './domain/failover-queue/snapshot.ts';
 import { notificationsOf } from './domain/notify/from-status.ts';
+import { homeRegionOf } from './domain/shards.ts';
 import type { Cluster, Informer } from './kube/cluster.ts';
 import { type Key, keyText } from './kube/reconciler.ts';
 import { SERVICES } from './kube/resource-types.ts';
@@ -40,6 +42,8 @@ export interface Triggers {
   synced(signal: AbortSignal): Promise<void>;
   /** Call when the connection to a region changes or is removed. */
   regionChanged(name: string): void;
+  /** Call when this shard begins to work on a region. */
+  readonly regionGained: (name: string) => void;
   /** The informers' caches. */
   readonly watched: Watched;
 }
@@ -80,7 +84,7 @@ export function startTriggers(
   };
   const scenarioInformer = watch(objective, drScenarioKind, signal, [
     { of: generation, act: scenarioChanged },
-    { of: runsIn, act: scenarioChanged },
+    { of: (scenario) => `${runsIn(scenario)} ${homeRegionOf(scenario)}`, act: scenarioChanged },
     notifyReaction,
     { ...notifyReaction, of: generation },
     { ...notifyReaction, of: testRequest },
@@ -96,7 +100,7 @@ export function startTriggers(
     const scenario = object && storedPoint(object).spec?.scenario;
     if (scenario !== undefined) scenarios.add(keyText({ ...key, name: scenario }));
   };
-  watch(objective, recoveryPointKind, signal, [{ of: userChanges, act: pointChanged }]);
+  const pointInformer = watch(objective, recoveryPointKind, signal, [{ of: userChanges, act: pointChanged }]);
   // Triggers nothing. It lets scenarios read their DNS records from the cache.
   objective.informer(SERVICES, { labelSelector: RECORD_LABEL }, signal);
   const regionInformer = watch(objective, regionHealthKind, signal, [
@@ -114,6 +118,11 @@ export function startTriggers(
     regionChanged(name) {
       regionChanged({ name });
       addAll(executionInformer.list(), executions);
+    },
+    regionGained: (name) => {
+      regionChanged({ name });
+      addAll(executionInformer.list(), executions);
+      addAll(pointInformer.list(), points);
     },
     watched: {
       regions: () => regionInformer.list(),

@@ -26,6 +26,8 @@ allowRecoveryRegion: false
 # One replica is the leader and the others are on standby. With more than one, give every DRScenario a bucket,
 # or set store.existingClaim to a ReadWriteMany PVC.
 replicas: 1
+# Names of additional operators, each for the regions with its label. See docs/operate/sizing-and-ha.md.
+shards: []
 # trace, debug, info, warn, error
 logLevel: info
 
@@ -61,7 +63,7 @@ access:
 # Limits on automatic failovers across all scenarios; 0 means no limit. Queued failovers start in order of
 # spec.priority. See docs/configure/automatic-failover.md.
 failovers:
-  atOnce: 10
+  atOnce: 30
   perHour: 0
 
 # Default notification receivers for scenarios without spec.notify, in the same format.

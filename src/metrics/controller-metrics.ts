@@ -8,12 +8,18 @@ export interface MachineryMetrics {
   readonly client: ClientObserver;
   readonly reconciles: ReconcileObserver;
   leading(isLeader: boolean): void;
+  expectLeaders(count: number): void;
   eventFailed(): void;
 }
 
 export function machineryMetrics(registry: Registry): MachineryMetrics {
   const registers = [registry];
   const leader = new Gauge({ name: 'antipode_leader', help: '1 while this replica leads.', registers });
+  const expected = new Gauge({
+    name: 'antipode_expected_leaders',
+    help: 'One for the main operator and one for each shard.',
+    registers,
+  });
   const lostEvents = new Counter({
     name: 'antipode_events_failed_total',
     help: 'Kubernetes Events that could not be written.',
@@ -23,6 +29,7 @@ export function machineryMetrics(registry: Registry): MachineryMetrics {
     client: clientMetrics(registers),
     reconciles: queueMetrics(registers),
     leading: (isLeader) => leader.set(isLeader ? 1 : 0),
+    expectLeaders: (count) => expected.set(count),
     eventFailed: () => lostEvents.inc(),
   };
 }

@@ -227,11 +227,11 @@ groups:
           runbook: docs/runbooks/AntipodeCredentialsExpire.md
 
       - alert: AntipodeOperatorDown
-        expr: absent(antipode_leader == 1)
+        expr: absent(antipode_leader == 1) or sum(antipode_leader) < max(antipode_expected_leaders)
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "No Antipode operator replica is the leader"
+          summary: "The Antipode operator, or one of its shards, has no leader"
           description: "Nothing is replicated, and a region failure would go undetected. Check the operator's Pods and logs."
           runbook: docs/runbooks/AntipodeOperatorDown.md
       - alert: AntipodeOperatorRestarts

@@ -1,9 +1,13 @@
 {{- if include "antipode.runs" . }}
 {{- include "antipode.checkExtras" . }}
+{{- $shards := ternary (default list .Values.shards) list (eq .Values.part "operator") }}
+{{- range $shard := prepend $shards "" }}
+{{- with $ }}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "antipode.fullname" . }}
+  name: {{ include "antipode.fullname" . }}{{ with $shard }}-shard-{{ . }}{{ end }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
@@ -15,10 +19,16 @@ spec:
   selector:
     matchLabels:
       {{- include "antipode.selector" . | nindent 6 }}
+      {{- with $shard }}
+      antipode.dev/shard: {{ quote . }}
+      {{- end }}
   template:
     metadata:
       labels:
         {{- include "antipode.labels" . | nindent 8 }}
+        {{- with $shard }}
+        antipode.dev/shard: {{ quote . }}
+        {{- end }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -54,8 +64,13 @@ spec:
             - --log-level={{ .Values.logLevel }}
             {{- if eq .Values.part "observer" }}
             - --observer
+            {{- else if $shard }}
+            - --shard={{ $shard }}
             {{- else }}
             - --download-service={{ include "antipode.downloads" . }}
+            {{- end }}
+            {{- with $shards }}
+            - --shards={{ join "," . }}
             {{- end }}
             {{- if .Values.allowRecoveryRegion }}
             - --allow-recovery-region
@@ -88,7 +103,10 @@ spec:
             {{- end }}
           ports:
             - { name: http, containerPort: 8080, protocol: TCP }
+            {{- /* Without this port, a shard is no endpoint of the Service for downloads. */}}
+            {{- if not $shard }}
             - { name: downloads, containerPort: 8081, protocol: TCP }
+            {{- end }}
           startupProbe:
             httpGet: { path: /healthz, port: http }
             periodSeconds: 2
@@ -148,4 +166,6 @@ spec:
       topologySpreadConstraints:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

@@ -17,7 +17,7 @@ import {
 } from '../with-objective.ts';
 import { checkCrds } from './crds.ts';
 import { type Finding, runCheck, withoutCredentials } from './finding.ts';
-import { checkClock, checkLeader, checkVersion } from './operator.ts';
+import { checkClock, checkLeader, checkShards, checkVersion } from './operator.ts';
 import { checkRecoveryKey } from './recovery-key.ts';
 import { checkRegions } from './regions.ts';
 import { checkScenarios } from './scenarios.ts';
@@ -60,6 +60,7 @@ async function examineAll(
     runCheck('versions', () => checkVersion(objective, namespace, signal)),
     runCheck('definitions', () => checkCrds(objective, signal)),
     runCheck('operator', () => checkLeader(objective, namespace, clock, signal)),
+    runCheck('shards', () => checkShards(objective, namespace, clock, signal)),
     runCheck('clocks', () => checkClock(objective, clock, signal)),
     runCheck('recovery key', () => checkRecoveryKey(objective, namespace, key, cli)),
     runCheck('regions and scenarios', async () => {

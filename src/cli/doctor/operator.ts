@@ -1,10 +1,13 @@
 /** Checks that the operator has a leader, that versions match, and that clocks agree. */
 
 import { textAt } from '../../api/fields.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { SHARD_LABEL } from '../../domain/shards.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { ObservedLease } from '../../kube/lease.ts';
-import { LEASE_NAME, leaseLock } from '../../kube/lease-lock.ts';
+import { leaseLock, leaseNameOf } from '../../kube/lease-lock.ts';
 import { DEPLOYMENTS } from '../../kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
 import { span } from '../durations.ts';
@@ -21,12 +24,17 @@ export async function checkLeader(
   namespace: string,
   clock: Clock,
   signal: AbortSignal,
+  shard?: string,
 ): Promise<readonly Finding[]> {
-  const lock = leaseLock(objective, { namespace, name: LEASE_NAME });
+  const lock = leaseLock(objective, { namespace, name: leaseNameOf(shard) });
   const lease = await lock.read(signal);
-  const about = 'operator';
+  const about = shard === undefined ? 'operator' : `shard ${shard}`;
   if (lease === undefined || lease.record.holder === '') {
-    const remedy = `see kubectl -n ${namespace} get pods,leases; if it runs in another namespace, pass --operator-namespace`;
+    const otherwise =
+      shard === undefined
+        ? 'if it runs in another namespace, pass --operator-namespace'
+        : `the label ${SHARD_LABEL} of a RegionHealth must be in the chart value shards`;
+    const remedy = `see kubectl -n ${namespace} get pods,leases; ${otherwise}`;
     return [
       {
         state: 'Wrong',
@@ -51,6 +59,24 @@ export async function checkLeader(
     good(about, `${later.record.holder} is the leader`),
     ...checkSkew('of the operator', ageOf(later, clock.now())),
   ];
+}
+
+/** @throws KubeError */
+export async function checkShards(
+  objective: Cluster,
+  namespace: string,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const { items } = await objective.list(
+    resourceOf(regionHealthKind),
+    { labelSelector: SHARD_LABEL },
+    signal,
+  );
+  const shards = new Set(items.flatMap(({ metadata }) => metadata.labels?.[SHARD_LABEL] ?? []));
+  return (
+    await Promise.all([...shards].map((shard) => checkLeader(objective, namespace, clock, signal, shard)))
+  ).flat();
 }
 
 const ageOf = ({ record }: ObservedLease, now: Instant): Millis => elapsed(record.renewed, now);

@@ -53,6 +53,17 @@ describe('helm', () => {
     ).resolves.toContain('created');
   });
 
+  it('runs each shard in its own Deployment, and serves downloads only from the main operator', async () => {
+    const deployments = (await render(['shards={us,asia}']))
+      .split('\n---')
+      .filter((text) => /^kind: Deployment/m.test(text));
+    expect(deployments.map((text) => text.match(/--shards?=\S+|containerPort: 8081/g))).toEqual([
+      ['--shards=us,asia', 'containerPort: 8081'],
+      ['--shard=us', '--shards=us,asia'],
+      ['--shard=asia', '--shards=us,asia'],
+    ]);
+  });
+
   it('warns that replicas do not share recovery points without a bucket or a PVC', async () => {
     expect(await notes(['replicas=2'])).toContain('its own emptyDir');
     expect(await notes(['replicas=2', 'store.existingClaim=points'])).not.toContain('emptyDir');

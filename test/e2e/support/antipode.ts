@@ -25,6 +25,8 @@ export interface Antipode {
    * @returns a function that resumes the old operator, which acts as the leader until it notices the loss and exits
    */
   depose(): Promise<() => Promise<void>>;
+  /** Starts another operator as one of those in `--shards`. It is stopped with the main one. */
+  startShard(name: string): Promise<Operator>;
   readonly storeDir: string;
   log(): Promise<string>;
   /** Stops the operator and deletes Antipode's custom resources. The clusters keep running. */
@@ -47,7 +49,8 @@ export async function installOn(
   let [port, identity] = [await freePort(), 'e2e'];
   const deposed: Operator[] = [];
   const removeLease = () => lab.objective.kubectl(['-n', OPERATOR_NAMESPACE, 'delete', 'lease', LEASE_NAME]);
-  const start = () =>
+  const shards: Operator[] = [];
+  const start = (more: Partial<OperatorOptions> = {}) =>
     startOperator({
       kubeconfig,
       namespace: OPERATOR_NAMESPACE,
@@ -57,6 +60,7 @@ export async function installOn(
       port,
       flags,
       memoryMiB: options.memoryMiB,
+      ...more,
     });
   let operator = await start();
   await apply(lab.objective, [aRegionHealth(lab.source), aRegionHealth(lab.recovery)]);
@@ -80,10 +84,22 @@ export async function installOn(
         );
       };
     },
+    async startShard(name) {
+      const shard = await start({
+        identity: name,
+        port: await freePort(),
+        flags: [...flags, `--shard=${name}`],
+      });
+      shards.push(shard);
+      return shard;
+    },
     storeDir,
     log: () => readFile(logFile, 'utf8'),
     async remove() {
-      await Promise.all([operator.stop(), ...deposed.map((one) => one.kill())]);
+      await Promise.all([
+        ...[operator, ...shards].map((one) => one.stop()),
+        ...deposed.map((one) => one.kill()),
+      ]);
       if (deposed.length > 0) await removeLease();
       await removeFinalizers(lab.objective, 'drx,drs');
       await lab.objective.kubectl(['delete', 'drp,drx,drs', '-A', '--all', '--wait=false']);

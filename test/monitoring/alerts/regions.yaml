@@ -46,6 +46,18 @@ tests:
         eval_time: 30m
         exp_samples: [{ labels: '{alertname="AntipodeOperatorDown"}', value: 1 }]
 
+  - name: a shard without a leader fires
+    interval: 1m
+    input_series:
+      - { series: 'antipode_expected_leaders{pod="a"}', values: 2x30 }
+      - { series: 'antipode_leader{pod="a"}', values: 1x30 }
+      - { series: 'antipode_leader{pod="b"}', values: 1x10 stale }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 14m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{alertname="AntipodeOperatorDown"}', value: 1 }]
+
   - name: absent metrics fire as an operator that is down
     interval: 1m
     input_series: []
