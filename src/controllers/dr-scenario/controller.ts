@@ -10,7 +10,7 @@ import {
   drScenarioKind,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
+import { effectiveSpec as specInEffect } from '../../domain/fencing/reverse-replication.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
 import { confirmedCalls } from '../../domain/region/calls.ts';
 import { between, type Millis, millis, seconds, type Tick, tick } from '../../domain/time.ts';
@@ -141,7 +141,7 @@ function untilStart(key: Key, inputs: ScenarioInputs, { starts, clock }: Context
 /** Only a scenario whose last capture succeeded is known to fit into memory. */
 function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): void {
   const { activeRegion, replication } = inputs.parsed.status;
-  const spec = effectiveSpec(inputs.parsed.status);
+  const spec = specInEffect(inputs.parsed.status);
   if (spec?.suspend === true || replication?.lastResult !== 'Succeeded') return;
   if (spec !== undefined && activeRegion !== undefined)
     engines.expect(identityOf(inputs), spec, activeRegion);

@@ -7,6 +7,7 @@ import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isCopiedAsBlocks, isRawBlock } from '../../../domain/mover/block-copy.ts';
+import type { UnusedPeriod } from '../../../domain/mover/unused-volume.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
 import { millis, parseDuration } from '../../../domain/time.ts';
 import { type DriverProperties, driverOf, driverProperties } from '../../../domain/volumes/drivers.ts';
@@ -24,8 +25,8 @@ import type {
 import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import type { Key } from '../../../kube/reconciler.ts';
 import type { Regions } from '../../engine.ts';
-import type { Mirror } from '../../source/mirror.ts';
 import {
   getOne,
   hasVolume,
@@ -90,7 +91,7 @@ export interface FactsRequest {
   readonly previous?: readonly PointVolume[] | undefined;
   readonly previousPoint?: string | undefined;
   /** Without it, every volume is read. */
-  readonly podWatch?: Pick<Mirror, 'unusedPeriod'> | undefined;
+  readonly podWatch?: { unusedPeriod(pvc: Key): UnusedPeriod | undefined } | undefined;
   readonly maker: Pick<PointOwner, 'owner'>;
   readonly mover?: Mover | undefined;
 }
