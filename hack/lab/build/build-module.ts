@@ -36,7 +36,7 @@ export function cacheDirectory(environment: NodeJS.ProcessEnv): string {
 
 /**
  * The `go build` flags, except the output path. Debug information is not compiled, since `-w` would drop it.
- * @param isQuick turns optimisation off, which is most of the compiler's work
+ * @param isQuick turns optimisation off, which saves about a tenth of the time
  */
 export function buildFlags(module: BinaryModule, isQuick = false): readonly string[] {
   const linker = ['-s', '-w', ...(module.linkerFlags ?? [])].join(' ');
