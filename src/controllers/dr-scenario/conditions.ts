@@ -141,6 +141,7 @@ export function replicatedCondition(
   spec: DRScenarioSpec,
   capture: CaptureOutcome | undefined,
   preview: Preview['result'] | undefined,
+  { conditions }: DRScenarioStatus,
 ): ConditionUpdate | undefined {
   if (capture?.kind === 'succeeded') {
     const { manifest } = capture.point;
@@ -169,8 +170,19 @@ export function replicatedCondition(
   if (decision.capture.kind === 'held') {
     return condition('Replicated', 'Unknown', decision.capture.reason, decision.capture.message);
   }
-  return undefined;
+  return afterPause(findCondition(conditions, 'Replicated'));
 }
+
+/** The reason stays until the next result, because it still explains the age of the recovery point. */
+const afterPause = (replicated: ConditionUpdate | undefined): ConditionUpdate | undefined =>
+  replicated?.status === 'Unknown'
+    ? {
+        type: replicated.type,
+        status: replicated.status,
+        reason: replicated.reason,
+        message: 'captures have resumed, and the next one has not finished yet',
+      }
+    : undefined;
 
 /** @returns undefined unless the operator runs in the scenario's recovery region */
 export function operatorCondition(

@@ -52,6 +52,21 @@ const captured = {
   took: millis(2000),
 };
 
+it('stops saying that captures are paused as soon as they resume', () => {
+  const statusOf = (inputs: ScenarioInputs) =>
+    statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
+  const paused = statusOf(aScenarioInputs({ spec: { suspend: true } }));
+
+  const resumed = statusOf(aScenarioInputs({ status: { conditions: paused.conditions } }));
+
+  expect(findCondition(paused.conditions, 'Replicated')?.message).toContain('spec.suspend');
+  expect(findCondition(resumed.conditions, 'Replicated')).toMatchObject({
+    status: 'Unknown',
+    reason: 'Suspended',
+    message: expect.not.stringContaining('spec.suspend'),
+  });
+});
+
 describe('the DNS records of a scenario', () => {
   const dnsReady = (...announcements: readonly Announcement[]) => {
     const inputs = aScenarioInputs({

@@ -231,7 +231,7 @@ function conditionUpdates(
   const elsewhere = explainDataElsewhere(points, effectiveSpec.recovery.region);
   const key = keyStateOf(inputs, outcome.capture);
   const optional = [
-    replicatedCondition(decision, effectiveSpec, outcome.capture, outcome.preview),
+    replicatedCondition(decision, effectiveSpec, outcome.capture, outcome.preview, inputs.parsed.status),
     volumesCondition(
       outcome.capture,
       elsewhere,
