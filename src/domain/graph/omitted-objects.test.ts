@@ -86,6 +86,15 @@ it("omits Antipode's VolSync objects and their children, but copies those of a u
   expect([theirs, childOf(theirs)].map(outcome)).toEqual([undefined, undefined]);
 });
 
+it('reports a terminating Pod as deleted only if no controller would replace it', () => {
+  const reasonFor = (metadata: object) =>
+    omissionChecker(new Map())(
+      anObject('Pod', 'shop/db-0', { metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }),
+    );
+  expect(reasonFor(controlledBy(anObject('StatefulSet', 'shop/db')))).toBe('GeneratedByController');
+  expect(reasonFor({})).toBe('BeingDeleted');
+});
+
 it("omits the PVC of a bare Pod's ephemeral volume", () => {
   const pod = anObject('Pod', 'shop/tool');
   const claim = anObject('PersistentVolumeClaim', 'shop/tool-scratch', { metadata: controlledBy(pod) });

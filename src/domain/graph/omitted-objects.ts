@@ -83,8 +83,9 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
     isFence
   )
     return 'Bookkeeping';
+  // Reports warn about deleted objects, but controllers delete their own routinely.
   if (object.metadata.deletionTimestamp !== undefined && !isPvcInUse(object, neighbours))
-    return 'BeingDeleted';
+    return isGenerated(object, kind) ? 'GeneratedByController' : 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
   const ofPlatform = platformReason(object, (key) => neighbours.get(key));
