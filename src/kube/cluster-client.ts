@@ -247,13 +247,14 @@ async function remove(
   { transport }: Client,
   type: ResourceType,
   key: Key,
-  { uid, resourceVersion, propagation }: RemoveOptions,
+  { uid, resourceVersion, propagation, gracePeriodSeconds }: RemoveOptions,
   signal: AbortSignal,
 ): Promise<boolean> {
   const options = {
     apiVersion: 'v1',
     kind: 'DeleteOptions',
     propagationPolicy: propagation ?? 'Background',
+    gracePeriodSeconds,
     preconditions: { uid, resourceVersion },
   };
   try {

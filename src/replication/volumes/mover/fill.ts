@@ -167,7 +167,8 @@ async function recordResult(
       signal,
       ({ metadata }) => metadata.name === seedName(staged),
     );
-  await removeOne(region, pod, signal);
+  // The kubelet takes seconds to confirm the deletion. A mover that has exited cannot write any more.
+  await removeOne(region, pod, signal, podState(pod).kind === 'ended' ? { gracePeriodSeconds: 0 } : {});
   if (failed !== undefined) {
     const message = withWayOut(explainFailure(failed, region.name), staged, staging);
     // The Pod may have been started for another snapshot.
