@@ -2,11 +2,11 @@
  * Shared setup for the tests with real Pods: three kind clusters with a shop but without Antipode, and a clean clone in
  * which the commands from the docs are run. Also measures the orders lost in a region outage. See hack/kind/README.md.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { waitFor } from '../../hack/harness/wait.ts';
-import { bash } from '../../hack/kind/bash.ts';
+import { bash, kindDirectory } from '../../hack/kind/bash.ts';
 import { downClusters, s3Endpoint, shopIn, upClusters } from '../../hack/kind/clusters.ts';
 import { follow } from '../../hack/kind/follow.ts';
 import { countOrders } from '../../hack/kind/orders.ts';
@@ -34,18 +34,31 @@ export async function makeSite(
 ): Promise<Site> {
   const clusters = await upClusters(say, storage);
   if (s3Cluster !== 'objective') await bash(`${join(ROOT, 'hack/kind/s3.sh')} ${s3Cluster}`);
-  const cwd = await mkdtemp(join(tmpdir(), 'antipode-kind-'));
-  await bash(`git clone --quiet --depth 1 file://${ROOT} ${cwd}`);
+  const { cwd, hasRelease } = await cleanClone();
+  const buildOnce = (text: string) => (hasRelease ? text.replace('make image release', 'make image') : text);
   const reader = { cwd, shop: await shopIn(clusters.source.name), s3: await s3Endpoint(s3Cluster), say };
   return {
     clusters,
-    follow: (...section) => follow(reader, ...section),
+    follow: (page, heading, change = (text) => text) =>
+      follow(reader, page, heading, (text) => buildOnce(change(text))),
     run: (command) => bash(command, { cwd }),
-    remove: async () => {
-      await downClusters(say);
-      await rm(cwd, { recursive: true, force: true });
-    },
+    remove: () => downClusters(say),
   };
+}
+
+/** Building the release files takes minutes, so the tests of one commit share those of the first. */
+async function cleanClone() {
+  const clones = join(kindDirectory(process.env), 'clones');
+  const cwd = join(clones, await bash('git rev-parse HEAD'));
+  const hasRelease = existsSync(join(cwd, 'dist/release'));
+  if (hasRelease)
+    await bash('git reset --quiet --hard && git clean -qfdx -e /dist -e /node_modules', { cwd });
+  else {
+    await rm(clones, { recursive: true, force: true });
+    await mkdir(cwd, { recursive: true });
+    await bash(`git clone --quiet --depth 1 file://${ROOT} .`, { cwd });
+  }
+  return { cwd, hasRelease };
 }
 
 /** The result of a region outage. Times are in milliseconds. */
