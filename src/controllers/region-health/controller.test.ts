@@ -305,6 +305,19 @@ describe('failing probes in a healthy region', () => {
     expect(objective.status('west').message).toContain('looks like an application outage');
   });
 
+  test('do not date an outage from before the API server fell silent', async () => {
+    await run(seconds(12));
+    refuse();
+    await run(seconds(10));
+    const lostAt = clock.now();
+    lose(west, 'west-1');
+
+    expect(await timeTo('Failed')).toBeLessThan(30);
+    const late = Date.parse(objective.status('west').failingSince ?? '') - lostAt;
+    expect(late).toBeGreaterThanOrEqual(0);
+    expect(late).toBeLessThan(10_000);
+  });
+
   test('must pass again after an edit, even across an operator restart', async () => {
     await run(seconds(12));
     refuse();

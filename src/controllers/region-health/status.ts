@@ -11,9 +11,9 @@ import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { regionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
+import { outageAge } from '../../domain/health/hysteresis.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
 import {
-  between,
   fromRfc3339,
   type Instant,
   instant,
@@ -166,8 +166,7 @@ function failing(
   if (verdict !== 'Failed') return {};
   if (before.verdict === 'Failed' && before.failingSince !== undefined)
     return { failingSince: before.failingSince };
-  const { suspectedSince } = cache.health;
-  const age = quorum?.lostFor ?? between(suspectedSince ?? at, at);
+  const age = quorum?.lostFor ?? outageAge(cache.health, at);
   return { failingSince: toRfc3339(instant(now - age)) };
 }
 

@@ -40,6 +40,8 @@ export interface HealthState {
   /** Since when the region has continuously appeared failed. `suspicion` gives the evidence. */
   readonly suspectedSince: Tick | undefined;
   readonly suspicion: Suspicion;
+  /** When the API server fell silent, if that followed failing probes. The region could take writes until then. */
+  readonly silentSince?: Tick | undefined;
   /** Since when a failed region has continuously appeared healthy. */
   readonly quietSince: Tick | undefined;
 }
@@ -85,6 +87,15 @@ function isSameIncident(before: HealthState, suspicion: Suspicion, timing: Timin
   return suspicion !== 'silence' || between(since, now) <= Math.min(timing.maxGap, timing.failFor / 2);
 }
 
+function silentSinceOf(before: HealthState, suspicion: Suspicion, now: Tick): Tick | undefined {
+  if (suspicion === 'none' || suspicion === 'probes') return undefined;
+  return before.suspicion === 'probes' && suspicion === 'silence' ? now : before.silentSince;
+}
+
+/** How long the region has been down. Dating an outage too early would understate the data loss. */
+export const outageAge = ({ silentSince, suspectedSince }: HealthState, now: Tick): Millis =>
+  between(silentSince ?? suspectedSince ?? now, now);
+
 /** @param mayFail if false, a region that is due to fail keeps its provisional verdict, with `remaining` 0 */
 export function settle(
   before: HealthState,
@@ -99,7 +110,8 @@ export function settle(
   const { suspicion } = raw;
   const since = isSameIncident(kept, suspicion, timing, now) ? (kept.suspectedSince ?? now) : now;
   const suspectedSince = suspicion === 'none' ? undefined : since;
-  const base = { lastSeen: now, suspectedSince, suspicion, quietSince: undefined };
+  const silentSince = silentSinceOf(kept, suspicion, now);
+  const base = { lastSeen: now, suspectedSince, suspicion, silentSince, quietSince: undefined };
   if (raw.verdict !== 'Failed')
     return { state: { ...base, verdict: raw.verdict }, pending: { kind: 'none' } };
   const elapsed = between(since, now);

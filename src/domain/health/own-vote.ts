@@ -3,8 +3,8 @@
  * the region is recovering or unreachable. A vote ends with the first observation that does not support it, and the
  * next vote requires the full `failFor` again.
  */
-import { between, type Millis, type Tick } from '../time.ts';
-import { type HealthState, type Observed, settle, type Timing } from './hysteresis.ts';
+import type { Millis, Tick } from '../time.ts';
+import { type HealthState, type Observed, outageAge, settle, type Timing } from './hysteresis.ts';
 
 export interface Vote {
   readonly state: HealthState;
@@ -23,6 +23,6 @@ export function castVote(
   const { state } = settle({ ...before, verdict: 'Unknown' }, raw, timing, hasContact, now);
   return {
     state,
-    lostFor: state.verdict === 'Failed' ? between(state.suspectedSince ?? now, now) : undefined,
+    lostFor: state.verdict === 'Failed' ? outageAge(state, now) : undefined,
   };
 }
