@@ -247,14 +247,13 @@ async function remove(
   { transport }: Client,
   type: ResourceType,
   key: Key,
-  { uid, resourceVersion, propagation, gracePeriodSeconds }: RemoveOptions,
+  { uid, resourceVersion, propagation }: RemoveOptions,
   signal: AbortSignal,
 ): Promise<boolean> {
   const options = {
     apiVersion: 'v1',
     kind: 'DeleteOptions',
     propagationPolicy: propagation ?? 'Background',
-    gracePeriodSeconds,
     preconditions: { uid, resourceVersion },
   };
   try {

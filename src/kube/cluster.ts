@@ -90,8 +90,6 @@ export interface RemoveOptions {
   readonly resourceVersion?: string;
   /** Default 'Background'. */
   readonly propagation?: Propagation;
-  /** With 0, a Pod is removed without waiting for its kubelet. Default: the Pod's own period. */
-  readonly gracePeriodSeconds?: number;
 }
 
 export interface SubresourceRequest {

@@ -49,4 +49,4 @@ function labelOf(node: KubeObject, label: string): string | undefined {
   return value === '' ? undefined : value;
 }
 
-const isReady = (node: KubeObject): boolean => conditionOf(node, 'Ready')?.status === 'True';
+export const isReady = (node: KubeObject): boolean => conditionOf(node, 'Ready')?.status === 'True';

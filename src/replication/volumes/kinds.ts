@@ -11,7 +11,7 @@ import {
 } from '../../api/ownership.ts';
 import { isRawBlock } from '../../domain/mover/block-copy.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import type { Cluster, ListOptions, RemoveOptions, ResourceType } from '../../kube/cluster.ts';
+import type { Cluster, ListOptions, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { isOwn, type Owner } from '../points/ownership-marker.ts';
 
@@ -210,16 +210,11 @@ export async function getOne(
 }
 
 /** @throws KubeError */
-export async function removeOne(
-  cluster: Cluster,
-  object: KubeObject,
-  signal: AbortSignal,
-  options: RemoveOptions = {},
-): Promise<void> {
+export async function removeOne(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<void> {
   const { uid, deletionTimestamp } = object.metadata;
   const type = await typeOf(cluster, { group: groupOf(object.apiVersion), kind: object.kind }, signal);
   if (type !== undefined && deletionTimestamp === undefined)
-    await cluster.remove(type, object.metadata, signal, uid === undefined ? options : { ...options, uid });
+    await cluster.remove(type, object.metadata, signal, uid === undefined ? {} : { uid });
 }
 
 /** Patches an object only if it is unchanged since it was read. @throws KubeError, code Conflict if it has changed */

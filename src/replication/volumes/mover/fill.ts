@@ -167,8 +167,8 @@ async function recordResult(
       signal,
       ({ metadata }) => metadata.name === seedName(staged),
     );
-  // The kubelet takes seconds to confirm the deletion. A mover that has exited cannot write any more.
-  await removeOne(region, pod, signal, podState(pod).kind === 'ended' ? { gracePeriodSeconds: 0 } : {});
+  // Never by force, even after the mover has exited: the kubelet must first release the volume.
+  await removeOne(region, pod, signal);
   if (failed !== undefined) {
     const message = withWayOut(explainFailure(failed, region.name), staged, staging);
     // The Pod may have been started for another snapshot.

@@ -27,7 +27,7 @@ import { isKnownToLackBlocks } from './health.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { withChosenVolume } from './spare.ts';
-import { removeDeviceAlias } from './staged-device.ts';
+import { releaseDevice } from './staged-device.ts';
 import { handOversIn, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
@@ -81,7 +81,8 @@ function oneStep(
     }
     const state = await fillOrFallBack(staging, earlier, signal);
     if (state.kind !== 'filled') return state;
-    await removeDeviceAlias(state.staged, staging, signal);
+    const held = await releaseDevice(state, staging, signal);
+    if (held !== undefined) return held;
     if (isSpare !== undefined)
       await removeStaging(region, stagingSelector({ ...staging, isSpare: !isSpare }), signal);
     return reserve(await mark(state, staging, signal), staging, signal);

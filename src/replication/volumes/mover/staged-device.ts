@@ -3,12 +3,15 @@
  * application will mount is filled through an alias with `volumeMode: Block`.
  */
 import type { KubeObject } from '../../../api/object.ts';
+import { isReady } from '../../../domain/health/nodes.ts';
 import { type BlockCopy, isRawBlock, whyUnfitForBlocks } from '../../../domain/mover/block-copy.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { getOne, type OwnerMetadata, PVC, VOLUME } from '../kinds.ts';
+import { seconds } from '../../../domain/time.ts';
+import { getOne, listOf, NODE, type OwnerMetadata, PVC, VOLUME } from '../kinds.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { asDevice, createAlias } from './source-volumes.ts';
 import { type Staging, type StagingProgress, stagingSelector } from './staging.ts';
+import { nodesUsing } from './unmounted.ts';
 
 const aliasName = ({ metadata }: KubeObject): string => `${metadata.name}-device`;
 
@@ -40,17 +43,35 @@ export async function deviceClaim(
   return name;
 }
 
-/** @throws KubeError */
-export async function removeDeviceAlias(
-  staged: KubeObject,
+/** A completed Pod can be deleted before its kubelet has released the device. Only attached volumes report that. */
+const RELEASE_MARGIN = seconds(2);
+
+/**
+ * A kubelet stages a volume once, whatever its mode. If the application's Pod arrived while the volume was still
+ * staged as a device, its file system would never be mounted.
+ * @returns why the application cannot mount the volume yet. @throws KubeError
+ */
+export async function releaseDevice(
+  { staged, volume }: { readonly staged: KubeObject; readonly volume: KubeObject },
   staging: Staging,
   signal: AbortSignal,
-): Promise<void> {
-  if (staging.restic.blocks?.fileSystem !== undefined)
-    await removeMoverObjects(
-      staging.region,
-      stagingSelector(staging),
-      signal,
-      ({ metadata }) => metadata.name === aliasName(staged),
-    );
+): Promise<StagingProgress | undefined> {
+  const { region, restic, mover } = staging;
+  if (restic.blocks?.fileSystem === undefined) return undefined;
+  // A lost node never updates its report, and gets no new Pods.
+  const holder = nodesUsing(volume, await listOf(region, NODE, {}, signal)).find(isReady);
+  if (holder !== undefined)
+    return { kind: 'waiting', message: `waiting for node ${holder.metadata.name} to release its device` };
+  await mover.clock.sleep(RELEASE_MARGIN, signal);
+  await removeDeviceAlias(staged, staging, signal);
+  return undefined;
+}
+
+function removeDeviceAlias(staged: KubeObject, staging: Staging, signal: AbortSignal): Promise<void> {
+  return removeMoverObjects(
+    staging.region,
+    stagingSelector(staging),
+    signal,
+    ({ metadata }) => metadata.name === aliasName(staged),
+  );
 }

@@ -3,10 +3,15 @@
  * flush may be missing from a snapshot. Nodes report this only for volumes that are attached to them.
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
-import { objectKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { between, seconds } from '../../../domain/time.ts';
 import { listOf, NODE } from '../kinds.ts';
 import type { Assignment, CopyContext, Problems } from '../methods/method.ts';
+
+export function nodesUsing(volume: KubeObject | undefined, nodes: readonly KubeObject[]): KubeObject[] {
+  const name = `kubernetes.io/csi/${textAt(volume, 'spec', 'csi', 'driver')}^${textAt(volume, 'spec', 'csi', 'volumeHandle')}`;
+  return nodes.filter((node) => arrayAt(node, 'status', 'volumesInUse').includes(name));
+}
 
 /** @returns by PVC, why its last copy cannot be made. @throws KubeError */
 export async function untilUnmounted(
@@ -20,15 +25,12 @@ export async function untilUnmounted(
   if (regions.isSourceFenced !== true || stopped.length === 0) return new Map();
   for (const since = clock.tick(); ; await clock.sleep(seconds(1), signal)) {
     const nodes = await listOf(regions.source, NODE, {}, signal);
-    const problems = stopped.flatMap(({ surveyed: { claim, volume } }) => {
-      const name = `kubernetes.io/csi/${textAt(volume, 'spec', 'csi', 'driver')}^${textAt(volume, 'spec', 'csi', 'volumeHandle')}`;
-      return nodes
-        .filter((node) => arrayAt(node, 'status', 'volumesInUse').includes(name))
-        .map(
-          ({ metadata }) =>
-            [objectKey(claim), `node ${metadata.name} has not unmounted it. Check its kubelet`] as const,
-        );
-    });
+    const problems = stopped.flatMap(({ surveyed: { claim, volume } }) =>
+      nodesUsing(volume, nodes).map(
+        ({ metadata }) =>
+          [objectKey(claim), `node ${metadata.name} has not unmounted it. Check its kubelet`] as const,
+      ),
+    );
     if (problems.length === 0 || between(since, clock.tick()) > timeout) return new Map(problems);
   }
 }
