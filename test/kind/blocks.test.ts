@@ -58,7 +58,8 @@ beforeAll(async () => {
 afterAll(() => site?.remove());
 
 test('both kinds of volume are copied with tracking', async () => {
-  await Promise.all([app.create(), app.addRawDisk(256)]);
+  await app.create();
+  await app.addRawDisk(256);
   await guest('install', source);
   await overwrite(source, 0, 100);
   await app.protect(MOVER);
