@@ -54,7 +54,7 @@ test-faults: node_modules/.installed ## Random sequences of actions and overlapp
 	@node --import tsx test/faults/main.ts
 	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo mover/unchanged e2e/region postgresql-faults argo-cd-management
 
-test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about three hours on two cores)
+test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about six hours on two cores)
 	@npx vitest run --project kind
 
 bench: node_modules/.installed ## Measure complete failovers
