@@ -31,6 +31,7 @@ export default defineConfig({
             'console/**/*.test.ts',
             'test/support/**/*.test.ts',
             'test/faults/**/*.test.ts',
+            'test/simulation/**/*.test.ts',
           ],
           maxWorkers: ALL_CORES,
           testTimeout: 60_000,
