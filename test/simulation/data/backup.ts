@@ -1,0 +1,86 @@
+/**
+ * The model of src/mover/backup.ts. Modelled files have no inode or ctime, so a restored volume counts as unchanged
+ * where restic would read it again.
+ */
+import type { BackupOperation } from '../../../src/domain/mover/task.ts';
+import { Sweeper } from '../../../src/mover/sweep.ts';
+import type { Disk, DiskFile, Files } from './disk.ts';
+import { looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
+import { findMissingPacks } from './maintenance.ts';
+import { digestOf } from './records.ts';
+import { packOf } from './repository.ts';
+import type { Restic, Stages } from './restic.ts';
+
+/** Up to this size every file is read. */
+const SMALL = { bytes: 128 * 2 ** 20, files: 5_000 };
+const ROOT = { uid: 0, gid: 0, mode: 0o755, attributes: {} };
+
+export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic): Stages {
+  const { repository } = restic;
+  const { point, owner, previous, exclude = [] } = operation;
+  yield 'write';
+  restic.openOrCreate();
+  const source = walk(disk.files, exclude);
+  const bytes = sizeOf(source.values());
+  const isSmall = bytes <= SMALL.bytes && source.size <= SMALL.files;
+  const missing = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
+  if (missing !== undefined && !isSmall) return missing;
+  restic.lock('backup', operation.endedHosts);
+  const time = restic.now;
+  const { reread, sweptTo } = survey(source, operation);
+  const parent = isSmall ? undefined : parentWithout(reread, operation, restic);
+  const files = parent === undefined ? source : skipUnchanged(source, parent.files, restic.index());
+
+  yield 'write';
+  const upload = restic.upload(files, operation.hasNewInodes === true ? disk.id : '');
+
+  yield 'write';
+  const snapshot = restic.commit(upload, { point, owner, time });
+  restic.unlock();
+  if (missing !== undefined) return { ...missing, discard: [snapshot] };
+  const { bytesUploaded, tree } = upload;
+  const isUnchanged = bytesUploaded === 0 && repository.read('snapshots', previous)?.tree === tree;
+  return {
+    kind: 'BackedUp',
+    snapshot,
+    root: ROOT,
+    bytes,
+    bytesUploaded,
+    wasFullRead: parent === undefined,
+    discard: parent?.temporary ?? [],
+    sample: sampleOf(source),
+    sweptTo,
+    ...(isUnchanged && { isUnchanged }),
+    ...(exclude.length > 0 && { hasExcluded: true }),
+  };
+}
+
+/** Finds the files that are read even if they look unchanged. */
+function survey(source: Files, { parent }: BackupOperation) {
+  const sweeper = parent?.sweep && new Sweeper(parent.sweep);
+  const reread = new Set<string>();
+  let offset = 0;
+  for (const [path, { bytes, modifiedAt }] of source) {
+    const before = sweeper?.position;
+    sweeper?.add(Buffer.from(`/${path}`), offset);
+    offset += bytes;
+    if (sweeper?.position !== before || modifiedAt >= (parent?.rereadSince ?? 0)) reread.add(path);
+  }
+  return { reread, sweptTo: sweeper?.position };
+}
+
+/** Like `restic rewrite`, it leaves a temporary snapshot that has the parent's tags and only some of its files. */
+function parentWithout(reread: ReadonlySet<string>, operation: BackupOperation, restic: Restic) {
+  const { repository } = restic;
+  const parent = operation.parent && repository.read('snapshots', operation.parent.snapshot);
+  if (parent === undefined || !repository.readablePacks().has(parent.tree)) return undefined;
+  const files = new Map([...parent.files].filter(([path]) => !reread.has(path)));
+  const temporary = files.size === parent.files.size ? [] : [restic.rewrite(parent, files)];
+  return { files, temporary };
+}
+
+function skipUnchanged(source: Files, parent: Files, index: ReadonlySet<string>): Files {
+  const stored = (file: DiskFile, old: DiskFile | undefined): DiskFile =>
+    old !== undefined && looksUnchanged(old, file) && index.has(digestOf(packOf(old))) ? old : file;
+  return new Map([...source].map(([path, file]) => [path, stored(file, parent.get(path))]));
+}

@@ -1,0 +1,148 @@
+/** The program in a mover Pod. It runs a task in stages, which take 0.5 to 4 s together while the bucket works. */
+import { parseJson } from '../../../src/api/fields.ts';
+import {
+  bucketTask,
+  failure,
+  type MoverResult,
+  type MoverTask,
+  moverTask,
+  PATHS,
+  TASK_FILE,
+  WORK_DIRECTORY,
+} from '../../../src/domain/mover/task.ts';
+import { minutes } from '../../../src/domain/time.ts';
+import { MoverError } from '../../../src/mover/error.ts';
+import type { Dice } from '../kernel/random.ts';
+import { NotModelled, type Scheduler } from '../kernel/scheduler.ts';
+import type { Container, Program } from '../kubernetes/program.ts';
+import { backUp } from './backup.ts';
+import type { Bucket } from './bucket.ts';
+import type { Disk } from './disk.ts';
+import { checkSlice, prune, repairAround } from './maintenance.ts';
+import { repositoryAt } from './repository.ts';
+import { type Need, Restic, type Stages } from './restic.ts';
+import { restore } from './restore.ts';
+
+export interface MoverDeps {
+  readonly bucket: Bucket;
+  readonly scheduler: Scheduler;
+  readonly dice: Dice;
+  /** Adds a line to the timeline. */
+  readonly note: (text: string) => void;
+}
+
+/** A task has one to six stages, and its exit takes as long as another. */
+const STAGE_MILLIS = { low: 250, high: 570 };
+/** How restic retries a request. */
+const RETRY = { firstMillis: 1_000, longestMillis: minutes(1), limitMillis: minutes(15) };
+
+export function moverProgram(deps: MoverDeps): Program {
+  const { bucket, scheduler, dice, note } = deps;
+  return (container: Container & { onTerminate?(run: () => void): void }) => {
+    const input = parseJson(container.files.get(`${WORK_DIRECTORY}/${PATHS.task}/${TASK_FILE}`) ?? '');
+    const { data: task } = moverTask.safeParse(input);
+    const exit = (result: MoverResult): void => {
+      note(`mover ${container.podName}: ${task?.operation.kind ?? 'no task'}: ${describe(result)}`);
+      container.exit(result.kind === 'Failed' ? 1 : 0, JSON.stringify(result));
+    };
+    if (task === undefined) {
+      if (bucketTask.safeParse(input).success) throw new NotModelled('copying a bucket');
+      container.after(STAGE_MILLIS.high, () => exit(failure('InvalidTask', 'the task cannot be parsed')));
+      return;
+    }
+    const { url, password } = task.connection;
+    const hostname = container.environment['HOSTNAME'] ?? container.podName;
+    const restic = new Restic(repositoryAt(bucket, url), { password, hostname, scheduler, dice });
+    const end = (result: MoverResult): void => {
+      if (!bucket.isDown) restic.unlock();
+      exit(result);
+    };
+    container.onTerminate?.(() => end(failure('Interrupted', 'the Pod was stopped')));
+    runStages(stagesOf(task, container, restic), timeoutOf(task), container, deps, end);
+  };
+}
+
+function* stagesOf({ operation }: MoverTask, { disks }: Container, restic: Restic): Stages {
+  const mounted = (name: string): Disk => {
+    const disk = disks.get(`${WORK_DIRECTORY}/${name}`);
+    if (disk === undefined) throw new MoverError(failure('ResticFailed', `ENOENT: ${name} is not mounted`));
+    return disk;
+  };
+  switch (operation.kind) {
+    case 'Provision':
+      yield 'nothing';
+      return { kind: 'Checked' };
+    case 'Backup': {
+      if (operation.integrity !== 'Repair') return yield* backUp(operation, mounted(PATHS.volume), restic);
+      const copy = backUp({ ...operation, parent: undefined }, mounted(PATHS.volume), restic);
+      return yield* repairAround(copy, operation.endedHosts, restic);
+    }
+    case 'Restore':
+    case 'Compare': {
+      const seed = operation.hasSeed ? mounted(PATHS.seed) : undefined;
+      return yield* restore(operation, mounted(PATHS.volume), seed, restic);
+    }
+    case 'Check':
+      return yield* checkSlice(operation.slice, restic);
+    case 'Forget':
+    case 'Prune':
+      return yield* prune(operation, restic);
+    case 'BackupBlocks':
+    case 'RestoreBlocks':
+      throw new NotModelled('block volumes');
+  }
+}
+
+interface Timeout {
+  readonly millis: number;
+  readonly result: MoverResult;
+}
+
+/** How long a stage waits for the bucket. `stallMillis` does not apply to pruning and repairing. */
+function timeoutOf({ operation, stallMillis }: MoverTask): Timeout {
+  const isQuiet = 'keep' in operation || ('integrity' in operation && operation.integrity === 'Repair');
+  return isQuiet || stallMillis > RETRY.limitMillis
+    ? { millis: RETRY.limitMillis, result: failure('ResticFailed', 'the bucket is unreachable or full') }
+    : { millis: stallMillis, result: failure('Stalled', 'no progress: the bucket is unreachable or full') };
+}
+
+function runStages(
+  stages: Stages,
+  timeout: Timeout,
+  container: Container,
+  { bucket, dice }: MoverDeps,
+  end: (result: MoverResult) => void,
+): void {
+  const attempt = (need: Need, waitedMillis: number): void => {
+    const isBlocked = (need !== 'nothing' && bucket.isDown) || (need === 'write' && bucket.isFull);
+    if (!isBlocked) {
+      const next = advance(stages);
+      container.after(dice.between(STAGE_MILLIS.low, STAGE_MILLIS.high), () =>
+        typeof next === 'string' ? attempt(next, 0) : end(next),
+      );
+    } else if (waitedMillis < timeout.millis) {
+      const delay = Math.min(
+        waitedMillis + RETRY.firstMillis,
+        RETRY.longestMillis,
+        timeout.millis - waitedMillis,
+      );
+      container.after(delay, () => attempt(need, waitedMillis + delay));
+    } else end(timeout.result);
+  };
+  attempt('nothing', 0);
+}
+
+function advance(stages: Stages): Need | MoverResult {
+  try {
+    return stages.next().value;
+  } catch (error) {
+    if (error instanceof MoverError) return error.failure;
+    throw error;
+  }
+}
+
+function describe(result: MoverResult): string {
+  if (result.kind === 'Failed') return `${result.reason} (${result.detail})`;
+  if (result.kind === 'Pruned') return `forgot ${result.forgotten}, kept ${result.remaining}`;
+  return 'snapshot' in result ? `${result.kind} ${result.snapshot.slice(0, 8)}` : result.kind;
+}

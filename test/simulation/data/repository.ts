@@ -1,0 +1,165 @@
+/**
+ * A restic repository in the modelled bucket. Objects are named after their digest, which the operator checks.
+ * Each distinct file content has one pack, and so has each distinct listing of a volume. A pack can be read only
+ * while an index lists it, and is not uploaded again until none does.
+ */
+import { REPOSITORIES } from '../../../src/domain/mover/repository.ts';
+import { type Connection, failure, type MoverFailure } from '../../../src/domain/mover/task.ts';
+import { NotModelled } from '../kernel/scheduler.ts';
+import type { Bucket } from './bucket.ts';
+import type { DiskFile, Files } from './disk.ts';
+import { digestOf, type Kind, type NewRecord, type RecordOf, type StoredRecord } from './records.ts';
+
+export const packOf = ({ content, bytes }: Pick<DiskFile, 'content' | 'bytes'>): RecordOf<'data'> => ({
+  kind: 'data',
+  content,
+  bytes,
+});
+
+const isOf = <K extends Kind>(kind: K, record: StoredRecord | undefined): record is RecordOf<K> =>
+  record?.kind === kind;
+
+export class Repository {
+  readonly #bucket: Bucket;
+  readonly #folder: string;
+
+  /** @param folder its path in the bucket, without a final slash */
+  constructor(bucket: Bucket, folder: string) {
+    this.#bucket = bucket;
+    this.#folder = folder;
+  }
+
+  #keyOf(kind: Kind, id: string): string {
+    if (kind === 'config') return `${this.#folder}/config`;
+    return `${this.#folder}/${kind}/${kind === 'data' ? `${id.slice(0, 2)}/` : ''}${id}`;
+  }
+
+  ids(kind: Kind): string[] {
+    return this.#bucket.keys(`${this.#folder}/${kind}/`).map((key) => key.slice(key.lastIndexOf('/') + 1));
+  }
+
+  has(kind: Kind, id = ''): boolean {
+    return this.#bucket.objects.has(this.#keyOf(kind, id));
+  }
+
+  /** @returns undefined if it is missing or damaged */
+  read<K extends Kind>(kind: K, id = ''): RecordOf<K> | undefined {
+    const body = this.#bucket.objects.get(this.#keyOf(kind, id));
+    if (body === undefined) return undefined;
+    const { digest, record } = this.#bucket.records.parse(body);
+    return (kind === 'config' || digest === id) && isOf(kind, record) ? record : undefined;
+  }
+
+  /** Omits damaged objects. */
+  all<K extends Kind>(kind: K): (RecordOf<K> & { readonly id: string })[] {
+    return this.ids(kind).flatMap((id) => {
+      const record = this.read(kind, id);
+      return record === undefined ? [] : [{ ...record, id }];
+    });
+  }
+
+  damaged(kind: Kind): string[] {
+    return this.ids(kind).filter((id) => this.read(kind, id) === undefined);
+  }
+
+  /** @returns its ID */
+  write(record: NewRecord): string {
+    const id = digestOf(record);
+    this.#bucket.objects.set(this.#keyOf(record.kind, id), new TextEncoder().encode(JSON.stringify(record)));
+    return id;
+  }
+
+  remove(kind: Kind, id: string): void {
+    this.#bucket.objects.delete(this.#keyOf(kind, id));
+  }
+
+  /** The listed packs, or undefined if any index object is damaged. */
+  index(): ReadonlySet<string> | undefined {
+    const packs = new Set<string>();
+    for (const id of this.ids('index')) {
+      const index = this.read('index', id);
+      if (index === undefined) return undefined;
+      for (const pack of index.packs) packs.add(pack);
+    }
+    return packs;
+  }
+
+  /** The packs that are listed and intact. */
+  readablePacks(): ReadonlySet<string> {
+    return new Set([...(this.index() ?? [])].filter((id) => this.read('data', id) !== undefined));
+  }
+
+  /** Deletes all other packs, and replaces the index. */
+  keepPacks(packs: ReadonlySet<string>): void {
+    for (const id of this.ids('data')) if (!packs.has(id)) this.remove('data', id);
+    for (const id of this.ids('index')) this.remove('index', id);
+    if (packs.size > 0) this.write({ kind: 'index', packs: [...packs] });
+  }
+
+  /** Why it cannot be opened, if so. */
+  refusal(password: string): MoverFailure | undefined {
+    if (!this.has('config')) return failure('NoRepository', 'repository does not exist');
+    if (this.damaged('keys').length > 0) return failure('RepositoryDamaged', 'key: invalid data returned');
+    if (!this.all('keys').some(({ passwordDigest }) => passwordDigest === digestOf(password)))
+      return failure('WrongKey', 'wrong password or no key found');
+    return this.read('config') === undefined ? failure('RepositoryLost', 'the config is damaged') : undefined;
+  }
+}
+
+/** The server and the bucket's name in the URL are ignored. */
+export function repositoryAt(bucket: Bucket, url: string): Repository {
+  const folder = /^s3:https?:\/\/[^/]+\/[^/]+\/(.+)$/.exec(url)?.[1];
+  if (folder === undefined) throw new NotModelled(`the repository ${url}`);
+  return new Repository(bucket, folder);
+}
+
+export interface StoredCopy {
+  /** As in a recovery point, such as `dr.shop/shop.data`. */
+  readonly repository: string;
+  readonly snapshot: string;
+  readonly point: string;
+  /** The files that were copied, even if their packs are damaged. */
+  readonly files: Files;
+  /** The right password restores all of it. */
+  readonly isIntact: boolean;
+}
+
+/** Every snapshot whose own object is intact, oldest first within a repository. It ignores `isDown`. */
+export function storedCopies(bucket: Bucket): StoredCopy[] {
+  const folders = new Set<string>();
+  for (const key of bucket.objects.keys()) {
+    const end = key.indexOf('/snapshots/');
+    if (end > 0 && key.includes(REPOSITORIES)) folders.add(key.slice(0, end));
+  }
+  return [...folders].toSorted().flatMap((folder) => {
+    const repository = new Repository(bucket, folder);
+    const canOpen = repository.read('config') !== undefined && repository.all('keys').length > 0;
+    const readable = repository.readablePacks();
+    return repository
+      .all('snapshots')
+      .toSorted((a, b) => a.time - b.time)
+      .map(({ id, point, files, packs }) => ({
+        repository: folder.slice(folder.indexOf(REPOSITORIES) + REPOSITORIES.length),
+        snapshot: id,
+        point,
+        files,
+        isIntact: canOpen && packs.every((pack) => readable.has(pack)),
+      }));
+  });
+}
+
+/** The keys of all repositories' packs, sorted. */
+export const packKeys = (bucket: Bucket): string[] =>
+  bucket.keys('').filter((key) => /\/data\/[0-9a-f]{2}\/[0-9a-f]{64}$/.test(key));
+
+/** @returns undefined if the snapshot is missing or damaged, or the password is wrong. It ignores `isDown`. */
+export function readSnapshot(
+  bucket: Bucket,
+  { url, password }: Connection,
+  snapshot: string,
+): Files | undefined {
+  const repository = repositoryAt(bucket, url);
+  if (repository.refusal(password) !== undefined) return undefined;
+  const [found, readable] = [repository.read('snapshots', snapshot), repository.readablePacks()];
+  return found?.packs.every((pack) => readable.has(pack)) ? found.files : undefined;
+}
