@@ -10,6 +10,7 @@ const MAX_TIMER_MILLIS = 2 ** 31 - 1;
 export const systemClock: Clock = {
   now: () => instant(Date.now()),
   tick: () => tick(performance.now()),
+  yield: () => new Promise((resolve) => setImmediate(resolve)),
   sleep: (delay, signal) =>
     new Promise((resolve, reject) => {
       const timer = setTimeout(

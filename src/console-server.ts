@@ -8,7 +8,9 @@ import { serveConsole } from './console/serve.ts';
 import { unauthenticatedConnection } from './kube/in-cluster.ts';
 import { describeError } from './kube/log.ts';
 import { unobservedClient } from './kube/observers.ts';
+import { createConnectionPool } from './kube/system-pool.ts';
 import { createTransport } from './kube/transport.ts';
+import { getLocal } from './probes/system-network.ts';
 import { parseListen } from './server/listen.ts';
 import { ANTIPODE_VERSION } from './version.ts';
 
@@ -49,12 +51,14 @@ async function main(): Promise<string | undefined> {
     cluster: 'objective',
     clock: systemClock,
     random: Math.random,
+    openPool: createConnectionPool,
     observer: unobservedClient,
   });
   // This path resolves to the same directory from the bundle and from the sources.
   const readPage = pagesIn(new URL('../dist/console/', import.meta.url));
   const handler = createClusterHandler({
     clock: systemClock,
+    getLocal,
     transport,
     readPage,
     version: ANTIPODE_VERSION,

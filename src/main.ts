@@ -1,7 +1,7 @@
 /** Entry point of the operator: parses the command line and handles signals. The rest is in `operator.ts`. */
 
 import { readFile } from 'node:fs/promises';
-import { tmpdir, totalmem } from 'node:os';
+import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { pino } from 'pino';
@@ -17,7 +17,7 @@ import { scratchFile } from './memory/scratch-file.ts';
 import { createMemory, limitsFor } from './memory/size-limits.ts';
 import { runOperator } from './operator.ts';
 import { type Options, parseOptions } from './options.ts';
-import { threadsFrom } from './store/file-slots.ts';
+import { systemOutside } from './system-outside.ts';
 
 /**
  * Exit codes: 0 stopped by a signal, 1 could not continue (Kubernetes restarts it), 2 invalid command line, and 134 or
@@ -42,14 +42,11 @@ async function main(): Promise<number> {
   }
   const stop = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());
-  const threads = threadsFrom(process.env['UV_THREADPOOL_SIZE']);
   const limits = limitsFor(getHeapStatistics().heap_size_limit);
   const memory = createMemory(largeValues(scratchFile(tmpdir()), log), limits);
   const proxyFor = proxyFromEnvironment(process.env);
-  const freeMemory = (): number =>
-    Math.min(process.constrainedMemory() || totalmem(), totalmem()) - process.memoryUsage.rss();
-  const children = { environment: process.env, freeMemory };
-  const ambient = { children, clock: systemClock, random: Math.random, log, threads, memory, proxyFor };
+  const outside = systemOutside(systemClock, Math.random, process.env);
+  const ambient = { outside, clock: systemClock, random: Math.random, log, memory, proxyFor };
   const code = await runOperator(options, connection, ambient, stop.signal).then(
     () => (stop.signal.aborted ? 0 : 1),
     (error: unknown) => {

@@ -14,7 +14,7 @@ import { triggerRegions } from './triggers.ts';
 
 type Running = Pick<
   ReconcilerDeps,
-  'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership' | 'proxyFor'
+  'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership' | 'outside'
 > &
   Pick<RegionClustersDeps, 'connect'>;
 
@@ -40,7 +40,7 @@ export async function runObserver(options: Options, running: Running, onSynced: 
     objectiveRegion: objectiveRegionReader(objective, clock),
     objectiveUid: await clusterUid(objective, log, signal),
     events: createEventRecorder({ cluster: objective, clock, log, identity, onFailed }, signal),
-    probes: proberFor(clock, running.proxyFor),
+    probes: proberFor(clock, running.outside.network),
     observer: metrics,
     observerName: objective.name,
     observerLinks: undefined,

@@ -8,7 +8,6 @@ import { createShard, type ShardDeps } from './controllers/shard.ts';
 import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock, minutes, seconds } from './domain/time.ts';
 import { serveDownloads } from './inspect/downloads.ts';
-import type { ChildProcesses } from './inspect/read-files.ts';
 import type { BackoffPolicy, Random } from './kube/backoff.ts';
 import type { Cluster } from './kube/cluster.ts';
 import { createCluster } from './kube/cluster-client.ts';
@@ -28,6 +27,7 @@ import type { Memory } from './memory/size-limits.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { runObserver } from './observer.ts';
 import type { Options } from './options.ts';
+import type { Outside } from './outside.ts';
 import { createReconcilers } from './reconcilers.ts';
 import { serve } from './server/http.ts';
 import { startTriggers, triggerPolicies } from './triggers.ts';
@@ -36,11 +36,9 @@ export interface Ambient {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
-  readonly threads: number;
+  readonly outside: Outside;
   readonly memory: Memory;
-  readonly children: ChildProcesses;
-  /** Default: direct connections. */
+  /** The proxy for API servers. Default: direct connections. */
   readonly proxyFor?: ProxyFor | undefined;
 }
 
@@ -58,9 +56,9 @@ export async function runOperator(
   ambient: Ambient,
   signal: AbortSignal,
 ): Promise<void> {
-  const { clock, random, log, proxyFor } = ambient;
+  const { clock, random, log, outside, proxyFor } = ambient;
   const metrics = createMetrics(clock);
-  const client = { clock, random, log, observer: metrics.client };
+  const client = { clock, random, log, observer: metrics.client, openPool: outside.openPool };
   const connect = (to: Connection, name: string): RenewableCluster =>
     createCluster(to, { ...client, name, proxyFor, offload: ambient.memory.offload });
   // A Pod reaches its own API server directly, even if NO_PROXY omits it.
@@ -68,7 +66,7 @@ export async function runOperator(
   const objective = createCluster(connection, { ...client, ...route, name: 'objective' });
   // A replica that is not the leader has nothing to sync, so it is ready immediately.
   const missing = new Set<string>();
-  const server = await serve(options.listen, { missing: () => [...missing] }, metrics);
+  const server = await serve(outside.listen, options.listen, { missing: () => [...missing] }, metrics);
   log.info({ listen: server.address, objective: objective.server }, 'started');
   const election = {
     lock: leaseLock(objective, { namespace: options.namespace, name: leaseNameOf(options.sharding.own) }),
@@ -159,7 +157,7 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     options.downloadService === undefined
       ? undefined
       : { namespace: options.namespace, name: options.downloadService };
-  const downloads = await serveDownloads(service, signal);
+  const downloads = await serveDownloads(running.outside.listen, service, signal);
   const { sharding, namespace } = options;
   const shard =
     sharding.names.length === 0

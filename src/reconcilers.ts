@@ -21,14 +21,10 @@ import type { ObserverLinks } from './controllers/region-health/observer-links.t
 import { createRegionOrder } from './controllers/region-order.ts';
 import { createScenarioAccess } from './controllers/scenario-access.ts';
 import type { IsForeign, Shard } from './controllers/shard.ts';
-import { authority, DNS_QUERY_TIMEOUT } from './dns/authoritative.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
-import { hostResolver } from './dns/resolve-host.ts';
 import type { PointOutline } from './domain/protection/mass-deletion.ts';
-import type { ProxyFor } from './domain/proxy.ts';
 import { type Clock } from './domain/time.ts';
 import type { Downloads } from './inspect/downloads.ts';
-import type { ChildProcesses } from './inspect/read-files.ts';
 import type { Random } from './kube/backoff.ts';
 import type { Cluster, Clusters } from './kube/cluster.ts';
 import { createEventRecorder } from './kube/event-recorder.ts';
@@ -42,11 +38,11 @@ import type { Memory } from './memory/size-limits.ts';
 import { type Metrics } from './metrics/metrics.ts';
 import { signingKeys } from './notify/signing-keys.ts';
 import type { Options } from './options.ts';
+import type { Outside } from './outside.ts';
 import { proberFor } from './probes/prober.ts';
 import { clusterLimits } from './replication/restore/cluster-limits.ts';
 import { createMirrors } from './replication/source/mirrors.ts';
 import { createTransfers } from './replication/volumes/transfers.ts';
-import { makeKeyPair } from './report/keys.ts';
 import { keyringReader } from './store/keyring.ts';
 import { createStores } from './store/stores.ts';
 import type { Queues } from './triggers.ts';
@@ -60,10 +56,8 @@ export interface ReconcilerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
-  readonly threads: number;
+  readonly outside: Outside;
   readonly memory: Memory;
-  readonly proxyFor?: ProxyFor | undefined;
   readonly metrics: Metrics;
   readonly objective: Cluster;
   /** The same cluster, read through the watches. */
@@ -75,7 +69,6 @@ export interface ReconcilerDeps {
   readonly observerLinks: ObserverLinks;
   readonly declareJob: DeclareJob;
   readonly downloads: Downloads;
-  readonly children: ChildProcesses;
   /** Undefined if this operator is the only one. */
   readonly shard: Shard | undefined;
 }
@@ -91,17 +84,10 @@ export function createReconcilers(
   clusters: Clusters,
   queues: AllQueues,
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
-  const { clock, random, log, threads, metrics, objective, objectiveUid, leadership, watched } = deps;
+  const { clock, random, log, outside, metrics, objective, objectiveUid, leadership, watched } = deps;
   const secrets = secretReader(objective, options.namespace);
   const keyring = keyringReader(secrets, clock);
-  const stores = createStores(options.storeDir, {
-    secrets,
-    keyring,
-    clock,
-    random,
-    threads,
-    proxyFor: deps.proxyFor,
-  });
+  const stores = createStores(options.storeDir, { secrets, keyring, clock, openStore: outside.openStore });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
@@ -139,17 +125,15 @@ export function createReconcilers(
       random,
       signingKey: signingKeys(objective, options.namespace),
       allowedUrls: options.notify.allowed,
-      proxyFor: deps.proxyFor,
+      network: outside.network,
+      openBucket: outside.openBucket,
     },
     storePlace: (spec: DRScenarioSpec) => stores.place(spec),
     outlines: new Map<string, readonly PointOutline[]>(),
     removed: new Set<string>(),
     assertLeading: (): void => leadership.assertLeading(),
   };
-  const dns = {
-    authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
-    resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
-  };
+  const dns = { authority: outside.authority, resolveHost: outside.resolveHost };
 
   const regionOrder = createRegionOrder({ watched, clusters, clock, queue: queues.capacity });
   const jobs = createScenarioJobs(
@@ -174,7 +158,8 @@ export function createReconcilers(
     watched,
     notify,
     namespace,
-    proxyFor: deps.proxyFor,
+    network: outside.network,
+    addressesOf: outside.addressesOf,
   });
   return {
     news: unless(foreign?.shared, news),
@@ -184,8 +169,7 @@ export function createReconcilers(
     evidence: evidenceReconciler({
       ...common,
       namespace: options.namespace,
-
-      makeKeyPair,
+      makeKeyPair: outside.makeKeyPair,
       version: ANTIPODE_VERSION,
     }),
     regions: unless(
@@ -193,7 +177,7 @@ export function createReconcilers(
       regionHealthReconciler({
         ...common,
         clusters,
-        probes: proberFor(clock, deps.proxyFor),
+        probes: proberFor(clock, outside.network),
         watched,
         observer: metrics,
         observerName: objective.name,
@@ -218,7 +202,7 @@ export function createReconcilers(
       isForeign: foreign?.execution,
       mayMissMoves: true,
       region: { order: regionOrder.order, watched, operatorNamespace: namespace },
-      inspection: { ...deps.children, downloads: deps.downloads, secrets },
+      inspection: { readSnapshot: outside.readSnapshot, downloads: deps.downloads, secrets },
       ...common,
       ...dns,
       observer: metrics,

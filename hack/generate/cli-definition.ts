@@ -3,6 +3,7 @@ import { Command, type Option } from 'commander';
 import { createProgram } from '../../src/cli/program.ts';
 import { withCommonOptions } from '../../src/cli/with-objective.ts';
 import { systemClock } from '../../src/clock.ts';
+import { systemOutside } from '../../src/system-outside.ts';
 
 function unavailable(): never {
   throw new Error('a command used its environment while it was being defined');
@@ -22,7 +23,9 @@ export const program: Command = createProgram(
     read: unavailable,
     createPrivateFile: unavailable,
     connect: unavailable,
+    outside: systemOutside(systemClock, unavailable, {}),
     console: {
+      serve: unavailable,
       openTransport: unavailable,
       readPage: unavailable,
       randomBytes: unavailable,

@@ -4,8 +4,11 @@ import { describe, expect, it } from 'vitest';
 import { kubeconfigText } from '../../test/support/cli/clusters.ts';
 import { run } from '../../test/support/cli/program.ts';
 import { manualClock } from '../../test/support/manual-clock.ts';
+import { serveConsole } from '../console/serve.ts';
 import { unobservedClient } from '../kube/observers.ts';
+import { createConnectionPool } from '../kube/system-pool.ts';
 import { createTransport } from '../kube/transport.ts';
+import { getLocal } from '../probes/system-network.ts';
 import { type ConsoleOptions, runConsole } from './console-command.ts';
 
 function start(options: ConsoleOptions, pages: readonly string[] = ['index.html']) {
@@ -21,12 +24,15 @@ function start(options: ConsoleOptions, pages: readonly string[] = ['index.html'
     stderr: () => undefined,
     clock,
     signal: stop.signal,
+    outside: { getLocal },
     console: {
+      serve: serveConsole,
       openTransport: (connection) =>
         createTransport(connection, {
           cluster: 'objective',
           clock,
           random: () => 0,
+          openPool: createConnectionPool,
           observer: unobservedClient,
         }),
       readPage: async (name) =>

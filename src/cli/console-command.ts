@@ -4,11 +4,12 @@ import { textAt } from '../api/fields.ts';
 import { loopbackGuard } from '../console/guard.ts';
 import { createHandler, type SessionFacts } from '../console/handler.ts';
 import type { ReadPage } from '../console/pages.ts';
-import { type RunningConsole, serveConsole } from '../console/serve.ts';
+import type { RunningConsole } from '../console/serve.ts';
 import { createSession, type Session } from '../console/session.ts';
 import type { Clock } from '../domain/time.ts';
 import { onAbort } from '../kube/deadline.ts';
 import type { Transport } from '../kube/transport.ts';
+import type { Outside } from '../outside.ts';
 import { ANTIPODE_VERSION } from '../version.ts';
 import type { ConsoleEnvironment } from './context.ts';
 import { chooseConnection, type KubeconfigChoice } from './objective.ts';
@@ -22,6 +23,7 @@ export interface ConsoleOptions extends CommonOptions {
 
 interface ConsoleSurroundings extends Pick<KubeconfigChoice, 'environment' | 'read'> {
   readonly console: ConsoleEnvironment;
+  readonly outside: Pick<Outside, 'getLocal'>;
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   readonly clock: Clock;
@@ -65,6 +67,8 @@ export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundin
       facts,
       readPage: consoleDeps.readPage,
       clock: cli.clock,
+      serve: consoleDeps.serve,
+      getLocal: cli.outside.getLocal,
     });
     if (typeof running === 'string') return problem(running);
     printUrl(running.port, session, options.open, cli);
@@ -76,7 +80,7 @@ export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundin
   }
 }
 
-interface HandlerDeps {
+interface HandlerDeps extends Pick<ConsoleEnvironment, 'serve'>, Pick<Outside, 'getLocal'> {
   readonly transport: Transport;
   readonly facts: SessionFacts;
   readonly readPage: ReadPage;
@@ -87,12 +91,13 @@ interface HandlerDeps {
 async function listen(
   port: number,
   session: Session,
-  { transport, facts, readPage, clock }: HandlerDeps,
+  { transport, facts, readPage, clock, serve, getLocal }: HandlerDeps,
 ): Promise<RunningConsole | string> {
   try {
-    return await serveConsole({ host: '127.0.0.1', port }, (boundPort) =>
+    return await serve({ host: '127.0.0.1', port }, (boundPort) =>
       createHandler({
         clock,
+        getLocal,
         guard: loopbackGuard(boundPort, session),
         connectionOf: () => transport,
         sessionOf: async () => facts,

@@ -1,16 +1,19 @@
 /** The CLI's dependencies on its environment: terminal, files, clock and clusters. */
 
 import type { ReadPage } from '../console/pages.ts';
+import type { serveConsole } from '../console/serve.ts';
 import { coloured, plain, type Style } from '../domain/graph/render/style.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import type { Transport } from '../kube/transport.ts';
+import type { Outside } from '../outside.ts';
 
 /** Additional dependencies of the web console. */
 export interface ConsoleEnvironment {
   readonly openTransport: (connection: Connection) => Transport;
+  readonly serve: typeof serveConsole;
   readonly readPage: ReadPage;
   /** Must be cryptographically secure. */
   readonly randomBytes: (size: number) => Buffer;
@@ -43,6 +46,7 @@ export interface CliContext {
   readonly connect: (connection: Connection, name: string) => Cluster;
   /** For the web console. */
   readonly console: ConsoleEnvironment;
+  readonly outside: Outside;
   readonly clock: Clock;
   readonly random: Random;
   /** Aborted when the user interrupts. */

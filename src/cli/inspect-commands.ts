@@ -135,7 +135,7 @@ function read(
       );
     const transport = cli.console.openTransport(connection);
     try {
-      return await use(readInspection(request.data, { ...cli, transport }));
+      return await use(readInspection(request.data, { ...cli, transport, getLocal: cli.outside.getLocal }));
     } catch (error) {
       if (!(error instanceof InspectError)) throw error;
       return problem(error.message);

@@ -1,4 +1,6 @@
 #!/usr/bin/env node
+/** Entry point of the CLI: connects `program.ts` to the real terminal, files, clock and clusters. */
+
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
@@ -8,20 +10,14 @@ import { textAt } from '../api/fields.ts';
 import { decodeText } from '../api/text-file.ts';
 import { systemClock } from '../clock.ts';
 import { pagesIn } from '../console/pages.ts';
-/** Entry point of the CLI: connects `program.ts` to the real terminal, files, clock and clusters. */
-import { proxyFromEnvironment } from '../domain/proxy.ts';
-import { createCluster } from '../kube/cluster-client.ts';
-import { describeError, type Log } from '../kube/log.ts';
-import { unobservedClient } from '../kube/observers.ts';
-import { createTransport } from '../kube/transport.ts';
+import { serveConsole } from '../console/serve.ts';
+import { describeError } from '../kube/log.ts';
+import { systemOutside } from '../system-outside.ts';
 import { openBrowser } from './browser.ts';
+import { cliClients } from './clients.ts';
 import { COMPLETE } from './completion.ts';
 import { bytesOf } from './file-size.ts';
 import { runProgram } from './program.ts';
-
-const ignore = (): void => undefined;
-/** Errors reach the user through the outcome, so the Kubernetes client's log is discarded. */
-const silent: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 async function read(path: string, maxBytes?: number): Promise<string | undefined> {
   try {
@@ -85,7 +81,9 @@ const signal =
     ? AbortSignal.any([stop.signal, AbortSignal.timeout(COMPLETION_TIMEOUT_MILLIS)])
     : stop.signal;
 
-const proxyFor = proxyFromEnvironment(process.env);
+const outside = systemOutside(systemClock, Math.random, process.env);
+const ambient = { outside, clock: systemClock, random: Math.random, environment: process.env };
+const { connect, openTransport } = cliClients(ambient);
 
 try {
   process.exitCode = await runProgram(args, {
@@ -95,16 +93,9 @@ try {
     isTerminal: process.stdout.isTTY,
     rows: () => (process.stdout.isTTY ? process.stdout.rows : undefined),
     ask: process.stdin.isTTY ? ask : undefined,
-    environment: process.env,
     console: {
-      openTransport: (connection) =>
-        createTransport(connection, {
-          cluster: 'objective',
-          clock: systemClock,
-          random: Math.random,
-          observer: unobservedClient,
-          proxyFor,
-        }),
+      openTransport,
+      serve: serveConsole,
       // This path is valid from both the bundle and the sources.
       readPage: pagesIn(new URL('../../dist/console/', import.meta.url)),
       randomBytes,
@@ -112,17 +103,8 @@ try {
     },
     read,
     createPrivateFile,
-    connect: (connection, name) =>
-      createCluster(connection, {
-        name,
-        clock: systemClock,
-        random: Math.random,
-        log: silent,
-        proxyFor,
-        observer: unobservedClient,
-      }),
-    clock: systemClock,
-    random: Math.random,
+    connect,
+    ...ambient,
     signal,
   });
 } catch (error) {

@@ -3,12 +3,10 @@
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type StoreSpec, store as storeSpec } from '../api/v1alpha1/dr-scenario-store.ts';
-import { proxyFromEnvironment } from '../domain/proxy.ts';
 import { isPointDigest, KEY_SECRET, type Keyring, keySecretData } from '../domain/recovery-key.ts';
 import { isBucket } from '../domain/store-url.ts';
 import { PointDamagedError } from '../replication/engine.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
-import { threadsFrom } from '../store/file-slots.ts';
 import type { SecretReader } from '../store/secrets.ts';
 import { type Store, StoreError } from '../store/store.ts';
 import { createStores } from '../store/stores.ts';
@@ -96,16 +94,9 @@ const storeAt = (
   spec: StoreSpec,
   secrets: SecretReader,
   keyring: Keyring | undefined,
-  { clock, random, environment }: CliContext,
+  { clock, outside }: CliContext,
 ): Store =>
-  createStores('/', {
-    secrets,
-    clock,
-    random,
-    keyring: async () => keyring,
-    proxyFor: proxyFromEnvironment(environment),
-    threads: threadsFrom(environment['UV_THREADPOOL_SIZE']),
-  }).at(spec);
+  createStores('/', { openStore: outside.openStore, secrets, clock, keyring: async () => keyring }).at(spec);
 
 async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenStore | string> {
   const keys = options.key === undefined ? undefined : await readKeyFile(options.key, cli);
@@ -118,7 +109,7 @@ async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenSt
   if (typeof spec === 'string') return spec;
   const secrets: SecretReader = async (name) => {
     if (name === KEY_SECRET.name) return keyring && keySecretData(keyring);
-    const values = name === CA ? { 'ca.crt': ca } : await credentialsFor(spec, cli.environment);
+    const values = name === CA ? { 'ca.crt': ca } : await credentialsFor(spec, cli);
     return Object.fromEntries(
       Object.entries(values).map(([field, value]) => [field, Buffer.from(value ?? '').toString('base64')]),
     );
@@ -175,7 +166,7 @@ export function parseStore(
 /** @throws StoreError */
 async function credentialsFor(
   { s3, azure }: StoreSpec,
-  environment: CliContext['environment'],
+  { environment, outside }: CliContext,
 ): Promise<Readonly<Record<string, string | undefined>>> {
   if (s3 === undefined)
     return azure === undefined
@@ -184,9 +175,8 @@ async function credentialsFor(
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = environment;
   if (id && secret) return { accessKeyId: id, secretAccessKey: secret, sessionToken: token };
   // Profiles and single sign-on. Mover Pods need the resulting keys, so they are resolved here.
-  const { S3Client } = await import('@aws-sdk/client-s3');
-  const { accessKeyId, secretAccessKey, sessionToken } = await new S3Client({ region: s3.region }).config
-    .credentials()
+  const { accessKeyId, secretAccessKey, sessionToken } = await outside
+    .awsCredentials(s3.region)
     .catch((cause: unknown) => {
       const message =
         'no AWS credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE';

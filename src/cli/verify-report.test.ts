@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { run } from '../../test/support/cli/program.ts';
 import { anEnded } from '../../test/support/report/execution.ts';
 import { recordOf } from '../report/build-report.ts';
-import { makeKeyPair, readPrivateKey } from '../report/keys.ts';
+import { readPrivateKey } from '../report/keys.ts';
 import { signReport } from '../report/signed-report.ts';
+import { makeKeyPair } from '../report/system-keys.ts';
 import { bytesOf } from './file-size.ts';
 
 const pair = makeKeyPair();

@@ -1,6 +1,7 @@
 /** The console's request handler: checks access, routes the request, then serves or forwards it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../domain/time.ts';
+import type { GetLocal } from '../inspect/client.ts';
 import type { Transport } from '../kube/transport.ts';
 import type { Guard } from './guard.ts';
 import { sendInspection } from './inspect.ts';
@@ -32,6 +33,7 @@ export interface ConsoleParts {
   readonly sessionOf: (request: IncomingMessage) => Promise<SessionFacts | undefined>;
   readonly readPage: ReadPage;
   readonly clock: Clock;
+  readonly getLocal: GetLocal;
   /** The limit of concurrent watches. @default 64, enough for several windows with one watch per kind */
   readonly maxWatches?: number;
 }
@@ -78,7 +80,11 @@ async function answer(
   if (route.kind === 'kube' && route.route.kind === 'allowed')
     return passThrough(route.route, parts.connectionOf(request), request, response);
   if (route.kind === 'inspect')
-    return sendInspection(request, { transport: parts.connectionOf(request), clock: parts.clock }, response);
+    return sendInspection(
+      request,
+      { transport: parts.connectionOf(request), clock: parts.clock, getLocal: parts.getLocal },
+      response,
+    );
   if (route.kind === 'report') return sendReport(route, parts.connectionOf(request), response);
   return respondLocally(parts, route, request, response);
 }

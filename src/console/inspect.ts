@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { parseJson } from '../api/fields.ts';
 import type { Clock } from '../domain/time.ts';
-import { inspection, readInspection } from '../inspect/client.ts';
+import { type GetLocal, inspection, readInspection } from '../inspect/client.ts';
 import { InspectError } from '../inspect/error.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Transport } from '../kube/transport.ts';
@@ -12,7 +12,11 @@ import { sendJson } from './responses.ts';
 
 export async function sendInspection(
   request: IncomingMessage,
-  client: { readonly transport: Pick<Transport, 'relay'>; readonly clock: Clock },
+  client: {
+    readonly transport: Pick<Transport, 'relay'>;
+    readonly clock: Clock;
+    readonly getLocal: GetLocal;
+  },
   response: ServerResponse,
 ): Promise<void> {
   const { data } = inspection.safeParse(parseJson((await readBody(request)) ?? ''));

@@ -2,12 +2,10 @@
 
 import { isReceiverUrlAllowed } from '../domain/access/receivers.ts';
 import type { AddressCheck, AddressRequest } from '../domain/dns/address-check.ts';
-import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
-import { requestOnce } from '../probes/request-once.ts';
-import { probeTcp } from '../probes/tcp.ts';
+import type { Network } from '../probes/network.ts';
 
 const TIMEOUT = seconds(3);
 
@@ -15,7 +13,7 @@ export interface CheckAddressesDeps {
   readonly clock: Clock;
   /** The URL prefixes that a scenario may call. Undefined allows any. */
   readonly allowedUrls: readonly string[] | undefined;
-  readonly proxyFor?: ProxyFor | undefined;
+  readonly network: Network;
 }
 
 /** @returns why an address is not serving, or undefined if all are */
@@ -36,7 +34,7 @@ export async function checkAddresses(
 /** @returns why the request failed, if it did */
 async function send(
   request: AddressRequest,
-  { clock, allowedUrls, proxyFor }: CheckAddressesDeps,
+  { clock, allowedUrls, network }: CheckAddressesDeps,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const what = request.kind === 'tcp' ? `port ${request.port}` : `GET ${request.url.href}`;
@@ -44,14 +42,11 @@ async function send(
     return `${what}: the chart value access.receivers does not allow it`;
   try {
     return await withinDeadline(clock, TIMEOUT, signal, async (bounded) => {
-      if (request.kind === 'tcp') return probeTcp(request, clock, bounded).then(() => undefined);
+      if (request.kind === 'tcp') return network.connect(request, bounded).then(() => undefined);
       // The Host header also selects and verifies the TLS certificate.
       const headers = { 'user-agent': 'antipode-probe', host: request.host };
-      return requestOnce(
-        { url: request.url, method: 'GET', headers, proxyFor },
-        clock,
-        bounded,
-        ({ statusCode }) => (statusCode < 400 ? undefined : `${what}: status ${statusCode}`),
+      return network.request({ url: request.url, method: 'GET', headers }, bounded, ({ statusCode }) =>
+        statusCode < 400 ? undefined : `${what}: status ${statusCode}`,
       );
     });
   } catch (error) {

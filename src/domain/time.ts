@@ -20,6 +20,8 @@ export interface Clock {
   tick(): Tick;
   /** Resolves after `delay`, or rejects with the signal's reason when aborted first. */
   sleep(delay: Millis, signal: AbortSignal): Promise<void>;
+  /** Resolves once pending timers and responses have had their turn. Long computations call it. */
+  yield(): Promise<void>;
 }
 
 export const millis = (value: number): Millis => value as Millis;

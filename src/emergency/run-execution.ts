@@ -4,9 +4,7 @@ import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../controllers/dr-execution/deps.ts';
 import { createHookRuns, HOOKS_DEADLINE } from '../controllers/dr-execution/hook-runs.ts';
-import { authority, DNS_QUERY_TIMEOUT } from '../dns/authoritative.ts';
 import { externalDnsPublisher } from '../dns/external-dns.ts';
-import { hostResolver } from '../dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../domain/access/grant.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
@@ -19,6 +17,7 @@ import { unobservedReconciles } from '../kube/observers.ts';
 import { after, type Key } from '../kube/reconciler.ts';
 import { createSlots } from '../kube/slots.ts';
 import { createWorkQueue, RETRY_BACKOFF } from '../kube/work-queue.ts';
+import type { Outside } from '../outside.ts';
 import type { OpenPoint } from '../replication/engine.ts';
 import { createEngines } from '../replication/engines.ts';
 import { summaryOf } from '../replication/points/list.ts';
@@ -37,6 +36,7 @@ export interface EmergencyDeps {
   readonly place: StoreSpec;
   /** Provides the recovery key and the credentials that `place` names. */
   readonly secrets: SecretReader;
+  readonly outside: Outside;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -92,6 +92,7 @@ function executionDeps({
   clock,
   random,
   log,
+  outside,
 }: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
   const clusters: Clusters = {
     objective,
@@ -137,14 +138,16 @@ function executionDeps({
     replicatorServices: {
       secrets,
       random,
+      network: outside.network,
+      openBucket: outside.openBucket,
       allowedUrls: undefined,
       signingKey: async (_, secretName) => ({
         kind: 'unreadable',
         message: `Secret ${secretName} is in the objective cluster`,
       }),
     },
-    authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
-    resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
+    authority: outside.authority,
+    resolveHost: outside.resolveHost,
     probeImage: '',
     evidence: { add: ignore },
     events: { record: ignore },

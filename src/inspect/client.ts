@@ -1,7 +1,6 @@
 /** Creates an Inspect execution with the user's credentials and reads its result, for the CLI and the console. */
 import { text } from 'node:stream/consumers';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { request as httpRequest } from 'undici';
 import { z } from 'zod';
 import { arrayAt, at, parseJson, textAt } from '../api/fields.ts';
 import { API_VERSION, dnsLabel, objectName } from '../api/v1alpha1/common.ts';
@@ -22,7 +21,15 @@ export const inspection = z.object({
   inspect: inspect.omit({ recipient: true }),
 });
 
+/** Downloads from an operator that runs on this machine. It rejects if nothing listens on the port. */
+export type GetLocal = (
+  port: number,
+  path: string,
+  signal: AbortSignal,
+) => Promise<Pick<StreamedResponse, 'status' | 'body'>>;
+
 interface Client {
+  readonly getLocal: GetLocal;
   readonly transport: Pick<Transport, 'relay'>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -99,7 +106,7 @@ export async function* readInspection(
 async function open(
   { service, port }: DownloadAddress,
   uid: string,
-  { transport, signal }: Client,
+  { transport, getLocal, signal }: Client,
 ): Promise<Pick<StreamedResponse, 'status' | 'body'>> {
   if (service !== undefined) {
     const path = `/api/v1/namespaces/${service.namespace}/services/${service.name}/proxy/${uid}`;
@@ -108,15 +115,12 @@ async function open(
       signal,
     );
   }
-  const { statusCode, body } = await httpRequest(`http://127.0.0.1:${port}/${uid}`, { signal }).catch(
-    (cause: unknown) => {
-      throw new InspectError(
-        'the operator runs without --download-service, and cannot be reached on this machine',
-        { cause },
-      );
-    },
-  );
-  return { status: statusCode, body };
+  return getLocal(port, `/${uid}`, signal).catch((cause: unknown) => {
+    throw new InspectError(
+      'the operator runs without --download-service, and cannot be reached on this machine',
+      { cause },
+    );
+  });
 }
 
 async function messageIn(body: AsyncIterable<Uint8Array>): Promise<string> {

@@ -2,12 +2,12 @@
  * Serves the results of Inspect executions. The server has no authentication: it serves only what an execution has
  * requested, once, and encrypted for the key in that execution. Nothing passes through etcd.
  */
-import { once } from 'node:events';
-import { createServer, type ServerResponse } from 'node:http';
+
+import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { numberAt } from '../api/fields.ts';
 import type { DownloadAddress } from '../api/v1alpha1/dr-execution-inspect.ts';
-import { minutes } from '../domain/time.ts';
+import { onAbort } from '../kube/deadline.ts';
+import type { Listen } from '../server/listen.ts';
 import { encryptChunks } from '../store/age.ts';
 
 export interface Offer {
@@ -34,21 +34,24 @@ export interface Downloads {
 }
 
 const SERVICE_PORT = 8081;
-const IDLE_TIMEOUT = minutes(2);
 
 /** Serves until `lifetime` aborts. @throws the system error if the port cannot be bound */
 export async function serveDownloads(
+  listen: Listen,
   service: DownloadAddress['service'],
   lifetime: AbortSignal,
 ): Promise<Downloads> {
   const deliveries = new Map<string, Delivery>();
   /** One at a time, which bounds the operator's memory. Clients retry. */
-  let sending: { readonly key: string; readonly response: ServerResponse } | undefined;
-  const server = createServer(({ url }, response) => {
+  let sending: { readonly key: string; readonly response: Writable } | undefined;
+  const address =
+    service === undefined ? { host: '127.0.0.1', port: 0 } : { host: undefined, port: SERVICE_PORT };
+  const listener = await listen(address, (path, respond) => {
     const [key = '', delivery] =
-      [...deliveries].find(([, { uid, state }]) => url === `/${uid}` && state === 'offered') ?? [];
-    if (delivery === undefined) return void response.writeHead(404).end('there is no such download');
-    if (sending !== undefined) return void response.writeHead(429).end('another download is running');
+      [...deliveries].find(([, { uid, state }]) => path === `/${uid}` && state === 'offered') ?? [];
+    if (delivery === undefined) return void respond(404, 'text/plain').end('there is no such download');
+    if (sending !== undefined) return void respond(429, 'text/plain').end('another download is running');
+    const response = respond(200, 'application/octet-stream');
     sending = { key, response };
     deliveries.set(key, { ...delivery, state: 'sending' });
     void send(delivery, response).then((result) => {
@@ -56,15 +59,9 @@ export async function serveDownloads(
       return deliveries.get(key)?.uid === delivery.uid && deliveries.set(key, result);
     });
   });
-  server.setTimeout(IDLE_TIMEOUT);
-  server.listen({
-    ...(service === undefined ? { host: '127.0.0.1', port: 0 } : { port: SERVICE_PORT }),
-    signal: lifetime,
-  });
-  lifetime.addEventListener('abort', () => server.closeAllConnections());
-  await once(server, 'listening', { signal: lifetime });
+  onAbort(lifetime, () => void listener.close());
   return {
-    address: { ...(service && { service }), port: numberAt(server.address(), 'port') ?? SERVICE_PORT },
+    address: { ...(service && { service }), port: listener.port },
     get: (key) => deliveries.get(key),
     offer: (key, offer) => {
       const delivery = { ...offer, state: 'offered' } as const;
@@ -79,10 +76,9 @@ export async function serveDownloads(
 }
 
 /** After an error the stream lacks its last block, so a client cannot take a part for the whole. */
-async function send(offer: Offer, response: ServerResponse): Promise<Delivery> {
+async function send(offer: Offer, response: Writable): Promise<Delivery> {
   const closed = new AbortController();
   response.once('close', () => closed.abort());
-  response.writeHead(200, { 'content-type': 'application/octet-stream' }).flushHeaders();
   try {
     await pipeline(encryptChunks(offer.read(closed.signal), { id: offer.recipient }), response);
     return { ...offer, state: 'sent' };

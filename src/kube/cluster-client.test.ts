@@ -15,6 +15,7 @@ import { createCluster } from './cluster-client.ts';
 import type { Connection } from './kubeconfig.ts';
 import { unobservedClient } from './observers.ts';
 import type { RenewableCluster } from './renewable-cluster-types.ts';
+import { createConnectionPool } from './system-pool.ts';
 
 const IN_2026 = instant(Date.parse('2026-06-01T00:00:00Z'));
 const never = new AbortController().signal;
@@ -52,7 +53,11 @@ const withCertificate = (api: TestServer): Connection =>
 
 function clientWith(connection: Connection): RenewableCluster {
   const options = { name: 'west', clock: systemClock, random: () => 0, log: silent };
-  const cluster = createCluster(connection, { ...options, observer: unobservedClient });
+  const cluster = createCluster(connection, {
+    ...options,
+    openPool: createConnectionPool,
+    observer: unobservedClient,
+  });
   cleanups.push(() => cluster.close());
   return cluster;
 }

@@ -4,7 +4,6 @@
  * never block the others. While the process itself is overloaded, every reconcile keeps its slot.
  * A reconcile that exceeds its deadline is aborted and retried.
  */
-import { setImmediate } from 'node:timers/promises';
 import { type Clock, between as elapsedBetween, type Millis, millis, minutes } from '../domain/time.ts';
 import { FINISHED, onAbort, withDeadline } from './deadline.ts';
 import { describeError, type Log } from './log.ts';
@@ -93,7 +92,7 @@ async function work(controller: Controller, runs: Runs, signal: AbortSignal): Pr
     );
     if (!slowKeys.has(key) || runs.isOverloaded) await slowTimer;
     // Reconciles that only read caches would otherwise drain a long queue while no response or timer is handled.
-    if (!slowKeys.has(key) && queue.depth() > 0) await setImmediate();
+    if (!slowKeys.has(key) && queue.depth() > 0) await controller.clock.yield();
   }
 }
 

@@ -9,6 +9,7 @@ import { manualClock } from '../../test/support/manual-clock.ts';
 import { seconds } from '../domain/time.ts';
 import { exec } from './exec.ts';
 import { unobservedClient } from './observers.ts';
+import { createConnectionPool } from './system-pool.ts';
 import { createTransport } from './transport.ts';
 
 type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
@@ -38,7 +39,13 @@ async function setUp(
     const kubeconfig = kubeconfigOf(`https://localhost:${server.port}/prefix`, { token }, authority, cluster);
     return connectionFrom(kubeconfig, clock.now());
   };
-  const options = { cluster: 'eu-west', clock, random: () => 0, observer: unobservedClient };
+  const options = {
+    cluster: 'eu-west',
+    clock,
+    random: () => 0,
+    openPool: createConnectionPool,
+    observer: unobservedClient,
+  };
   const transport = createTransport(connectionWith('first'), options);
   cleanups.push(
     () => server.close(),

@@ -2,9 +2,9 @@
  * Runs a command in a container of a Pod and waits for it to exit. client-node's `exec` is not used because it reports
  * no status when the connection breaks, and no reason when the server refuses the request.
  */
-import type { WebSocket } from 'ws';
 import type { Clock } from '../domain/time.ts';
 import type { ExecRequest, ExecResult } from './cluster.ts';
+import type { MessageSocket } from './connection-pool.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from './deadline.ts';
 import { KubeError } from './errors.ts';
 import { EXEC_PROTOCOL, ExecReader, stdinMessage } from './exec-protocol.ts';
@@ -76,7 +76,7 @@ function pathOf(
  * @throws KubeError if the server violates the WebSocket protocol; the signal's reason
  */
 async function readUntilExit(
-  socket: WebSocket,
+  socket: MessageSocket,
   reader: ExecReader,
   context: CallContext,
   signal: AbortSignal,

@@ -1,7 +1,7 @@
 /** Converts an ApiRequest to an HTTP request, and to the context for error messages. */
-import type { Dispatcher } from 'undici';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import type { ApiRequest } from './api-request.ts';
+import type { Authenticated, HttpRequest, HttpResponse } from './connection-pool.ts';
 import { orAborted } from './deadline.ts';
 import type { Connection, RequestHeaders } from './kubeconfig.ts';
 import type { CallContext } from './status-error.ts';
@@ -10,20 +10,15 @@ import type { CallContext } from './status-error.ts';
  * undici honours the signal only once a request has a connection. This also rejects while the request is waiting for
  * one; the request is then never sent.
  */
-export function startHttp(
-  dispatcher: Dispatcher,
-  options: Dispatcher.RequestOptions,
-  signal: AbortSignal,
-): Promise<Dispatcher.ResponseData> {
-  return orAborted(dispatcher.request(options), signal);
-}
+export const startHttp = ({ send }: Authenticated, request: HttpRequest): Promise<HttpResponse> =>
+  orAborted(send(request), request.signal);
 
 export function toHttp(
   connection: Connection,
   request: ApiRequest,
   authentication: RequestHeaders,
   signal: AbortSignal,
-): Dispatcher.RequestOptions & { readonly origin: string; readonly headers: RequestHeaders } {
+): HttpRequest {
   const { origin, pathname } = new URL(connection.server);
   return {
     origin,

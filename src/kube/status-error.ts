@@ -11,7 +11,7 @@ import { formatDuration } from '../domain/time.ts';
 import { CredentialsError } from './connection-pool.ts';
 import { DeadlineExceededError } from './deadline.ts';
 import { KubeError, type KubeErrorCode } from './errors.ts';
-import { ProxyError } from './tunnel.ts';
+import { ProxyError } from './proxy-error.ts';
 
 /** Identifies a call in error messages. */
 export interface CallContext {

@@ -3,9 +3,8 @@
  * retries within that deadline, and maps errors to {@link KubeError}. `cluster-client.ts` builds the object API on it.
  */
 
-import { errors } from 'undici';
-import type { WebSocket } from 'ws';
 import { textAt } from '../api/fields.ts';
+import { classifyNetworkError } from '../domain/network-errors.ts';
 import type { ProxyFor } from '../domain/proxy.ts';
 import {
   type Clock,
@@ -19,8 +18,9 @@ import type { ApiRequest, ApiResponse } from './api-request.ts';
 import { type BackoffPolicy, backoffDelay, type Random } from './backoff.ts';
 import {
   type ConnectionPool,
-  createConnectionPool,
   MAX_CONNECTIONS,
+  type MessageSocket,
+  type OpenPool,
   type PoolKind,
 } from './connection-pool.ts';
 import { DeadlineExceededError, openWithin, withDeadline } from './deadline.ts';
@@ -28,10 +28,9 @@ import type { KubeError } from './errors.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
 import type { ClientObserver } from './observers.ts';
+import { ProxyError } from './proxy-error.ts';
 import { createSlots, type Slots } from './slots.ts';
-import { errorFromFailure, errorFromResponse, isObjectMissing } from './status-error.ts';
-import { ProxyError } from './tunnel.ts';
-import { connectWebSocket } from './websocket.ts';
+import { errorFromFailure, errorFromResponse, isObjectMissing, malformed } from './status-error.ts';
 
 /** The time limit of a call, including its retries and the wait for a free connection. */
 export const CALL_DEADLINE = seconds(10);
@@ -70,7 +69,7 @@ export interface Transport {
    * paused: the caller resumes and closes it.
    * @throws KubeError, with the server's message if it refuses the handshake
    */
-  webSocket(request: ApiRequest, protocol: string, signal: AbortSignal): Promise<WebSocket>;
+  webSocket(request: ApiRequest, protocol: string, signal: AbortSignal): Promise<MessageSocket>;
   /** Uses the credentials of `connection`, which must be for the same server, for all later requests. */
   renew(connection: Connection): void;
   /** Destroys all pooled connections. Later calls throw. */
@@ -97,6 +96,7 @@ export interface TransportOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: ClientObserver;
+  readonly openPool: OpenPool;
   /** Default {@link CALL_DEADLINE}. */
   readonly callDeadline?: Millis;
   /** Default {@link LIST_DEADLINE}; for each page. */
@@ -109,13 +109,12 @@ export interface TransportOptions {
 
 export function createTransport(connection: Connection, options: TransportOptions): Transport {
   const proxy = connection.proxyUrl ?? options.proxyFor?.(new URL(connection.server));
-  const pool = createConnectionPool(connection, options.maxConnections ?? MAX_CONNECTIONS, proxy);
+  const pool = options.openPool(connection, options.maxConnections ?? MAX_CONNECTIONS, proxy);
   const lastAnswer = options.clock.tick();
   const caller: Caller = {
     connection,
     options,
     pool,
-    proxy,
     lastAnswer,
     slots: createSlots(),
     refusals: 0,
@@ -145,7 +144,6 @@ interface Caller {
   readonly connection: Connection;
   readonly options: TransportOptions;
   readonly pool: ConnectionPool;
-  readonly proxy: string | undefined;
   /** When the server last responded to any request. */
   lastAnswer: Tick;
   /** One for each connection of the current pool for calls. */
@@ -227,8 +225,7 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
     // A call that ran out of time or was cancelled has no time for another attempt.
     signal.throwIfAborted();
     const error = errorFromFailure(failure, context);
-    if (failure instanceof errors.ClientClosedError || failure instanceof errors.ClientDestroyedError)
-      throw error;
+    if (classifyNetworkError(textAt(failure, 'code') ?? '')?.category === 'client-closed') throw error;
     const safe = request.repeat === 'repeatable' || neverSent(failure);
     if (error.code === 'Unreachable' && safe) return { kind: 'retry', error, unanswered: true };
     throw error;
@@ -267,11 +264,9 @@ async function exchange(
   { start, slots }: { readonly start: Tick; readonly slots: Slots },
   signal: AbortSignal,
 ) {
-  const { dispatcher, headers } = await caller.pool.authenticated(
-    request.isUrgent === true ? 'urgent calls' : 'calls',
-  );
+  const via = await caller.pool.authenticated(request.isUrgent === true ? 'urgent calls' : 'calls');
   try {
-    const response = await startHttp(dispatcher, toHttp(caller.connection, request, headers, signal), signal);
+    const response = await startHttp(via, toHttp(caller.connection, request, via.headers, signal));
     caller.lastAnswer = caller.options.clock.tick();
     const read = response.statusCode === 200 ? request.read : undefined;
     const text = await (read?.(response.body) ?? response.body.text());
@@ -283,7 +278,7 @@ async function exchange(
     // A call that queued for an earlier pool says nothing about its replacement.
     const isCurrent = request.isUrgent === true || slots === caller.slots;
     if (silent && isCurrent && signal.reason instanceof DeadlineExceededError) {
-      caller.pool.retire(dispatcher);
+      via.retire();
       if (request.isUrgent === true) caller.pool.retireCalls();
       caller.slots = createSlots();
     }
@@ -301,7 +296,7 @@ function pass(
     const { statusCode, headers, body } = await sendOnce(caller, 'calls', request, bounded);
     const chunks: Buffer[] = [];
     let length = 0;
-    for await (const chunk of body as AsyncIterable<Buffer>) {
+    for await (const chunk of body) {
       chunks.push(chunk);
       length += chunk.length;
       // Leaving the loop ends the request.
@@ -313,8 +308,8 @@ function pass(
 }
 
 async function sendOnce(caller: Caller, use: PoolKind, request: ApiRequest, signal: AbortSignal) {
-  const { dispatcher, headers } = await caller.pool.authenticated(use);
-  return startHttp(dispatcher, toHttp(caller.connection, request, headers, signal), signal);
+  const via = await caller.pool.authenticated(use);
+  return startHttp(via, toHttp(caller.connection, request, via.headers, signal));
 }
 
 function openStream(
@@ -348,13 +343,15 @@ function openWebSocket(
   request: ApiRequest,
   protocol: string,
   signal: AbortSignal,
-): Promise<WebSocket> {
-  const { connection, options, pool, proxy } = caller;
+): Promise<MessageSocket> {
+  const { connection, options, pool } = caller;
   return withDeadline(options.clock, limitOf(caller, request), signal, async (bounded) => {
-    const { tls, headers: authentication } = await pool.unpooled();
-    const { origin, path, headers } = toHttp(connection, request, authentication, bounded);
-    const handshake = { url: `${origin}${path}`, protocol, headers, tls, proxy };
-    return connectWebSocket(handshake, contextOf(options.cluster, request), [bounded, pool.closed]);
+    const upgrade = await pool.webSocket(toHttp(connection, request, {}, bounded), protocol);
+    if (upgrade.kind === 'open') return upgrade.socket;
+    const context = contextOf(options.cluster, request);
+    throw upgrade.kind === 'refused'
+      ? errorFromResponse(upgrade.status, upgrade.text, context)
+      : malformed(context, `the server does not support ${protocol}`);
   });
 }
 

@@ -7,6 +7,7 @@ import { startProxy, startSocksProxy } from '../../test/support/kube/proxy.ts';
 import { systemClock as clock } from '../clock.ts';
 import type { ApiRequest } from './api-request.ts';
 import { unobservedClient as observer } from './observers.ts';
+import { createConnectionPool } from './system-pool.ts';
 import { createTransport } from './transport.ts';
 
 const { signal } = new AbortController();
@@ -40,7 +41,14 @@ async function connected({ proxyUrl, fromEnvironment, authority = SERVER_CERTIFI
   const text = kubeconfigOf(`https://${address}`, { token: 't', ...user }, authority, {
     'proxy-url': proxyUrl,
   });
-  const options = { cluster: 'west', clock, random: () => 0, observer, proxyFor: () => fromEnvironment };
+  const options = {
+    openPool: createConnectionPool,
+    cluster: 'west',
+    clock,
+    random: () => 0,
+    observer,
+    proxyFor: () => fromEnvironment,
+  };
   const transport = createTransport(connectionFrom(text, clock.now()), options);
   onTestFinished(async () => {
     await transport.close();
@@ -58,10 +66,10 @@ test.each([
 
   expect(await transport.call(READY, signal)).toEqual({ kind: 'ok', text: 'ok' });
   const socket = await transport.webSocket(READY, 'v5.channel.k8s.io', signal);
-  const message = new Promise<Buffer>((resolve) => socket.once('message', resolve));
+  const message = new Promise((resolve) => socket.on('message', resolve));
   socket.resume();
 
-  expect((await message).toString()).toBe('hello');
+  expect(String(await message)).toBe('hello');
   expect(proxy.targets).toEqual([address, address]);
   socket.terminate();
 });

@@ -14,26 +14,13 @@ import { textAt } from '../api/fields.ts';
 import { classifyNetworkError } from '../domain/network-errors.ts';
 import { bareHost, PROXY_URL_FORMS, type ProxyFor, parseProxyUrl } from '../domain/proxy.ts';
 import { orAborted } from './deadline.ts';
+import { ProxyError } from './proxy-error.ts';
 
 const TUNNEL_TIMEOUT_MILLIS = 5000;
 /** As in client-go, TCP keep-alive detects a dead peer behind an idle watch and keeps NAT entries alive. */
 export const TCP_KEEP_ALIVE_MILLIS = 30_000;
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 };
 const SOCKS_PORT = 1080;
-
-/** No tunnel was opened, so nothing was sent to the target. The message never contains the proxy's credentials. */
-export class ProxyError extends Error {
-  override readonly name = 'ProxyError';
-  readonly code = 'ProxyFailed';
-  readonly retry = 'backoff';
-  /** `target`: the proxy accepted the request, but could not connect to the target. */
-  readonly failed: 'proxy' | 'target';
-
-  constructor(failed: 'proxy' | 'target', message: string) {
-    super(message);
-    this.failed = failed;
-  }
-}
 
 export interface TunnelOptions {
   /** Cancels the attempt, but not an open tunnel. Default: after 5 s. */

@@ -4,20 +4,27 @@
  */
 
 import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { SecureContext } from 'node:tls';
 import { errors } from 'undici';
 import { WebSocket } from 'ws';
-import { CONNECT_TIMEOUT_MILLIS, type TlsOptions } from './connection-pool.ts';
+import type { Upgrade } from './connection-pool.ts';
 import { onAbort } from './deadline.ts';
 import type { RequestHeaders } from './kubeconfig.ts';
-import { type CallContext, errorFromResponse, malformed } from './status-error.ts';
 import { proxiedHttpsAgent, TCP_KEEP_ALIVE_MILLIS } from './tunnel.ts';
 
+export const CONNECT_TIMEOUT_MILLIS = 5000;
 /** Servers send about 32 KiB per message, so this limit is only reached by a faulty peer. */
 const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
 /** The body of a refusal is a short Status. Reading stops at this size. */
 const MAX_REFUSAL_BYTES = 65_536;
 /** How long to wait for the server to close the connection after a close frame. */
 const CLOSE_TIMEOUT_MILLIS = 1000;
+
+export interface TlsOptions {
+  readonly secureContext: SecureContext;
+  readonly servername?: string;
+  readonly rejectUnauthorized: true;
+}
 
 export interface Handshake {
   readonly url: string;
@@ -32,14 +39,12 @@ export interface Handshake {
 /**
  * @param signals each of them cancels the handshake; they have no effect on the open socket
  * @returns a paused socket, so that no message is lost before the caller has added listeners and called `resume`
- * @throws KubeError if the server refuses the handshake or its response is invalid;
- *   the error of the connection; the reason of a signal
+ * @throws the error of the connection; the reason of a signal
  */
 export async function connectWebSocket(
   { url, protocol, headers, tls, proxy }: Handshake,
-  context: CallContext,
   signals: readonly AbortSignal[],
-): Promise<WebSocket> {
+): Promise<Upgrade> {
   for (const signal of signals) signal.throwIfAborted();
   const options = {
     ...tls,
@@ -55,24 +60,22 @@ export async function connectWebSocket(
   const socket = new WebSocket(url, protocol, options);
   const removeListeners: (() => void)[] = [];
   try {
-    return await new Promise<WebSocket>((resolve, reject) => {
+    const upgrade = await new Promise<Upgrade>((resolve, reject) => {
       let isUpgraded = false;
       socket.once('upgrade', () => {
         isUpgraded = true;
       });
       // This listener is never removed: terminating a handshake emits one more error.
-      socket.on('error', (error) =>
-        reject(isUpgraded ? malformed(context, `the server does not support ${protocol}`) : error),
-      );
+      socket.on('error', (error) => (isUpgraded ? resolve({ kind: 'unsupported' }) : reject(error)));
       socket.once('unexpected-response', (_request, response) => {
         readRefusal(response).then(
-          (body) => reject(errorFromResponse(response.statusCode ?? 0, body, context)),
+          (text) => resolve({ kind: 'refused', status: response.statusCode ?? 0, text }),
           reject,
         );
       });
       socket.once('open', () => {
         socket.pause();
-        resolve(socket);
+        resolve({ kind: 'open', socket });
       });
       for (const signal of signals)
         removeListeners.push(
@@ -81,6 +84,8 @@ export async function connectWebSocket(
           ),
         );
     });
+    if (upgrade.kind !== 'open') socket.terminate();
+    return upgrade;
   } catch (error) {
     socket.terminate();
     throw error;

@@ -2,6 +2,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../clock.ts';
+import { systemNetwork } from '../probes/system-network.ts';
 import { poster } from './post.ts';
 
 const never = new AbortController().signal;
@@ -22,7 +23,8 @@ beforeAll(async () => {
 afterAll(() => new Promise((resolve) => server.close(resolve)));
 
 describe('a message', () => {
-  const post = (to: string) => poster(systemClock)({ url: to, headers: {}, body: '{}' }, never);
+  const post = (to: string) =>
+    poster(systemClock, systemNetwork(systemClock))({ url: to, headers: {}, body: '{}' }, never);
 
   it.each([
     [204, { kind: 'taken', status: 204 }],
@@ -45,7 +47,12 @@ describe('a message', () => {
       socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
     });
     const message = { url: 'https://receiver.invalid/', headers: {}, body: '{}' };
-    expect(await poster(systemClock, () => url)(message, never)).toMatchObject({ kind: 'away' });
+    expect(
+      await poster(
+        systemClock,
+        systemNetwork(systemClock, () => url),
+      )(message, never),
+    ).toMatchObject({ kind: 'away' });
     expect(seen.at(-1)).toBe('CONNECT receiver.invalid:443');
   });
 

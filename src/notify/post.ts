@@ -1,9 +1,8 @@
 /** POSTs one message. Redirects are not followed, so a message reaches only the allowed URL. */
-import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
-import { requestOnce, type SingleRequest } from '../probes/request-once.ts';
+import type { Network } from '../probes/network.ts';
 
 const TIMEOUT = seconds(10);
 /** How much of a response body is logged. */
@@ -29,12 +28,10 @@ export type Posted =
 export type Post = (message: Message, signal: AbortSignal) => Promise<Posted>;
 
 /** @returns a function that throws only the reason of its signal */
-export function poster(clock: Clock, proxyFor?: ProxyFor): Post {
+export function poster(clock: Clock, network: Network): Post {
   return async (message, signal) => {
     try {
-      return await withinDeadline(clock, TIMEOUT, signal, (bounded) =>
-        send({ ...message, proxyFor }, clock, bounded),
-      );
+      return await withinDeadline(clock, TIMEOUT, signal, (bounded) => send(message, network, bounded));
     } catch (error) {
       signal.throwIfAborted();
       const isLate = error instanceof DeadlineExceededError;
@@ -43,18 +40,14 @@ export function poster(clock: Clock, proxyFor?: ProxyFor): Post {
   };
 }
 
-function send(
-  { url, headers, ...rest }: Message & Pick<SingleRequest, 'proxyFor'>,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<Posted> {
+function send({ url, headers, ...rest }: Message, network: Network, signal: AbortSignal): Promise<Posted> {
   const request = {
     url: new URL(url),
     method: 'POST',
     headers: { 'user-agent': 'antipode', ...headers },
     ...rest,
   } as const;
-  return requestOnce(request, clock, signal, async (response) => {
+  return network.request(request, signal, async (response) => {
     const { statusCode: status } = response;
     if (status >= 200 && status < 300) return { kind: 'taken', status };
     const message = `responded with status ${status}`;

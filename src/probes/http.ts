@@ -1,14 +1,11 @@
 /** Runs one HTTP probe. Only the status and headers are read, so the size of the body does not matter. */
-import type { ProxyFor } from '../domain/proxy.ts';
-import type { Clock } from '../domain/time.ts';
 import { ProbeFailure } from './failure.ts';
-import { requestOnce } from './request-once.ts';
+import type { Network } from './network.ts';
 
 export interface HttpProbe {
   readonly url: URL;
   /** Status codes that count as success. A redirect that is listed is not followed. */
   readonly expectedStatus: readonly number[];
-  readonly proxyFor?: ProxyFor | undefined;
 }
 
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
@@ -22,10 +19,10 @@ const MAX_REQUESTS = 10;
  * The request is cancelled when `signal` aborts.
  * @throws ProbeFailure, or what the socket, TLS or HTTP parser threw
  */
-export async function probeHttp(probe: HttpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
+export async function probeHttp(probe: HttpProbe, network: Network, signal: AbortSignal): Promise<void> {
   let { url } = probe;
   for (let requests = 0; requests < MAX_REQUESTS; requests += 1) {
-    const { status, location } = await request(url, probe, clock, signal);
+    const { status, location } = await request(url, network, signal);
     if (probe.expectedStatus.includes(status)) return;
     const description = `HTTP status ${status}`;
     if (!REDIRECTS.has(status) || location === undefined || !URL.canParse(location, url.href))
@@ -44,14 +41,9 @@ interface ProbeResponse {
   readonly location: string | undefined;
 }
 
-function request(
-  url: URL,
-  { proxyFor }: HttpProbe,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<ProbeResponse> {
+function request(url: URL, network: Network, signal: AbortSignal): Promise<ProbeResponse> {
   const headers = { 'user-agent': 'antipode-probe', accept: '*/*' };
-  return requestOnce({ url, method: 'GET', headers, proxyFor }, clock, signal, (response) => {
+  return network.request({ url, method: 'GET', headers }, signal, (response) => {
     const { location } = response.headers;
     return { status: response.statusCode, location: typeof location === 'string' ? location : undefined };
   });

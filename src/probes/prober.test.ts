@@ -15,6 +15,7 @@ import type { ProbeOutcome } from '../domain/health/probe-history.ts';
 import { millis, seconds } from '../domain/time.ts';
 import { proberFor } from './prober.ts';
 import { resolveHost } from './resolve.ts';
+import { systemNetwork } from './system-network.ts';
 
 const cleanups: (() => void | Promise<void>)[] = [];
 afterEach(async () => {
@@ -22,7 +23,7 @@ afterEach(async () => {
 });
 
 const never = new AbortController().signal;
-const probe = proberFor(systemClock);
+const probe = proberFor(systemClock, systemNetwork(systemClock));
 
 async function listen(server: Server): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -149,7 +150,11 @@ describe('an HTTP probe', () => {
     const connected = once(server, 'connection');
     const port = await listen(server);
     const url = new URL(`http://127.0.0.1:${port}/`);
-    const pending = proberFor(clock)({ kind: 'http', url, expectedStatus: [200] }, seconds(2), never);
+    const pending = proberFor(clock, systemNetwork(clock))(
+      { kind: 'http', url, expectedStatus: [200] },
+      seconds(2),
+      never,
+    );
     await connected;
     await clock.advance(millis(1999));
     expect(clock.sleeping()).toBe(1);
@@ -167,7 +172,11 @@ describe('an HTTP probe', () => {
     const server = createTcpServer();
     const connected = once(server, 'connection');
     const url = new URL(`https://127.0.0.1:${await listen(server)}/`);
-    const pending = proberFor(clock)({ kind: 'http', url, expectedStatus: [200] }, seconds(2), never);
+    const pending = proberFor(clock, systemNetwork(clock))(
+      { kind: 'http', url, expectedStatus: [200] },
+      seconds(2),
+      never,
+    );
     const [socket] = (await connected) as [Socket];
     const closed = once(socket.on('error', () => undefined).resume(), 'close');
     const begin = performance.now();

@@ -4,23 +4,19 @@
  */
 
 import type { ProbeOutcome } from '../domain/health/probe-history.ts';
-import type { ProxyFor } from '../domain/proxy.ts';
 import { between, type Clock, formatDuration, type Millis } from '../domain/time.ts';
 import { DeadlineExceededError, withDeadline } from '../kube/deadline.ts';
-import { ProxyError } from '../kube/tunnel.ts';
+import { ProxyError } from '../kube/proxy-error.ts';
 import { explainFailure, type FailureText, ProbeFailure } from './failure.ts';
 import { probeHttp } from './http.ts';
+import type { Network } from './network.ts';
 import type { ProbeTarget } from './target.ts';
-import { probeTcp } from './tcp.ts';
 
 /** @throws only the abort reason of `signal` */
 export type Prober = (target: ProbeTarget, timeout: Millis, signal: AbortSignal) => Promise<ProbeOutcome>;
 
-/**
- * @param clock measures latency and ends probes that take longer than their timeout
- * @param proxyFor applies to HTTP probes. TCP probes always connect directly
- */
-export function proberFor(clock: Clock, proxyFor?: ProxyFor): Prober {
+/** @param clock measures latency and ends probes that take longer than their timeout */
+export function proberFor(clock: Clock, network: Network): Prober {
   return async (target, timeout, signal) => {
     const started = clock.tick();
     let deadline: AbortSignal | undefined;
@@ -28,8 +24,8 @@ export function proberFor(clock: Clock, proxyFor?: ProxyFor): Prober {
       await withDeadline(clock, timeout, signal, (bounded) => {
         deadline = bounded;
         return target.kind === 'http'
-          ? probeHttp({ ...target, proxyFor }, clock, bounded)
-          : probeTcp(target, clock, bounded);
+          ? probeHttp(target, network, bounded)
+          : network.connect(target, bounded);
       });
       return { kind: 'passed', latency: between(started, clock.tick()) };
     } catch (error) {

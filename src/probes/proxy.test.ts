@@ -10,6 +10,7 @@ import { startProxy } from '../../test/support/kube/proxy.ts';
 import { systemClock } from '../clock.ts';
 import { seconds } from '../domain/time.ts';
 import { proberFor } from './prober.ts';
+import { systemNetwork } from './system-network.ts';
 
 async function anEndpoint(): Promise<URL> {
   const server = await startServer((_token, _request, response) => response.end());
@@ -19,7 +20,10 @@ async function anEndpoint(): Promise<URL> {
 
 async function probeThrough(proxy: string, timeout = seconds(30)) {
   const target = { kind: 'http', url: await anEndpoint(), expectedStatus: [200] } as const;
-  return proberFor(systemClock, () => proxy)(target, timeout, new AbortController().signal);
+  return proberFor(
+    systemClock,
+    systemNetwork(systemClock, () => proxy),
+  )(target, timeout, new AbortController().signal);
 }
 
 test.each([
@@ -57,8 +61,9 @@ test('a probe passes through a proxy with the CA in NODE_EXTRA_CA_CERTS', { time
   const script = `
     import { systemClock } from '../clock.ts';
     import { proberFor } from './prober.ts';
+    import { systemNetwork } from './system-network.ts';
     const target = { kind: 'http', url: new URL('${url.href}'), expectedStatus: [200] };
-    const outcome = await proberFor(systemClock, () => '${proxy.url}')(target, 30000, new AbortController().signal);
+    const outcome = await proberFor(systemClock, systemNetwork(systemClock, () => '${proxy.url}'))(target, 30000, new AbortController().signal);
     process.stdout.write(outcome.kind);`;
 
   const { stdout } = await promisify(execFile)(

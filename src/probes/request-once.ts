@@ -9,23 +9,11 @@ import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock } from '../domain/time.ts';
 import { orAborted } from '../kube/deadline.ts';
 import { openTunnel } from '../kube/tunnel.ts';
+import type { SingleRequest } from './network.ts';
 import { resolveHost } from './resolve.ts';
 
 /** Bounds memory use. A response with larger headers is a failure. */
 const MAX_HEADER_BYTES = 16 * 1024;
-
-export interface SingleRequest {
-  readonly url: URL;
-  readonly method: 'GET' | 'POST';
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body?: string;
-  /** Default: a direct connection. */
-  readonly proxyFor?: ProxyFor | undefined;
-  /** PEM certificates to trust instead of the system's. */
-  readonly ca?: string | undefined;
-  /** The IP address for a direct connection. Default: the host is resolved. */
-  readonly address?: string | undefined;
-}
 
 /**
  * The request is cancelled when `signal` aborts.
@@ -33,7 +21,7 @@ export interface SingleRequest {
  * @throws ProbeFailure, ProxyError, or what the socket, TLS or HTTP parser threw
  */
 export async function requestOnce<T>(
-  { url, proxyFor, ca, address, ...request }: SingleRequest,
+  { url, proxyFor, ca, address, ...request }: SingleRequest & { readonly proxyFor: ProxyFor | undefined },
   clock: Clock,
   signal: AbortSignal,
   read: (response: Dispatcher.ResponseData) => T | Promise<T>,

@@ -1,12 +1,8 @@
 /** Runs one TCP probe, which passes if the target accepts a connection. */
 import { connect } from 'node:net';
 import type { Clock } from '../domain/time.ts';
+import type { TcpProbe } from './network.ts';
 import { resolveHost } from './resolve.ts';
-
-export interface TcpProbe {
-  readonly host: string;
-  readonly port: number;
-}
 
 /**
  * Resolves when the connection is established. The attempt is cancelled when `signal` aborts.

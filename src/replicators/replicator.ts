@@ -7,14 +7,15 @@
 import type { ReceiverEntry } from '../api/allowlists.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../api/v1alpha1/dr-scenario-replicators.ts';
-import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock, Instant, Millis } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import type { Cluster, ScenarioClusters } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { SigningKeys } from '../notify/signing-keys.ts';
+import type { Network } from '../probes/network.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { SecretReader } from '../store/secrets.ts';
+import type { OpenBucket } from './bucket/bucket-access.ts';
 
 /** All methods throw KubeError and StoreError. */
 export interface Replicator {
@@ -78,7 +79,8 @@ export interface ReplicatorServices {
   /** The URL prefixes that scenarios may call. Undefined allows any. */
   readonly allowedUrls: readonly ReceiverEntry[] | undefined;
   readonly random: Random;
-  readonly proxyFor?: ProxyFor | undefined;
+  readonly network: Network;
+  readonly openBucket: OpenBucket;
 }
 
 export interface ReplicatorDeps {

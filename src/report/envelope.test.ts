@@ -2,7 +2,8 @@ import { createPublicKey, verify } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isSignedBy, openEnvelope, preAuthEncoding, seal } from './envelope.ts';
-import { makeKeyPair, readPrivateKey, readPublicKey } from './keys.ts';
+import { readPrivateKey, readPublicKey } from './keys.ts';
+import { makeKeyPair } from './system-keys.ts';
 
 const pair = makeKeyPair();
 const privateKey = readPrivateKey(pair.privateKey);

@@ -1,7 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { decodeText } from '../api/text-file.ts';
-import { makeKeyPair, readPrivateKey, readPublicKey } from './keys.ts';
+import { readPrivateKey, readPublicKey } from './keys.ts';
+import { makeKeyPair } from './system-keys.ts';
 
 const { privateKey, publicKey } = makeKeyPair();
 const id = readPrivateKey(privateKey)?.id;

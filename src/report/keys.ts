@@ -3,27 +3,13 @@
  * and in files. A key's ID is the SHA-256 of its public
  * key in DER, the same as `openssl pkey -pubin -outform DER | sha256sum`.
  */
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-} from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 
 export interface KeyTexts {
   /** PKCS #8. */
   readonly privateKey: string;
   /** SPKI. */
   readonly publicKey: string;
-}
-
-/** Generates a key pair. */
-export function makeKeyPair(): KeyTexts {
-  return generateKeyPairSync('ed25519', {
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-    publicKeyEncoding: { type: 'spki', format: 'pem' },
-  });
 }
 
 export interface SigningKey {

@@ -5,6 +5,7 @@ import { manualClock } from '../../test/support/manual-clock.ts';
 import { createMetrics } from '../metrics/metrics.ts';
 import { type RunningServer, serve } from './http.ts';
 import { parseListen } from './listen.ts';
+import { listenHttp } from './system-listener.ts';
 
 const running: RunningServer[] = [];
 afterEach(async () => {
@@ -14,7 +15,7 @@ afterEach(async () => {
 async function listenOn(text: string): Promise<RunningServer> {
   const listen = parseListen(text);
   if (listen === undefined) throw new Error(`${text} is no address`);
-  const server = await serve(listen, { missing: () => [] }, createMetrics(manualClock()));
+  const server = await serve(listenHttp, listen, { missing: () => [] }, createMetrics(manualClock()));
   running.push(server);
   return server;
 }

@@ -1,8 +1,6 @@
 /** Serves the operator's liveness, readiness and metrics endpoints, read-only over plain HTTP inside the cluster. */
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { Metrics } from '../metrics/metrics.ts';
-import { type ListenAddress, listenText } from './listen.ts';
+import { type Listen, type ListenAddress, listenText } from './listen.ts';
 
 export interface Health {
   /** What this replica is still waiting for. Empty when it is ready. */
@@ -19,22 +17,18 @@ export interface RunningServer {
  * @throws the system error when the address cannot be bound
  */
 export async function serve(
-  { host, port }: ListenAddress,
+  listen: Listen,
+  address: ListenAddress,
   health: Health,
   metrics: Metrics,
 ): Promise<RunningServer> {
-  const server = createServer((request, response) => {
-    handleRequest(request.url ?? '/', health, metrics).then(
-      ({ status, contentType, body }) =>
-        response.writeHead(status, { 'content-type': contentType }).end(body),
-      (error: unknown) => response.writeHead(500, { 'content-type': 'text/plain' }).end(String(error)),
+  const listener = await listen(address, (path, respond) => {
+    handleRequest(path, health, metrics).then(
+      ({ status, contentType, body }) => respond(status, contentType).end(body),
+      (error: unknown) => respond(500, 'text/plain').end(String(error)),
     );
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(host === undefined ? { port } : { host, port }, resolve);
-  });
-  return { address: addressOf(server), close: () => closed(server) };
+  return { address: listenText(listener.host, listener.port), close: () => listener.close() };
 }
 
 interface Reply {
@@ -64,18 +58,4 @@ async function handleRequest(path: string, health: Health, metrics: Metrics): Pr
     default:
       return plain(404, 'not found; try /healthz, /readyz or /metrics');
   }
-}
-
-function addressOf(server: Server): string {
-  const address: AddressInfo | string | null = server.address();
-  return address === null || typeof address === 'string'
-    ? String(address)
-    : listenText(address.address, address.port);
-}
-
-function closed(server: Server): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.close((error) => (error === undefined ? resolve() : reject(error)));
-    server.closeAllConnections();
-  });
 }

@@ -1,4 +1,5 @@
-/** Parses and formats the `--listen` address. */
+/** The operator's HTTP listeners, and the `--listen` address. */
+import type { Writable } from 'node:stream';
 
 export interface ListenAddress {
   /** Undefined means all IPv6 and IPv4 addresses, or only IPv4 if the kernel has no IPv6. */
@@ -6,6 +7,26 @@ export interface ListenAddress {
   /** 0 means any free port. */
   readonly port: number;
 }
+
+/**
+ * Handles one request. `respond` sends the headers and returns the body, which closes if the client goes away.
+ * Destroying the body breaks the connection.
+ */
+export type RequestHandler = (
+  path: string,
+  respond: (status: number, contentType: string) => Writable,
+) => void;
+
+export interface Listener {
+  /** The address and port that were bound. */
+  readonly host: string;
+  readonly port: number;
+  /** Also closes the open connections. */
+  close(): Promise<void>;
+}
+
+/** Resolves once it is listening. @throws the system error if the address cannot be bound */
+export type Listen = (address: ListenAddress, handle: RequestHandler) => Promise<Listener>;
 
 const ADDRESS = /^(?:\[(?<v6>[^[\]]+)\]|(?<host>[^[\]:]*)):(?<port>\d{1,5})$/;
 

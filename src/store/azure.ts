@@ -5,30 +5,14 @@ import { numberAt, textAt } from '../api/fields.ts';
 import type { AzureStoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { blobEndpoint, bucketUrl } from '../domain/store-url.ts';
 import { type BlobClient, blobStore } from './blob-store.ts';
+import { type AzureCredentials, readAzureCredentials } from './credentials.ts';
 import type { S3Deps } from './s3.ts';
-import { createAccess, readSecret, type SecretReader } from './secrets.ts';
+import { createAccess } from './secrets.ts';
 import type { Store } from './store.ts';
 
 const FIELD = 'spec.replication.store.azure';
 const BLOCK_BYTES = 4 * 1024 * 1024;
 const CONCURRENT_BLOCKS = 2;
-
-interface AzureCredentials {
-  /** Absent: the identity of the Pod or the user. */
-  readonly accountKey?: string;
-}
-
-/** @param field the field of the spec that names the Secret, for messages. @throws StoreError, KubeError */
-export async function readAzureCredentials(
-  name: string | undefined,
-  secrets: SecretReader,
-  signal: AbortSignal,
-  field = 'store.azure.credentialsSecret',
-): Promise<AzureCredentials> {
-  return name === undefined
-    ? {}
-    : { accountKey: (await readSecret(field, name, secrets, signal)).required('accountKey') };
-}
 
 export function azureStore(spec: AzureStoreSpec, deps: S3Deps): Store {
   const read = (signal: AbortSignal) => readAzureCredentials(spec.credentialsSecret, deps.secrets, signal);

@@ -1,37 +1,19 @@
 /** A store in a Google Cloud Storage bucket. The SDK is loaded on first use. */
 import { pipeline } from 'node:stream/promises';
 import type { StorageOptions } from '@google-cloud/storage';
-import { numberAt, parseJson, textAt } from '../api/fields.ts';
+import { numberAt, textAt } from '../api/fields.ts';
 import type { GcsStoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
-import { type GoogleCredentials, serviceAccountKey } from '../domain/mover/task.ts';
+import type { GoogleCredentials } from '../domain/mover/task.ts';
 import { bucketUrl } from '../domain/store-url.ts';
 import { type BlobClient, blobStore } from './blob-store.ts';
+import { readGoogleCredentials } from './credentials.ts';
 import type { S3Deps } from './s3.ts';
-import { createAccess, readSecret, type SecretReader } from './secrets.ts';
-import { type Store, StoreError } from './store.ts';
+import { createAccess } from './secrets.ts';
+import { type Store } from './store.ts';
 
 const FIELD = 'spec.replication.store.gcs';
 /** Without a chunk size, a stream that fails midway could be stored as a complete object. */
 const CHUNK_BYTES = 8 * 1024 * 1024;
-
-/** @param field the field of the spec that names the Secret, for messages. @throws StoreError, KubeError */
-export async function readGoogleCredentials(
-  name: string | undefined,
-  secrets: SecretReader,
-  signal: AbortSignal,
-  field = 'store.gcs.credentialsSecret',
-): Promise<GoogleCredentials> {
-  if (name === undefined) return {};
-  const secret = await readSecret(field, name, secrets, signal);
-  const accessToken = secret.optional('accessToken');
-  if (accessToken !== undefined) return { accessToken };
-  const key = serviceAccountKey.safeParse(parseJson(secret.required('serviceAccountKey'))).data;
-  if (key !== undefined) return { serviceAccountKey: key };
-  throw new StoreError(
-    'StoreUnauthorized',
-    `serviceAccountKey in Secret ${name} (spec.replication.${field}) is not the JSON key of a service account: use the file from gcloud iam service-accounts keys create`,
-  );
-}
 
 export function gcsStore(spec: GcsStoreSpec, deps: S3Deps): Store {
   const read = (signal: AbortSignal) => readGoogleCredentials(spec.credentialsSecret, deps.secrets, signal);

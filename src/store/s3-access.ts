@@ -10,8 +10,9 @@ import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { proxiedHttpsAgent } from '../kube/tunnel.ts';
+import { type AwsCredentials, readSettings, type S3Settings } from './credentials.ts';
 import { signRateLimitedBody } from './rate-limited-body.ts';
-import { type Access, createAccess, readSecret, type SecretReader } from './secrets.ts';
+import { type Access, createAccess, type SecretReader } from './secrets.ts';
 
 type Library = typeof S3Library;
 
@@ -28,20 +29,13 @@ const IDLE_TIMEOUT = seconds(15);
 /** Enough for one connection for each concurrent capture, with some to spare. */
 const MAX_SOCKETS = 32;
 
-interface Settings {
-  readonly credentials:
-    | { readonly accessKeyId: string; readonly secretAccessKey: string; readonly sessionToken?: string }
-    | undefined;
-  readonly authority: string | undefined;
-}
-
 export function s3Access(
   spec: S3StoreSpec,
   secrets: SecretReader,
   clock: Pick<Clock, 'tick'>,
   proxyFor?: ProxyFor,
 ): S3Access {
-  const connect = async (settings: Settings): Promise<S3Connection> => {
+  const connect = async (settings: S3Settings): Promise<S3Connection> => {
     const library = await import('@aws-sdk/client-s3');
     const client = new library.S3Client(configOf(spec, settings, proxyFor));
     client.middlewareStack.add(
@@ -57,38 +51,17 @@ export function s3Access(
   return createAccess({ field: 'spec.replication.store.s3', read, connect }, clock);
 }
 
-/**
- * @param credentialsField the field of the spec that names the credentials, for messages
- * @throws StoreError when a Secret is missing or incomplete, KubeError
- */
-export async function readSettings(
-  { credentialsSecret, caSecret }: S3StoreSpec,
-  secrets: SecretReader,
-  signal: AbortSignal,
-  credentialsField = 'store.s3.credentialsSecret',
-): Promise<Settings> {
-  const [credentials, authority] = await Promise.all([
-    credentialsSecret === undefined
-      ? undefined
-      : readSecret(credentialsField, credentialsSecret, secrets, signal),
-    caSecret === undefined ? undefined : readSecret('store.s3.caSecret', caSecret, secrets, signal),
-  ]);
-  const sessionToken = credentials?.optional('sessionToken');
-  return {
-    authority: authority?.required('ca.crt'),
-    credentials: credentials && {
-      accessKeyId: credentials.required('accessKeyId'),
-      secretAccessKey: credentials.required('secretAccessKey'),
-      ...(sessionToken === undefined ? {} : { sessionToken }),
-    },
-  };
+/** Resolves the SDK's default credentials, such as a profile or single sign-on. */
+export async function awsCredentials(region: string): Promise<AwsCredentials> {
+  const library = await import('@aws-sdk/client-s3');
+  return new library.S3Client({ region }).config.credentials();
 }
 
 const quiet = (): void => undefined;
 
 function configOf(
   { region, endpoint, forcePathStyle }: S3StoreSpec,
-  settings: Settings | undefined,
+  settings: S3Settings | undefined,
   proxyFor: ProxyFor | undefined,
 ): S3ClientConfig {
   const agent = { keepAlive: true, maxSockets: MAX_SOCKETS };

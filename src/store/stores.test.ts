@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { createStores, storeSpecKey } from './stores.ts';
+import { storeOpener } from './system-stores.ts';
 
 const stores = createStores('/var/lib/antipode', {
   clock: manualClock(),
-  random: () => 0,
-  threads: 4,
+  openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4 }),
   secrets: () => Promise.reject(new Error('no Secret is read before a bucket is used')),
 });
 

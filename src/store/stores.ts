@@ -3,12 +3,9 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { bucketUrl, isBucket } from '../domain/store-url.ts';
-import { azureStore } from './azure.ts';
-import { createFileSlots } from './file-slots.ts';
-import { filesystemStore } from './filesystem.ts';
-import { gcsStore } from './gcs.ts';
+import type { Clock } from '../domain/time.ts';
 import { keyringReader } from './keyring.ts';
-import { type S3Deps, s3Store } from './s3.ts';
+import type { SecretReader } from './secrets.ts';
 import type { KeyringReader, Store } from './store.ts';
 
 export interface Stores {
@@ -18,9 +15,13 @@ export interface Stores {
   at(place: StoreSpec): Store;
 }
 
-export interface StoresDeps extends S3Deps {
-  /** The process's libuv thread pool size. */
-  readonly threads: number;
+/** Opens a store without contacting it. @param place names a bucket or a directory */
+export type OpenStore = (place: StoreSpec, secrets: SecretReader) => Store;
+
+export interface StoresDeps {
+  readonly openStore: OpenStore;
+  readonly secrets: SecretReader;
+  readonly clock: Clock;
   /** Default: the key in the operator's Secret. */
   readonly keyring?: KeyringReader;
 }
@@ -28,14 +29,9 @@ export interface StoresDeps extends S3Deps {
 /** @param defaultDirectory absolute; for scenarios without spec.replication.store */
 export function createStores(defaultDirectory: string, deps: StoresDeps): Stores {
   const cache = new Map<string, Store>();
-  const slots = createFileSlots(deps.threads, deps.clock);
   const { keyring = keyringReader(deps.secrets, deps.clock) } = deps;
-  const open = ({ filesystem, s3, azure, gcs }: StoreSpec): Store => {
-    if (s3 !== undefined) return s3Store(s3, deps);
-    if (azure !== undefined) return azureStore(azure, deps);
-    if (gcs !== undefined) return gcsStore(gcs, deps);
-    return filesystemStore(filesystem?.path ?? defaultDirectory, deps.random, slots);
-  };
+  const open = (place: StoreSpec): Store =>
+    deps.openStore(resolveStoreSpec(place, defaultDirectory), deps.secrets);
   return {
     place: ({ replication: { store } }) => resolveStoreSpec(store, defaultDirectory),
     at: (place) => {

@@ -8,6 +8,7 @@ import { systemClock as clock } from '../../src/clock.ts';
 import { minutes, seconds } from '../../src/domain/time.ts';
 import { createCluster } from '../../src/kube/cluster-client.ts';
 import { SECRETS } from '../../src/kube/resource-types.ts';
+import { createConnectionPool } from '../../src/kube/system-pool.ts';
 import { largeValues } from '../../src/memory/large-values.ts';
 import { scratchFile } from '../../src/memory/scratch-file.ts';
 import { createMemory, limitsFor } from '../../src/memory/size-limits.ts';
@@ -38,6 +39,7 @@ const connect = (name: string, port: number) =>
     clock,
     log,
     random: Math.random,
+    openPool: createConnectionPool,
     observer: { request: () => undefined, watchRestart: () => undefined },
     offload: memory.offload,
     // The simulated servers share the processor with the engine.

@@ -6,6 +6,7 @@ import { createCluster } from '../../src/kube/cluster-client.ts';
 import { parseKubeconfig } from '../../src/kube/kubeconfig.ts';
 import type { Log } from '../../src/kube/log.ts';
 import { unobservedClient } from '../../src/kube/observers.ts';
+import { createConnectionPool } from '../../src/kube/system-pool.ts';
 
 const ignore = (): void => undefined;
 export const quiet: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
@@ -23,6 +24,7 @@ export async function connect(cluster: LabCluster, kubeconfig?: string): Promise
     clock: systemClock,
     random: Math.random,
     log: quiet,
+    openPool: createConnectionPool,
     observer: unobservedClient,
   });
 }

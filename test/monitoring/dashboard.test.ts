@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { ADD_ON_TIMEOUT_MS } from '../../hack/harness/add-on.ts';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { type RunningServer, serve } from '../../src/server/http.ts';
+import { listenHttp } from '../../src/server/system-listener.ts';
 import { manualClock } from '../support/manual-clock.ts';
 import { sampleMetrics } from '../support/metrics/sample-metrics.ts';
 import { type Prometheus, startPrometheus } from './prometheus.ts';
@@ -36,7 +37,12 @@ beforeAll(async () => {
     metrics.work();
     return metrics.render();
   };
-  operator = await serve({ host: '127.0.0.1', port: 0 }, { missing: () => [] }, { ...metrics, render });
+  operator = await serve(
+    listenHttp,
+    { host: '127.0.0.1', port: 0 },
+    { missing: () => [] },
+    { ...metrics, render },
+  );
   prometheus = await startPrometheus({
     target: operator.address,
     rules: join(FILES, 'alerts.yaml'),

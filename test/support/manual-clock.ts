@@ -41,6 +41,7 @@ export function manualClock(start: Instant = instant(1_800_000_000_000)): Manual
   return {
     now: () => instant(wall),
     tick: () => tick(monotonic),
+    yield: settle,
     sleep: (delay, signal) =>
       new Promise((resolve, reject) => {
         setMaxListeners(0, signal);

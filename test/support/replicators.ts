@@ -1,5 +1,8 @@
 /** Builders and stand-ins for the tests of replicators. */
 import { type DRScenarioSpec, drScenarioSpec } from '../../src/api/v1alpha1/dr-scenario.ts';
+import { systemClock } from '../../src/clock.ts';
+import { systemNetwork } from '../../src/probes/system-network.ts';
+import { s3Bucket } from '../../src/replicators/bucket/s3-bucket.ts';
 import type { ReplicatorServices } from '../../src/replicators/replicator.ts';
 
 export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
@@ -7,6 +10,8 @@ export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
   signingKey: async (_, name) => ({ kind: 'unreadable', message: `there is no Secret ${name}` }),
   allowedUrls: undefined,
   random: () => 0,
+  network: systemNetwork(systemClock),
+  openBucket: (location, secrets) => s3Bucket(location, { secrets, clock: systemClock, random: () => 0 }),
 };
 
 export const specWith = (replicators: readonly object[], replication: object = {}): DRScenarioSpec =>

@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../domain/time.ts';
+import type { GetLocal } from '../../inspect/client.ts';
 import type { Transport } from '../../kube/transport.ts';
 import { createHandler, type Handler, type SessionFacts, withErrorResponse } from '../handler.ts';
 import type { ReadPage } from '../pages.ts';
@@ -22,6 +23,7 @@ export interface ClusterConsoleParts {
   readonly transport: Pick<Transport, 'relay' | 'pass'>;
   readonly readPage: ReadPage;
   readonly clock: Clock;
+  readonly getLocal: GetLocal;
   /** The version of Antipode. */
   readonly version: string;
 }
@@ -38,6 +40,7 @@ export function createClusterHandler(parts: ClusterConsoleParts): Handler {
     sessionOf: (request) => sessionOf(request, parts),
     readPage,
     clock: parts.clock,
+    getLocal: parts.getLocal,
     maxWatches: MAX_WATCHES,
   });
   return (request, response) => {

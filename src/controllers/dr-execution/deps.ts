@@ -15,7 +15,7 @@ import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts
 import { type PointManifest } from '../../domain/protection/point.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../domain/time.ts';
 import type { Downloads } from '../../inspect/downloads.ts';
-import type { ChildProcesses } from '../../inspect/read-files.ts';
+import type { ReadSnapshot } from '../../inspect/read-files.ts';
 import type { Cluster, Clusters, Principal } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
@@ -64,7 +64,11 @@ export interface ExecutionDeps {
   readonly resolveHost: HostResolver;
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
   /** Absent outside the operator. */
-  readonly inspection?: { readonly downloads: Downloads; readonly secrets: SecretReader } & ChildProcesses;
+  readonly inspection?: {
+    readonly downloads: Downloads;
+    readonly secrets: SecretReader;
+    readonly readSnapshot: ReadSnapshot;
+  };
   /** What executions know about the other scenarios. Absent outside the operator. */
   readonly region?: Pick<RegionOrder, 'order'> & {
     readonly watched: Watched;

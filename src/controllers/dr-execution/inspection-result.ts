@@ -104,7 +104,7 @@ async function* files(
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   const { spec, deps } = reading;
-  const { secrets, environment, freeMemory } = deps.inspection;
+  const { secrets, readSnapshot } = deps.inspection;
   const key = `PersistentVolumeClaim/${pvc}`;
   const point = await open(chosen, reading, signal);
   const restic = point.object(key) && point.manifest.volumes?.find(({ claim }) => claim === key)?.restic;
@@ -127,8 +127,7 @@ async function* files(
   const source = {
     connection: connect(restic.repository),
     snapshot: restic.snapshot,
-    environment,
-    memoryBytes: freeMemory() * 0.7,
+    readSnapshot,
   };
   yield* (action === 'List' ? listFolder : readFile)(source, path, signal);
 }

@@ -1,11 +1,10 @@
 /** Wires up the reconcilers that detect and deliver notifications. */
 
-import type { ProxyFor } from '../../domain/proxy.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
-import { hostAddresses } from '../../notify/alertmanager-replicas.ts';
 import { poster } from '../../notify/post.ts';
+import type { Network } from '../../probes/network.ts';
 import { connector } from './connect.ts';
 import { type DeliverDeps, deliveryReconciler } from './deliver.ts';
 import { type DetectionDeps, detectionReconciler } from './detect.ts';
@@ -13,10 +12,10 @@ import { createLedger } from './ledger-config-map.ts';
 
 interface NotificationsDeps
   extends Omit<DetectionDeps, 'ledger' | 'clock'>,
-    Omit<DeliverDeps, 'ledger' | 'connect' | 'addressesOf' | 'clock'> {
+    Omit<DeliverDeps, 'ledger' | 'connect' | 'clock'> {
   readonly clock: Clock;
   readonly objective: Cluster;
-  readonly proxyFor?: ProxyFor | undefined;
+  readonly network: Network;
   /** The operator's namespace. */
   readonly namespace: string;
   /** Throws when this replica no longer leads. */
@@ -28,9 +27,9 @@ export function notificationReconcilers(deps: NotificationsDeps): {
   readonly deliveries: Reconcile;
 } {
   const ledger = createLedger(deps);
-  const connect = connector({ ...deps, post: poster(deps.clock, deps.proxyFor) });
+  const connect = connector({ ...deps, post: poster(deps.clock, deps.network) });
   return {
     news: detectionReconciler({ ...deps, ledger }),
-    deliveries: deliveryReconciler({ ...deps, ledger, connect, addressesOf: hostAddresses() }),
+    deliveries: deliveryReconciler({ ...deps, ledger, connect }),
   };
 }

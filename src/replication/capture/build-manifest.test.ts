@@ -48,7 +48,7 @@ test('a point records readiness signals for custom resources only', () => {
     graph: { units: [], edges: [], longestPath: [] },
     warnings: [],
     capturedAt: instant(0),
-    clock: { now: () => instant(0), tick: never, sleep: never },
+    clock: { now: () => instant(0), tick: never, sleep: never, yield: never },
   });
 
   expect(draft.objects.map(({ key, shown }) => [key, shown])).toEqual([

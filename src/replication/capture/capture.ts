@@ -213,7 +213,7 @@ async function conclude(
   const collection = again?.collection ?? first;
   const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
-  await measureObjects(collection, signal);
+  await measureObjects(collection, deps.clock, signal);
   const dependencies = dependencyDetailsOf(collection);
   const previous = await previousPoint(current, signal);
   const before = previous?.manifest;

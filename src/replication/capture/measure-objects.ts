@@ -2,8 +2,8 @@
  * Computes the digests and sizes that a manifest records, in advance and with pauses. For hundreds of megabytes this
  * takes seconds, and blocking the event loop for that long could cost the operator its lease.
  */
-import { setImmediate } from 'node:timers/promises';
 import type { KubeObject } from '../../api/object.ts';
+import type { Clock } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { withExpandedManagedFields } from '../objects/managed-fields.ts';
 import type { Collection } from './collect.ts';
@@ -21,14 +21,18 @@ export function archivedBytes(object: KubeObject): number {
 }
 
 /** Fills the caches of `objectDigest` and {@link archivedBytes}. @throws the signal's reason */
-export async function measureObjects({ included }: Collection, signal: AbortSignal): Promise<void> {
+export async function measureObjects(
+  { included }: Collection,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
   let sincePause = 0;
   for (const { object } of included.values()) {
     objectDigest(object);
     sincePause += archivedBytes(object);
     if (sincePause < BYTES_BETWEEN_PAUSES) continue;
     sincePause = 0;
-    await setImmediate();
+    await clock.yield();
     signal.throwIfAborted();
   }
 }

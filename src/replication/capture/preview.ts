@@ -35,7 +35,7 @@ export async function survey(
   const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
   const { graph } = order;
-  await measureObjects(collection, signal);
+  await measureObjects(collection, clock, signal);
   const dependencies = dependencyDetailsOf(collection);
   const request = { claims: pvcsIn(collection), spec, regions, maker: { owner: scenario }, mover };
   const data = await dataOf({ ...request, copiedBefore: new Set() }, trials, signal);

@@ -26,6 +26,7 @@ let wall: { at: Instant };
 const clock: Clock = {
   now: () => wall.at,
   tick: () => 0 as Tick,
+  yield: async () => undefined,
   sleep: () => Promise.reject(new Error('nothing here sleeps')),
 };
 const log: Log = {

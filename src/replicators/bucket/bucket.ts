@@ -1,85 +1,23 @@
-/** The operator's own access to a replicated bucket, and what both modes of replication do with it. */
+/** The operations on a replicated bucket that both modes of replication share. */
 import type { BucketLocation, ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { EPOCH_KEY, REPLICATOR_FOLDER } from '../../domain/mover/task.ts';
+import { EPOCH_KEY } from '../../domain/mover/task.ts';
 import { retrievalWarning } from '../../domain/replicators/retrieval.ts';
 import {
   between,
   type Clock,
-  type Instant,
-  instant,
   millis,
   minutes,
   parseDuration,
   seconds,
   type Tick,
 } from '../../domain/time.ts';
-import { listPage, requester, s3Store } from '../../store/s3.ts';
-import { s3Access } from '../../store/s3-access.ts';
 import { failed, finished, type Progress, type ReplicatorDeps, type Subject } from '../replicator.ts';
+import type { Bucket } from './bucket-access.ts';
 
-export interface BucketObject {
-  readonly key: string;
-  readonly size: number | undefined;
-  readonly etag: string | undefined;
-  readonly storageClass: string;
-  readonly modifiedAt: Instant;
-}
-
-/** All methods throw StoreError. */
-export interface Bucket {
-  readonly location: string;
-  /** @returns undefined if there is no such object */
-  readNumber(key: string, signal: AbortSignal): Promise<number | undefined>;
-  writeNumber(key: string, value: number, signal: AbortSignal): Promise<void>;
-  /** @returns undefined if the bucket has no versions */
-  versionOf(key: string, signal: AbortSignal): Promise<string | undefined>;
-  /** Lists the application's objects. */
-  page(
-    token: string | undefined,
-    signal: AbortSignal,
-  ): Promise<{ readonly objects: readonly BucketObject[]; readonly next: string | undefined }>;
-}
-
-export function openBucket(
+export const openBucket = (
   location: BucketLocation,
-  { clock, replicatorServices: { secrets, random, proxyFor } }: ReplicatorDeps,
-): Bucket {
-  const deps = { clock, secrets, random, proxyFor };
-  const store = s3Store(location, deps);
-  const requestWith = requester(location, s3Access(location, secrets, clock, proxyFor), deps);
-  const folder = {
-    Bucket: location.bucket,
-    Prefix: location.prefix === undefined ? '' : `${location.prefix}/`,
-  };
-  return {
-    location: store.location,
-    readNumber: async (key, signal) => {
-      const body = await store.getRange(key, { offset: 0, length: 32 }, signal);
-      return Number(Buffer.from(body ?? []).toString()) || undefined;
-    },
-    writeNumber: (key, value, signal) => store.put(key, Buffer.from(String(value)), signal),
-    versionOf: async (key, signal) => {
-      const { VersionId } = await requestWith(signal)(({ library, client }) =>
-        client.send(
-          new library.HeadObjectCommand({ Bucket: location.bucket, Key: `${folder.Prefix}${key}` }),
-          { abortSignal: signal },
-        ),
-      );
-      return VersionId === 'null' ? undefined : VersionId;
-    },
-    page: async (token, signal) => {
-      const { objects, next } = await listPage(folder, token, requestWith(signal), signal);
-      const listed = objects.map(({ Key = '', Size, ETag, LastModified, StorageClass = 'STANDARD' }) => ({
-        key: Key.slice(folder.Prefix.length),
-        size: Size,
-        etag: ETag,
-        modifiedAt: instant(LastModified?.getTime() ?? 0),
-        storageClass: StorageClass,
-      }));
-      return { objects: listed.filter(({ key }) => !key.startsWith(`${REPLICATOR_FOLDER}/`)), next };
-    },
-  };
-}
+  { replicatorServices: services }: ReplicatorDeps,
+): Bucket => services.openBucket(location, services.secrets);
 
 /** Writing the epoch also shows that the bucket accepts writes. @throws StoreError */
 export async function promoteBucket(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { instant, minutes } from '../../domain/time.ts';
-import type { Bucket, BucketObject } from './bucket.ts';
+import type { Bucket, BucketObject } from './bucket-access.ts';
 import { firstMissing, gapFinder } from './comparison.ts';
 
 const { signal } = new AbortController();

@@ -1,6 +1,7 @@
 /** Finds the objects that a server's replication has missed. A rule skips older objects, and by default those under KMS. */
 import { between, type Clock, elapsed, type Instant, type Tick } from '../../domain/time.ts';
-import { type Bucket, type BucketObject, SCAN_BUDGET, SCAN_INTERVAL } from './bucket.ts';
+import { SCAN_BUDGET, SCAN_INTERVAL } from './bucket.ts';
+import type { Bucket, BucketObject } from './bucket-access.ts';
 
 interface Compared {
   readonly object: BucketObject;

@@ -11,7 +11,7 @@ import { PODS } from '../../kube/resource-types.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { MOVER_LABEL } from '../../replication/volumes/mover/marks.ts';
 import { createPod, lacksTask } from '../../replication/volumes/mover/pods.ts';
-import { readSettings } from '../../store/s3-access.ts';
+import { readSettings } from '../../store/credentials.ts';
 import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
 
 const PASS_ANNOTATION = 'antipode.dev/pass';

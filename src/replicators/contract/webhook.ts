@@ -6,7 +6,6 @@ import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { webhookHeaders } from '../../notify/sign.ts';
 import { KEY_FORMAT } from '../../notify/signing-keys.ts';
 import { explainFailure } from '../../probes/failure.ts';
-import { requestOnce } from '../../probes/request-once.ts';
 import type { ReplicatorDeps, Subject } from '../replicator.ts';
 import type { Reply, Transport } from './replicator.ts';
 
@@ -23,7 +22,7 @@ export function webhookTransport(
 ): Transport {
   const {
     clock,
-    replicatorServices: { signingKey, allowedUrls, proxyFor },
+    replicatorServices: { signingKey, allowedUrls, network },
   } = deps;
   return {
     interval: seconds(5),
@@ -43,9 +42,8 @@ export function webhookTransport(
       deps.assertLeading();
       try {
         return await withinDeadline(clock, TIMEOUT, signal, (bounded) =>
-          requestOnce(
-            { url: new URL(url), method: 'POST', headers, body, proxyFor },
-            clock,
+          network.request(
+            { url: new URL(url), method: 'POST', headers, body },
             bounded,
             async (response): Promise<Reply> => {
               if (response.statusCode >= 300)

@@ -10,6 +10,7 @@ import { createCluster } from '../../../src/kube/cluster-client.ts';
 import { parseKubeconfig } from '../../../src/kube/kubeconfig.ts';
 import type { Log } from '../../../src/kube/log.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import type { ApplyOutcome, RestoreOptions } from '../../../src/replication/apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
@@ -17,6 +18,7 @@ import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
 export const clock: Clock = {
   now: () => instant(Date.now()),
   tick: () => performance.now() as Tick,
+  yield: () => new Promise((resolve) => setImmediate(resolve)),
   sleep: (delay, signal) =>
     new Promise((resolve, reject) => {
       const timer = setTimeout(resolve, delay);
@@ -41,6 +43,7 @@ export async function connect(
     clock,
     random: Math.random,
     log: silent,
+    openPool: createConnectionPool,
     observer: unobservedClient,
   });
 }

@@ -19,8 +19,10 @@ import { createCluster } from '../../../src/kube/cluster-client.ts';
 import { runController } from '../../../src/kube/controller-loop.ts';
 import { unobservedClient, unobservedReconciles } from '../../../src/kube/observers.ts';
 import { startRegionClusters } from '../../../src/kube/region-clusters.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import { createWorkQueue } from '../../../src/kube/work-queue.ts';
 import { proberFor } from '../../../src/probes/prober.ts';
+import { systemNetwork } from '../../../src/probes/system-network.ts';
 import { applyCrds } from '../api/kubectl.ts';
 import { connect, quiet } from '../connect.ts';
 
@@ -57,7 +59,14 @@ export async function startObserver(lab: Lab): Promise<Observer> {
       clock,
       log,
       connect: (connection, name) =>
-        createCluster(connection, { name, clock, random, log, observer: unobservedClient }),
+        createCluster(connection, {
+          name,
+          clock,
+          random,
+          log,
+          openPool: createConnectionPool,
+          observer: unobservedClient,
+        }),
       onChange: (name) => queue.add(name),
     },
     stop.signal,
@@ -79,7 +88,7 @@ export async function startObserver(lab: Lab): Promise<Observer> {
       record: ({ metadata: { name } }, _type, reason, message) =>
         seen.events.set(name, [...(seen.events.get(name) ?? []), `${reason}: ${message}`]),
     },
-    probes: proberFor(clock),
+    probes: proberFor(clock, systemNetwork(clock)),
     observer: {
       region: (name, verdict) => {
         const before = seen.verdicts.get(name) ?? [];

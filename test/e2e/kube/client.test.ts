@@ -14,6 +14,7 @@ import { discoverAll } from '../../../src/kube/discovery.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
 import { inClusterConnection } from '../../../src/kube/in-cluster.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import { createTransport } from '../../../src/kube/transport.ts';
 import { recordingLog } from '../../support/kube/recording-log.ts';
 import { recordTiming } from '../../support/timing.ts';
@@ -193,7 +194,13 @@ describe('writing', () => {
 
 describe('discovery', () => {
   test('finds the same kinds through the aggregated documents as group by group', async () => {
-    const options = { cluster: 'test', clock: systemClock, random: Math.random, observer: unobservedClient };
+    const options = {
+      cluster: 'test',
+      clock: systemClock,
+      random: Math.random,
+      openPool: createConnectionPool,
+      observer: unobservedClient,
+    };
     const transport = createTransport(connectionOf(directKubeconfig(server)), options);
     const { types: aggregated } = await discoverAll(transport, recordingLog(), signal);
     const { types: single } = await discoverAll(transport, recordingLog(), signal, 'application/json');
@@ -420,6 +427,7 @@ test('a Pod reaches its own cluster with the token and CA of its ServiceAccount'
     clock: systemClock,
     random: Math.random,
     log: recordingLog(),
+    openPool: createConnectionPool,
     observer: unobservedClient,
   });
   const error = await refusal(pod.list(SECRETS, {}, signal));

@@ -6,6 +6,7 @@ import { systemClock } from '../../../src/clock.ts';
 import type { Cluster, ResourceType } from '../../../src/kube/cluster.ts';
 import { type ClusterOptions, createCluster } from '../../../src/kube/cluster-client.ts';
 import { type Connection, parseKubeconfig } from '../../../src/kube/kubeconfig.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import type { LogLine } from '../../support/kube/recording-log.ts';
 import { recordingLog } from '../../support/kube/recording-log.ts';
 
@@ -26,6 +27,7 @@ export function testClient(kubeconfig: string, options: Partial<ClusterOptions> 
     clock: systemClock,
     random: Math.random,
     log,
+    openPool: createConnectionPool,
     observer: {
       request: (call) => calls.push(call),
       watchRestart: ({ reason }) => restarts.push(reason),

@@ -8,6 +8,7 @@ import type { Cluster, ClusterAccess } from '../../../src/kube/cluster.ts';
 import { createCluster } from '../../../src/kube/cluster-client.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
 import { type RegionClusters, startRegionClusters } from '../../../src/kube/region-clusters.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import { recordingLog } from '../../support/kube/recording-log.ts';
 import { getLab } from '../lab.ts';
 import { directKubeconfig, freshNamespace, SECRETS, testClient, withParts } from './client.ts';
@@ -42,6 +43,7 @@ beforeAll(async () => {
           clock: systemClock,
           random: Math.random,
           log,
+          openPool: createConnectionPool,
           observer: unobservedClient,
         }),
       onChange: (region) => changes.push(region),

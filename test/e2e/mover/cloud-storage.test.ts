@@ -15,6 +15,7 @@ import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 import { snapshotKey } from '../../../src/domain/mover/repository.ts';
 import { connector } from '../../../src/replication/volumes/mover/access.ts';
 import { createStores } from '../../../src/store/stores.ts';
+import { storeOpener } from '../../../src/store/system-stores.ts';
 import { aKey, keyringOf } from '../../support/store/keyring.ts';
 import { getLab } from '../lab.ts';
 import { base64, depsWith } from '../store/support.ts';
@@ -95,7 +96,9 @@ async function expectCopied(
 
   expect(restored.kind).toBe('Restored');
   expect(listTree(target)).toBe(listTree(source));
-  const operatorStore = createStores('/', { ...deps, threads: 4 }).at(store);
+  const operatorStore = createStores('/', { ...deps, openStore: storeOpener({ ...deps, threads: 4 }) }).at(
+    store,
+  );
   expect(await operatorStore.get(snapshotKey(REPOSITORY, copy.snapshot), signal)).toBeDefined();
   const forget = { kind: 'Forget', snapshots: [copy.snapshot], keep: [], owner: 'u', asOf: Date.now() };
   expect(await run(forget, target)).toMatchObject({

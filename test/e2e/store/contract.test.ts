@@ -21,6 +21,7 @@ import { erasePoint } from '../../../src/replication/points/publish.ts';
 import { createRateLimiter } from '../../../src/store/rate-limit.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { createStores } from '../../../src/store/stores.ts';
+import { storeOpener } from '../../../src/store/system-stores.ts';
 import { aKey, keyringOf, withKeyring } from '../../support/store/keyring.ts';
 import { getLab } from '../lab.ts';
 import { base64, depsWith, makePoint, specOf } from './support.ts';
@@ -59,7 +60,8 @@ function open({ store: { filesystem, s3, azure, gcs }, credentials }: Server, ch
     gcs: gcs && { ...gcs, ...changes },
   };
   const data = Object.fromEntries(Object.entries(credentials).map(([name, value]) => [name, base64(value)]));
-  return createStores('/', { ...depsWith({ [EMULATOR_SECRET]: data }), threads: 4 }).at(spec);
+  const deps = depsWith({ [EMULATOR_SECRET]: data });
+  return createStores('/', { ...deps, openStore: storeOpener({ ...deps, threads: 4 }) }).at(spec);
 }
 
 describe.each(Object.entries(SERVERS))('%s', (kind, start) => {

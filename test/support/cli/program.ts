@@ -7,8 +7,11 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { graphConfigMapName } from '../../../src/api/v1alpha1/graph-config-map.ts';
 import type { CliContext } from '../../../src/cli/context.ts';
 import { runProgram } from '../../../src/cli/program.ts';
+import { systemClock } from '../../../src/clock.ts';
+import { serveConsole } from '../../../src/console/serve.ts';
 import { pack } from '../../../src/domain/graph/render/record-codec.ts';
 import { instant } from '../../../src/domain/time.ts';
+import { systemOutside } from '../../../src/system-outside.ts';
 import { shopRecord } from '../graph/render/shop.ts';
 import { manualClock } from '../manual-clock.ts';
 import { anObject, aWorkload } from '../objects.ts';
@@ -129,7 +132,9 @@ export async function run(args: readonly string[], world: World = {}) {
     stderr: (text) => void (stderr += text),
     isTerminal: world.isTerminal ?? false,
     environment: { HOME: '/home/me', ...world.environment },
+    outside: systemOutside(systemClock, Math.random, {}),
     console: {
+      serve: serveConsole,
       openTransport: () => {
         throw new Error('the console has tests of its own');
       },

@@ -9,7 +9,9 @@ import { serveConsole } from '../../../src/console/serve.ts';
 import type { Clock } from '../../../src/domain/time.ts';
 import { unauthenticatedConnection } from '../../../src/kube/in-cluster.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import { createTransport } from '../../../src/kube/transport.ts';
+import { getLocal } from '../../../src/probes/system-network.ts';
 import { startServer } from '../kube/api-server.ts';
 import { SERVER_CERTIFICATE } from '../kube/certificates.ts';
 
@@ -31,10 +33,17 @@ export async function startClusterConsole({ answer, readPage, clock }: Around) {
       cluster: 'objective',
       clock,
       random: () => 0,
+      openPool: createConnectionPool,
       observer: unobservedClient,
     },
   );
-  const handler = createClusterHandler({ clock: systemClock, transport, readPage, version: '1.2.3' });
+  const handler = createClusterHandler({
+    clock: systemClock,
+    getLocal,
+    transport,
+    readPage,
+    version: '1.2.3',
+  });
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, () => handler);
   return {
     port: running.port,

@@ -8,7 +8,9 @@ import { serveConsole } from '../../../src/console/serve.ts';
 import { createSession } from '../../../src/console/session.ts';
 import { instant } from '../../../src/domain/time.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
+import { createConnectionPool } from '../../../src/kube/system-pool.ts';
 import { createTransport } from '../../../src/kube/transport.ts';
+import { getLocal } from '../../../src/probes/system-network.ts';
 import { connectionFrom, kubeconfigOf, startServer } from '../kube/api-server.ts';
 import { manualClock } from '../manual-clock.ts';
 
@@ -52,12 +54,14 @@ export async function startConsole(
     cluster: 'objective',
     clock,
     random: () => 0,
+    openPool: createConnectionPool,
     observer: unobservedClient,
   });
   const session = createSession(randomBytes);
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, (taken) =>
     createHandler({
       clock: systemClock,
+      getLocal,
       guard: loopbackGuard(taken, session),
       connectionOf: () => transport,
       sessionOf: async () => ({

@@ -110,6 +110,7 @@ export function clockOf(step = 0): Clock {
       elapsed += step;
       return tick(elapsed);
     },
+    yield: async () => undefined,
     sleep: (_delay, signal) =>
       new Promise((_resolve, reject) => {
         onAbort(signal, () => reject(signal.reason instanceof Error ? signal.reason : new Error('aborted')));

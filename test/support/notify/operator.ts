@@ -10,6 +10,7 @@ import type { Clock } from '../../../src/domain/time.ts';
 import { keyFromText } from '../../../src/kube/reconciler.ts';
 import type { AddressesOf } from '../../../src/notify/alertmanager-replicas.ts';
 import { type Post, poster } from '../../../src/notify/post.ts';
+import { systemNetwork } from '../../../src/probes/system-network.ts';
 import type { MemoryCluster } from '../memory-cluster.ts';
 import { anObject } from '../objects.ts';
 import { silent } from '../silent-log.ts';
@@ -31,7 +32,12 @@ export interface OperatorParts {
 
 /** A newly started operator in the namespace `antipode`, whose only state is what the cluster stores. */
 export function startNotifier(cluster: MemoryCluster, clock: Pick<Clock, 'now'>, parts: OperatorParts = {}) {
-  const { receivers = [], allowed, addressesOf = async () => [], post = poster(systemClock) } = parts;
+  const {
+    receivers = [],
+    allowed,
+    addressesOf = async () => [],
+    post = poster(systemClock, systemNetwork(systemClock)),
+  } = parts;
   const of = (kind: string) => () => [...cluster.objects.values()].filter((object) => object.kind === kind);
   const reasons: string[] = [];
   /** The text of all Events, log entries and errors. */

@@ -2,9 +2,10 @@
 import { gzipSync } from 'node:zlib';
 import { REPORT_KEYS } from '../../../src/api/v1alpha1/report-config-map.ts';
 import { recordOf } from '../../../src/report/build-report.ts';
-import { makeKeyPair, readPrivateKey } from '../../../src/report/keys.ts';
+import { readPrivateKey } from '../../../src/report/keys.ts';
 import { reportPage } from '../../../src/report/page/page.ts';
 import { signReport } from '../../../src/report/signed-report.ts';
+import { makeKeyPair } from '../../../src/report/system-keys.ts';
 import { anObject } from '../objects.ts';
 import { anEnded } from './execution.ts';
 

@@ -78,6 +78,7 @@ export async function sync(
   const clock = {
     now: () => instant(1_800_000_000_000 + now),
     tick: () => tick(now),
+    yield: async () => undefined,
     sleep: async (delay: Millis) => {
       now += delay;
       each(now);

@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { expect, it } from 'vitest';
-import { hostAddresses } from './alertmanager-replicas.ts';
+import { hostAddresses } from './host-addresses.ts';
 
 /** Answers a query for `am.test` with two A records, and every other with NXDOMAIN. */
 function answerTo(query: Buffer): Buffer {

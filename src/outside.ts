@@ -1,0 +1,38 @@
+/**
+ * Everything by which the operator and the CLI reach other processes and machines. The entry points pass in
+ * `system-outside.ts`, and the simulator passes in its models.
+ */
+import type { Authority } from './dns/authoritative.ts';
+import type { HostResolver } from './dns/resolve-host.ts';
+import type { GetLocal } from './inspect/client.ts';
+import type { ReadSnapshot } from './inspect/read-files.ts';
+import type { OpenPool } from './kube/connection-pool.ts';
+import type { AddressesOf } from './notify/alertmanager-replicas.ts';
+import type { Network } from './probes/network.ts';
+import type { OpenBucket } from './replicators/bucket/bucket-access.ts';
+import type { KeyTexts } from './report/keys.ts';
+import type { Listen } from './server/listen.ts';
+import type { AwsCredentials } from './store/credentials.ts';
+import type { OpenStore } from './store/stores.ts';
+
+export interface Outside {
+  /** Connects to an API server. Retries, deadlines and informers are built on top of it. */
+  readonly openPool: OpenPool;
+  readonly openStore: OpenStore;
+  /** Opens an application's bucket, for the bucket replicator. */
+  readonly openBucket: OpenBucket;
+  /** Resolves the user's AWS profile or single sign-on. It rejects if there are no credentials. */
+  readonly awsCredentials: (region: string) => Promise<AwsCredentials>;
+  /** Carries probes, address checks, notifications and the calls of webhook replicators. */
+  readonly network: Network;
+  readonly authority: Authority;
+  readonly resolveHost: HostResolver;
+  /** Finds the replicas of an Alertmanager. */
+  readonly addressesOf: AddressesOf;
+  /** Serves the health and metrics endpoints, and downloads. */
+  readonly listen: Listen;
+  readonly getLocal: GetLocal;
+  readonly readSnapshot: ReadSnapshot;
+  /** Generates the Ed25519 key pair that signs reports. */
+  readonly makeKeyPair: () => KeyTexts;
+}
