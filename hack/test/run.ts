@@ -56,6 +56,7 @@ const WITHOUT_CLUSTERS: readonly Stage[] = [
   tool('types', 'tsc', '--noEmit'),
   tool('console types', 'tsc', '--noEmit', '--project', 'console'),
   tool('lint', 'oxlint', '--type-aware', '--deny-warnings'),
+  tool('lint for I/O', 'oxlint', '-c', '.oxlintrc.outside.json', 'src'),
   tool('format', 'biome', 'check', '.'),
   tool('unused code', 'knip'),
   tool('generated CRDs', 'tsx', 'hack/generate-crds.ts', '--check'),
