@@ -1,17 +1,65 @@
-/** An S3 bucket without versioning, and the product's `Store` on it. */
+/** A versioned S3 bucket, and the product's `Store` on it. */
 import type { S3StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
+import { instant } from '../../../src/domain/time.ts';
 import { explainS3 } from '../../../src/store/s3-errors.ts';
-import { checkKey, checkPrefix, isSegment, type Store } from '../../../src/store/store.ts';
-import { NotModelled } from '../kernel/scheduler.ts';
+import { checkKey, checkPrefix, isSegment, type Store, type Version } from '../../../src/store/store.ts';
 import { RecordCache } from './records.ts';
+
+interface StoredVersion {
+  readonly at: number;
+  /** Undefined for a delete marker. */
+  readonly body: Uint8Array | undefined;
+}
+
+/** The current objects. Each `set` and `delete` adds a version, and no version is ever destroyed. */
+class VersionedObjects extends Map<string, Uint8Array> {
+  /** By key, oldest first. */
+  readonly versions = new Map<string, StoredVersion[]>();
+  readonly #now: () => number;
+
+  constructor(now: () => number) {
+    super();
+    this.#now = now;
+  }
+
+  override set(key: string, body: Uint8Array): this {
+    this.#addVersion(key, body);
+    return super.set(key, body);
+  }
+
+  override delete(key: string): boolean {
+    if (this.has(key)) this.#addVersion(key, undefined);
+    return super.delete(key);
+  }
+
+  override clear(): void {
+    for (const key of this.keys()) this.delete(key);
+  }
+
+  #addVersion(key: string, body: Uint8Array | undefined): void {
+    const versions = this.versions.get(key) ?? [];
+    versions.push({ at: this.#now(), body });
+    this.versions.set(key, versions);
+  }
+}
 
 export class Bucket {
   /** By key, including a store's prefix. To damage an object, replace its body: parsed bodies are cached. */
-  readonly objects = new Map<string, Uint8Array>();
+  readonly objects: VersionedObjects;
   isDown = false;
   /** Uploads are rejected. Reading and deleting still work. */
   isFull = false;
   readonly records = new RecordCache();
+
+  /** @param now the server's clock, in epoch milliseconds */
+  constructor(now: () => number) {
+    this.objects = new VersionedObjects(now);
+  }
+
+  /** Leaves a delete marker. */
+  delete(key: string): void {
+    this.objects.delete(key);
+  }
 
   /** Sorted. */
   keys(prefix: string): string[] {
@@ -37,8 +85,6 @@ export type Send = <T>(call: StoreCall, work: () => T, signal: AbortSignal) => P
 const UPLOADS: ReadonlySet<string> = new Set(['put', 'create', 'copy']);
 const PACED_BYTES = 64 * 1024;
 
-const unversioned = (): Promise<never> => Promise.reject(new NotModelled('object versions and Object Lock'));
-
 export function bucketStore(bucket: Bucket, spec: S3StoreSpec, send: Send): Store {
   const { objects } = bucket;
   const folder = spec.prefix === undefined ? '' : `${spec.prefix}/`;
@@ -52,7 +98,7 @@ export function bucketStore(bucket: Bucket, spec: S3StoreSpec, send: Send): Stor
       if (bucket.isFull && UPLOADS.has(verb)) throw refusal('QuotaExceeded');
       return work(folder + key);
     };
-    return send({ verb, key, isWrite: UPLOADS.has(verb) || verb === 'remove' }, serve, signal);
+    return send({ verb, key, isWrite: verb !== 'get' && verb !== 'list' }, serve, signal);
   };
   const put: Store['put'] = async (key, body, signal, limiter) => {
     if (limiter !== undefined)
@@ -63,6 +109,21 @@ export function bucketStore(bucket: Bucket, spec: S3StoreSpec, send: Send): Stor
   const read = (path: string, start?: number, end?: number): Uint8Array | undefined => {
     const body = objects.get(path);
     return body && new Uint8Array(body.subarray(start, end));
+  };
+  const versionsOf = (path: string): Version[] =>
+    (objects.versions.get(path) ?? [])
+      .map(({ at, body }, index, all) => ({
+        key: path.slice(folder.length),
+        id: String(index),
+        at: instant(at),
+        isDeleteMarker: body === undefined,
+        isLatest: index === all.length - 1,
+      }))
+      .toReversed();
+  const bodyOf = ({ key, id }: Version): Uint8Array => {
+    const body = objects.versions.get(folder + key)?.[Number(id)]?.body;
+    if (body === undefined) throw refusal('NoSuchVersion');
+    return new Uint8Array(body);
   };
   return {
     location: `s3://${spec.bucket}/${folder}${spec.endpoint === undefined ? '' : ` at ${spec.endpoint}`}`,
@@ -96,7 +157,21 @@ export function bucketStore(bucket: Bucket, spec: S3StoreSpec, send: Send): Stor
           .map((key) => key.slice(folder.length))
           .filter((key) => key.split('/').every(isSegment)),
       ),
-    remove: (key, signal) => request('remove', key, signal, (path) => void objects.delete(path)),
-    versions: { list: unversioned, get: unversioned, restore: unversioned, lock: unversioned },
+    remove: (key, signal) => request('remove', key, signal, (path) => bucket.delete(path)),
+    versions: {
+      list: (prefix, signal) =>
+        request('list', prefix, signal, (path) =>
+          [...objects.versions.keys()]
+            .filter((key) => key.startsWith(path))
+            .toSorted()
+            .flatMap(versionsOf),
+        ),
+      get: (version, signal) => request('get', version.key, signal, () => bodyOf(version)),
+      restore: (version, signal) =>
+        request('copy', version.key, signal, (path) => void objects.set(path, bodyOf(version))),
+      // Every version is already indestructible, so this only checks that it exists.
+      lock: (version, _mode, _until, signal) =>
+        request('lock', version.key, signal, () => void bodyOf(version)),
+    },
   };
 }

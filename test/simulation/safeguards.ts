@@ -1,0 +1,125 @@
+/** Edits of the product that each disable one safeguard. They test the simulator, which must then find a violation. */
+
+interface Safeguard {
+  readonly description: string;
+  /** `file` is relative to the repository, and has `from` exactly once. */
+  readonly edits: { file: string; from: string; to: string }[];
+}
+
+export const SAFEGUARDS: Record<string, Safeguard> = {
+  // Exposed by damaging the newest point's archive, losing the active region and failing over.
+  'damaged-point-fallback': {
+    description: 'Falling back from a damaged point, and detecting and reporting the damage',
+    edits: [
+      {
+        file: 'src/controllers/dr-execution/begin.ts',
+        from: '!(error instanceof PointDamagedError) || !mayFallBack(execution)',
+        to: 'true',
+      },
+      // The point's copy in the recovery region is a second fallback.
+      {
+        file: 'src/controllers/dr-execution/store-or-region.ts',
+        from: "if (typeof copy === 'string')",
+        to: "if (typeof copy === 'string' || (ended.problem && (await fromStore.catch((error) => error)) instanceof PointDamagedError))",
+      },
+      {
+        file: 'src/controllers/dr-scenario/points/integrity.ts',
+        from: 'damaged.set(digest, error.message);',
+        to: '{}',
+      },
+      {
+        file: 'src/replication/capture/check-stored-point.ts',
+        from: 'await checkPoint(store, name, digest, signal);',
+        to: '',
+      },
+    ],
+  },
+  // Exposed by a failover that fails after it has created workloads, when both regions can run Pods again.
+  'failed-failover-tracking': {
+    description: 'Tracking the target of a failed failover',
+    edits: [
+      {
+        file: 'src/domain/fencing/unfenced-regions.ts',
+        from: 'newestOf([known && asPlacement(known), ...attempts])',
+        to: 'newestOf([known && asPlacement(known)])',
+      },
+    ],
+  },
+  // Exposed by a failover with the mover, if new points are required before the lost region returns.
+  'early-reversal': {
+    description: 'Reversing replication while the old region is down',
+    edits: [
+      {
+        file: 'src/controllers/dr-scenario/fencing/reconcile-fences.ts',
+        from: "state?.kind === 'PreviousUnreachable' &&",
+        to: 'false &&',
+      },
+    ],
+  },
+  // Exposed by restoring the objective cluster's etcd from before the DNS cutover of a completed move.
+  'forgotten-move-catch-up': {
+    description: 'Catching up with moves that etcd has forgotten',
+    edits: [
+      {
+        file: 'src/controllers/dr-scenario/fencing/locate.ts',
+        from: 'isMissed ? { ...placement, dnsOutdated: true } : placement',
+        to: 'placement',
+      },
+    ],
+  },
+  // Exposed by promoting a replica manually, some seconds before any failover.
+  'replicator-primary': {
+    description: "Leaving a replicator's primary alone",
+    edits: [
+      {
+        file: 'src/replicators/contract/replicator.ts',
+        from: "answer.role === 'Primary' && standby !== 'Fenced'",
+        to: 'false',
+      },
+    ],
+  },
+  // Exposed by corrupting the pack of a file that stays unchanged, and waiting for `mover.checkPeriod`.
+  'volume-read-back': {
+    description: 'Reading volume data back',
+    // A check that never ran would be reported as overdue, so it runs and reads nothing.
+    edits: [
+      {
+        file: 'src/replication/volumes/mover/check.ts',
+        from: "{ kind: 'Check', slice }",
+        to: "{ kind: 'Provision' }",
+      },
+    ],
+  },
+  // Exposed by a prune Pod that runs after a newer copy, because its node was cut off or its operator was replaced.
+  'prune-named-snapshots': {
+    description: 'Pruning only the named snapshots',
+    edits: [{ file: 'src/domain/mover/expired-snapshots.ts', from: 'named.has(id) && ', to: '' }],
+  },
+  // Exposed by a switchover, or by the return of a region after a failover.
+  'fence-stops-pods': {
+    description: 'Terminating the Pods of a fenced region',
+    edits: [{ file: 'src/fencing/fence.ts', from: 'if (pods.length === 0)', to: 'if (true)' }],
+  },
+  // Exposed by any move with the mover, if the StorageClass deletes released volumes.
+  'hand-over-retains-volume': {
+    description: "Retaining a filled volume while it is handed over to the application's PVC",
+    edits: [
+      {
+        file: 'src/replication/volumes/mover/hand-over.ts',
+        from: "persistentVolumeReclaimPolicy: 'Retain'",
+        to: '',
+      },
+    ],
+  },
+  // Exposed by killing the operator between the creation of a Pod that fills a volume and that of its Secret.
+  'missing-task-detection': {
+    description: 'Replacing a mover Pod that has no task',
+    edits: [
+      {
+        file: 'src/replication/volumes/mover/pods.ts',
+        from: "if (podState(pod).kind !== 'starting') return false;",
+        to: 'return false;',
+      },
+    ],
+  },
+};
