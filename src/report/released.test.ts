@@ -6,12 +6,19 @@ import { RELEASED } from '../../test/support/released.ts';
 import { readPublicKey } from './keys.ts';
 import { readReport } from './signed-report.ts';
 
-const read = (file: string) => readFileSync(join(RELEASED, 'd3d676b/reports', file), 'utf8');
+const read = (file: string) => readFileSync(join(RELEASED, file), 'utf8');
 
-it.each(['Failover', 'Test'])('a %s report of d3d676b verifies and keeps every field', (kind) => {
-  const key = readPublicKey(read('public.pem'));
+const REPORTS = 'bucket/antipode/reports/dr.compat-38a3c196/compat-38a3c196';
+
+it.each([
+  ['Failover', 'd3d676b', 'reports/failover.json', 'reports/public.pem'],
+  ['Test', 'd3d676b', 'reports/test.json', 'reports/public.pem'],
+  ['Capture', '38a3c196', `${REPORTS}-1941-42a76c61.json`, 'report-public.pem'],
+  ['Switchover', '38a3c196', `${REPORTS}-9351-f04488d0.json`, 'report-public.pem'],
+])('a %s report of %s verifies and keeps every field', (kind, version, file, keyFile) => {
+  const key = readPublicKey(read(join(version, keyFile)));
   if (key.kind !== 'key') throw new Error(key.message);
-  const text = read(`${kind.toLowerCase()}.json`);
+  const text = read(join(version, file));
   const report = JSON.parse(Buffer.from(JSON.parse(text).payload, 'base64').toString());
 
   expect(report).toMatchObject({ formatVersion: 1, execution: { kind } });

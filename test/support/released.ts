@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { arrayAt, isFields, textAt } from '../../src/api/fields.ts';
-import type { KubeObject } from '../../src/api/object.ts';
+import { groupOf, type KubeObject } from '../../src/api/object.ts';
 import { parseKeyFile } from '../../src/domain/recovery-key.ts';
 import { directoryStore } from './store/directory-store.ts';
 import { withKeyring } from './store/keyring.ts';
@@ -19,7 +19,15 @@ export const RELEASED_OBJECT_FILES = [
   ['be941917', 'drscenario.yaml'],
   ['be941917', 'recoverypoints.yaml'],
   ['be941917', 'drexecution.yaml'],
+  ['38a3c196', 'drpolicy.yaml'],
+  ['38a3c196', 'drscenario-at-home.yaml'],
+  ['38a3c196', 'drscenario.yaml'],
+  ['38a3c196', 'recoverypoints.yaml'],
+  ['38a3c196', 'drexecution.yaml'],
 ] as const;
+
+/** The releases whose fixtures have a bucket. Its scenario is `dr/compat-VERSION`. */
+export const RELEASED_BUCKETS = ['be941917', '38a3c196'] as const;
 
 /** The objects of one API group in a file written by `kubectl get -o yaml`. */
 export async function releasedObjects(
@@ -30,13 +38,13 @@ export async function releasedObjects(
   const content = load(await readFile(join(RELEASED, version, file), 'utf8'));
   return [content, ...arrayAt(content, 'items')].filter(
     (item): item is KubeObject =>
-      isFields(item) && textAt(item, 'apiVersion')?.startsWith(`${group}/`) === true,
+      isFields(item) && item['kind'] !== 'List' && groupOf(textAt(item, 'apiVersion') ?? '') === group,
   );
 }
 
-/** The bucket of release be941917, opened with its key file. Each point has the value of `v` in its ConfigMap. */
-export async function releasedBucket() {
-  const folder = join(RELEASED, 'be941917');
+/** The bucket of a release, opened with its key file. Each point has the value of `v` in its ConfigMap. */
+export async function releasedBucket(version: (typeof RELEASED_BUCKETS)[number]) {
+  const folder = join(RELEASED, version);
   const keyring = await parseKeyFile(await readFile(join(folder, 'test-only-recovery.key')));
   if (typeof keyring === 'string') throw new Error(keyring);
   const lines = (await readFile(join(folder, 'points.txt'), 'utf8')).trim().split('\n');

@@ -28,7 +28,7 @@ describe.each(RELEASED_OBJECT_FILES)('%s/%s', async (version, file) => {
     'has a %s %s that the API server accepts with its status unchanged',
     async (_kind, _name, object) => {
       const { apiVersion, kind, spec, status } = object;
-      const name = `${version}-${file.split(/[-.]/, 1)[0]}-${object.metadata.name}`;
+      const name = `${version}-${RELEASED_OBJECT_FILES.findIndex((entry) => entry[0] === version && entry[1] === file)}-${object.metadata.name}`;
       const place = object.metadata.namespace === undefined ? {} : { namespace: NAMESPACE };
       const metadata = { name, labels: { released: '' }, ...place };
       const apply = async (parts: object, ...args: readonly string[]): Promise<KubeObject> => {
