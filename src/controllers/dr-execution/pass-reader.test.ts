@@ -60,3 +60,35 @@ test('each list is read once per pass', async () => {
   await createPassReader(cluster, []).cluster.list(type, { namespace: 'shop' }, signal);
   expect(requests).toHaveLength(2);
 });
+
+test('a failed list is read again', async () => {
+  const { cluster } = recordingCluster();
+  const errors = [new Error('unavailable')];
+  const list: typeof cluster.list = async (...request) => {
+    const error = errors.pop();
+    if (error !== undefined) throw error;
+    return cluster.list(...request);
+  };
+  const reader = createPassReader({ ...cluster, list }, keys);
+
+  await expect(reader.object('ConfigMap/shop/b', signal)).rejects.toThrow('unavailable');
+  expect(await reader.object('ConfigMap/shop/b', signal)).toBe(present[0]);
+});
+
+test('a step that is aborted does not abort the list that it shares with another', async () => {
+  const { cluster } = recordingCluster();
+  const first = new AbortController();
+  const list: typeof cluster.list = async (type, options, listSignal) => {
+    const listed = await cluster.list(type, options, listSignal);
+    first.abort(new Error('timed out'));
+    listSignal.throwIfAborted();
+    return listed;
+  };
+  const reader = createPassReader({ ...cluster, list }, keys);
+
+  const results = await Promise.allSettled(
+    [first.signal, signal].map((own) => reader.object('ConfigMap/shop/b', own)),
+  );
+
+  expect(results).toMatchObject([{ status: 'rejected' }, { value: present[0] }]);
+});

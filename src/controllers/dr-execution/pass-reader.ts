@@ -1,9 +1,11 @@
 /**
  * Caches reads of the recovery cluster for one pass. Objects that many steps wait for are read with a single list
- * request, and no list is read twice. The cache is discarded at the end of the pass.
+ * request, and only a failed list is read again. The cache is discarded at the end of the pass.
  */
+
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { readsOnce } from '../../kube/shared-read.ts';
 
 /** Below this many objects per kind and namespace, individual GET requests are as cheap as a list. */
 const MIN_OBJECTS_TO_LIST = 4;
@@ -17,14 +19,12 @@ export interface PassReader {
 
 /** @param wanted the refKeys that the pass is expected to read */
 export function createPassReader(target: Cluster, wanted: readonly string[]): PassReader {
-  const lists = new Map<string, ReturnType<Cluster['list']>>();
+  const listOnce = readsOnce<Awaited<ReturnType<Cluster['list']>>>();
   const cluster: Cluster = {
     ...target,
     list: (type, options, signal) => {
       const id = JSON.stringify([type.resource, type.group, options]);
-      const listed = lists.get(id) ?? target.list(type, options, signal);
-      lists.set(id, listed);
-      return listed;
+      return listOnce(id, signal, (detached) => target.list(type, options, detached));
     },
   };
   const sizes = sizesOf(wanted);

@@ -1,11 +1,13 @@
 /**
  * Caches which objects were recently absent from the target, so that an empty recovery cluster needs a few lists
- * instead of one lookup per object. Any name not known to be absent is looked up. Stale entries are safe, because an
- * object believed to be absent is only ever created, never overwritten.
+ * instead of one lookup per object. Any name not known to be absent is looked up. A stale entry must cost no more
+ * than a rejected create. PVCs are therefore always looked up: preparing a new one changes volumes and snapshots.
  */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isStandby } from '../../domain/standby/annotation.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import { readsOnce } from '../../kube/shared-read.ts';
 import type { OpenPoint } from '../engine.ts';
 
 /** With fewer objects of one kind and namespace, individual lookups are as cheap as a list. */
@@ -15,7 +17,10 @@ export class Presence {
   readonly #cluster: Cluster;
   readonly #point: OpenPoint;
   readonly #standby = new Map<string, KubeObject>();
-  readonly #names = new Map<string, Promise<Set<string>>>();
+  readonly #names = new Map<string, ReadonlySet<string>>();
+  readonly #listOnce = readsOnce<readonly KubeObject[]>();
+  /** The keys of objects that may exist whatever a list shows, because a create can take effect after it. */
+  readonly #invalidated = new Set<string>();
   #sizes: ReadonlyMap<string, number> | undefined;
 
   constructor(cluster: Cluster, point: OpenPoint) {
@@ -30,11 +35,12 @@ export class Presence {
   async isAbsent(key: string, type: ResourceType, object: KubeObject, signal: AbortSignal): Promise<boolean> {
     const { name, namespace } = object.metadata;
     // Cluster-scoped kinds can have very many unrelated objects, so they are never listed.
-    if (namespace === undefined) return false;
+    if (namespace === undefined || isPvc(object)) return false;
     const group = groupOfKey(key);
     if (!this.#names.has(group) && this.#size(group) < MIN_OBJECTS_TO_LIST) return false;
-    const known = this.#names.get(group) ?? this.#listNames(group, type, namespace, signal);
-    return !(await known).has(name);
+    if (!this.#names.has(group))
+      await this.#listOnce(group, signal, (detached) => this.list(key, type, namespace, detached));
+    return this.#names.get(group)?.has(name) === false && !this.#invalidated.has(key);
   }
 
   /** Lists all objects of a kind and namespace, bypassing the cache. @throws KubeError */
@@ -45,13 +51,13 @@ export class Presence {
     signal: AbortSignal,
   ): Promise<readonly KubeObject[]> {
     const { items } = await this.#cluster.list(type, { namespace }, signal);
-    this.#names.set(groupOfKey(key), Promise.resolve(this.#record(items)));
+    this.#names.set(groupOfKey(key), this.#record(items));
     return items;
   }
 
   /** Records that the namespace of this refKey does not exist, so it has no objects of that kind. */
   markGroupAbsent(key: string): void {
-    this.#names.set(groupOfKey(key), Promise.resolve(new Set()));
+    this.#names.set(groupOfKey(key), new Set());
   }
 
   /**
@@ -64,26 +70,13 @@ export class Presence {
     return found;
   }
 
-  /** Records that an object was written or found. */
-  async markPresent(key: string, name: string): Promise<void> {
-    (await this.#names.get(groupOfKey(key)))?.add(name);
-  }
-
-  #listNames(
-    group: string,
-    type: ResourceType,
-    namespace: string,
-    signal: AbortSignal,
-  ): Promise<ReadonlySet<string>> {
-    const pending = this.#cluster.list(type, { namespace }, signal).then(({ items }) => this.#record(items));
-    this.#names.set(group, pending);
-    // Do not cache failures.
-    pending.catch(() => this.#names.delete(group));
-    return pending;
+  /** Records that an object may exist. Call it before sending a create, whose response may be lost. */
+  invalidate(key: string): void {
+    this.#invalidated.add(key);
   }
 
   #record(items: readonly KubeObject[]): Set<string> {
-    for (const item of items) if (isStandby(item)) this.#standby.set(objectKey(item), item);
+    for (const item of items) if (isStandby(item) && !isPvc(item)) this.#standby.set(objectKey(item), item);
     return new Set(items.map(({ metadata }) => metadata.name));
   }
 
@@ -92,6 +85,8 @@ export class Presence {
     return this.#sizes.get(group) ?? 0;
   }
 }
+
+const isPvc = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
 
 /** Returns the kind and namespace part of a refKey. */
 const groupOfKey = (key: string): string => key.slice(0, key.lastIndexOf('/'));

@@ -197,7 +197,6 @@ async function createWithoutLookup(
     return await checkAndCreate(replay, desired, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || !OBJECT_REFUSALS.has(error.code)) throw error;
-    await replay.target.presence.markPresent(desired.key, desired.captured.metadata.name);
     return undefined;
   }
 }

@@ -71,7 +71,7 @@ test('an object written since the list is not treated as absent', async () => {
   const { presence } = known.of(pointOf(...many), cluster).target;
   const b = configMap('b');
   expect(await presence.isAbsent('ConfigMap/shop/b', configMaps, b, signal)).toBe(true);
-  await presence.markPresent('ConfigMap/shop/b', 'b');
+  presence.invalidate('ConfigMap/shop/b');
   expect(await presence.isAbsent('ConfigMap/shop/b', configMaps, b, signal)).toBe(false);
 });
 

@@ -34,8 +34,9 @@ export async function create(
   const plan = await prepared(replay, desired, undefined, signal);
   const missing = await plan.provide?.(signal);
   if (missing !== undefined) return notProvided(desired.key, missing);
+  replay.target.presence.invalidate(desired.key);
   const created = await withFreePorts(plan.object, (object) => replay.target.cluster.create(object, signal));
-  const outcome = await applied(replay, desired, created, plan);
+  const outcome = applied(replay, desired, created, plan);
   replay.recreating.delete(desired.key);
   return outcome;
 }
@@ -107,7 +108,7 @@ async function overwrite(
 ): Promise<ApplyOutcome> {
   await skipMissedRuns(replay.target.cluster, existing, plan.object, signal);
   try {
-    return await applied(replay, desired, await write(), plan);
+    return applied(replay, desired, await write(), plan);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.unchangeable.length === 0) throw error;
     const fields = error.unchangeable;
@@ -186,7 +187,7 @@ export async function complement(
   const wanted = boundTo({ ...normalize(desired.captured), metadata }, existing);
   try {
     const changed = await cluster.apply(wanted, { fieldManager: FIELD_MANAGER }, signal);
-    return await applied(replay, desired, changed, { lostOwners: [] });
+    return applied(replay, desired, changed, { lostOwners: [] });
   } catch (error) {
     if (!(error instanceof KubeError && error.code === 'Conflict')) throw error;
     return {
@@ -203,14 +204,14 @@ function boundTo(object: KubeObject, existing: KubeObject): KubeObject {
 }
 
 /** Builds the outcome for an object that is now in the target, with any notes for the report. */
-async function applied(
+function applied(
   { target, recreating }: RestoreContext,
   { key, captured, capturedAs }: DesiredObject,
   object: KubeObject,
   { lostOwners, note }: Pick<Prepared, 'lostOwners'> & Pick<PreparedPvc, 'note'>,
-): Promise<ApplyOutcome> {
+): ApplyOutcome {
   target.owners.learn(object);
-  await target.presence.markPresent(key, object.metadata.name);
+  target.presence.invalidate(key);
   const missing = lostOwners.filter((owner) => !target.owners.isStillToCome(captured, owner));
   const notes = [
     recreating.get(key),

@@ -2,10 +2,12 @@
  * Briefly caches list results for one cluster, because the hundreds of units in an execution check their PVCs at
  * the same time.
  */
+
 import type { KubeObject } from '../../../api/object.ts';
-import { between, type Clock, millis, type Tick } from '../../../domain/time.ts';
+import { type Clock, millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
+import { sharedReads } from '../../../kube/shared-read.ts';
 import { type KindName, listOf } from '../kinds.ts';
 
 /** Shorter than an execution's polling interval, so that each poll sees fresh data. */
@@ -24,23 +26,12 @@ export interface VerificationTarget {
   readonly lists: SharedLists;
 }
 
-interface CacheEntry {
-  readonly since: Tick;
-  readonly found: Promise<ReadonlyMap<string, KubeObject>>;
-}
-
 export function sharedLists(cluster: Cluster, clock: Pick<Clock, 'tick'>): SharedLists {
-  const lists = new Map<string, CacheEntry>();
+  const share = sharedReads<ReadonlyMap<string, KubeObject>>(clock);
   return {
     list: (kind, options, signal) => {
       const id = JSON.stringify([kind.group, kind.kind, options]);
-      const [cached, now] = [lists.get(id), clock.tick()];
-      if (cached !== undefined && between(cached.since, now) < CACHE_TTL) return cached.found;
-      const listed = { since: now, found: byName(cluster, kind, options, signal) };
-      lists.set(id, listed);
-      // Failures are not cached.
-      listed.found.catch(() => lists.get(id) === listed && lists.delete(id));
-      return listed.found;
+      return share(id, CACHE_TTL, signal, (detached) => byName(cluster, kind, options, detached));
     },
   };
 }
