@@ -1,8 +1,8 @@
 /** Asks a store or a region for something that must not hold up a recovery. */
+
 import { type Clock, formatDuration, type Millis } from '../domain/time.ts';
-import { DeadlineExceededError, waitAtMost, withinDeadline } from '../kube/deadline.ts';
-import { KubeError } from '../kube/errors.ts';
-import { StoreError } from '../store/store.ts';
+import { waitAtMost, withinDeadline } from '../kube/deadline.ts';
+import { outcomeOf } from '../request-outcome.ts';
 
 export type Answer<T> =
   | { readonly kind: 'answered'; readonly value: T }
@@ -17,13 +17,9 @@ export async function answerWithin<T>(
 ): Promise<Answer<T>> {
   let answer: Answer<T> = { kind: 'failed', problem: `no response within ${formatDuration(limit)}` };
   const working = async (): Promise<void> => {
-    try {
-      answer = { kind: 'answered', value: await withinDeadline(clock, limit, signal, work) };
-    } catch (error) {
-      if (error instanceof StoreError || error instanceof KubeError)
-        answer = { kind: 'failed', problem: error.message };
-      else if (!(error instanceof DeadlineExceededError)) throw error;
-    }
+    const outcome = await outcomeOf(withinDeadline(clock, limit, signal, work), signal);
+    if (outcome.kind === 'done') answer = { kind: 'answered', value: outcome.value };
+    else if (outcome.from !== 'deadline') answer = { kind: 'failed', problem: outcome.error.message };
   };
   await waitAtMost(clock, limit, working(), signal);
   signal.throwIfAborted();

@@ -5,6 +5,7 @@ import type { Clock, Millis } from '../domain/time.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { KubeError } from '../kube/errors.ts';
+import { withSecondAttempt } from '../request-outcome.ts';
 
 export type DeployedRegion = Pick<Extract<ClusterAccess, { kind: 'available' }>, 'cluster' | 'management'>;
 
@@ -27,7 +28,7 @@ export interface TimeLimit {
 
 /**
  * Runs `work` if the region has a management cluster. That may have failed together with the source region, so its
- * errors are a result and never hold up a recovery.
+ * errors are a result and never hold up a recovery. `work` must be idempotent.
  */
 export async function inManagementCluster<T>(
   { cluster, management }: DeployedRegion,
@@ -43,7 +44,11 @@ export async function inManagementCluster<T>(
   if (access.kind === 'unavailable') return failed(access.message);
   const host = { cluster: access.cluster, isLocal: false, names };
   try {
-    return { value: await withinDeadline(clock, time, signal, (bounded) => work(host, bounded)) };
+    return {
+      value: await withinDeadline(clock, time, signal, (bounded) =>
+        withSecondAttempt(() => work(host, bounded), bounded),
+      ),
+    };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof DeadlineExceededError) return failed(`${host.cluster.name} did not respond in time`);

@@ -19,14 +19,13 @@ import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { formatDuration, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { DeadlineExceededError, waitAtMost, withinDeadline } from '../../kube/deadline.ts';
-import { KubeError } from '../../kube/errors.ts';
+import { waitAtMost, withinDeadline } from '../../kube/deadline.ts';
 import { describeError } from '../../kube/log.ts';
 import { keyText } from '../../kube/reconciler.ts';
 import { ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
-import { StoreError } from '../../store/store.ts';
+import { classifyFailure } from '../../request-outcome.ts';
 import { ReadTimeoutError } from '../background-read.ts';
 import { ageOf, type Cache, type ExecutionDeps, endWatches, recordAttempt } from './deps.ts';
 import type { ActWorld } from './gather.ts';
@@ -164,10 +163,11 @@ async function observe(context: StepContext, signal: AbortSignal): Promise<Obser
     signal.throwIfAborted();
     if (isPermanentError(error)) return { kind: 'failed', message: error.message };
     const retryKind = isApplied ? 'waiting' : 'blocked';
-    if (error instanceof DeadlineExceededError)
+    const failure = classifyFailure(error);
+    if (failure?.from === 'deadline')
       return { kind: retryKind, message: describeSlowStep(actions.where(world.plan)) };
-    if (error instanceof KubeError || error instanceof StoreError)
-      return { kind: retryKind, message: error.message };
+    // A refusal is retried too: an administrator can grant the permission while a failover waits.
+    if (failure !== undefined) return { kind: retryKind, message: failure.error.message };
     const { namespace, name, spec } = world.execution;
     const fields = { scenario: `${namespace}/${spec.scenario}`, execution: name, step: step.id };
     deps.log.error({ ...fields, error: describeError(error) }, 'step failed with an unexpected error');

@@ -137,6 +137,10 @@ export interface Cache {
   blockingDamage: string | undefined;
   /** The progress of a planned move's dry run, which may take several passes. */
   dryRun: DryRunProgress | undefined;
+  /** When the preflight checks of a planned move passed: those of the store and permissions, and those of the target. */
+  readonly preflightPassed: Map<'access' | 'target', Tick>;
+  /** By step ID: when the requests of a planned move began to fail. */
+  readonly failingSince: Map<string, Tick>;
   /** The read of the recovery point. All steps share it because the point is large. */
   readonly read: BackgroundRead<OpenPoint>;
   /** The listing of the scenario's points in the store. */
@@ -186,6 +190,8 @@ export const emptyCache = (): Cache => ({
   damaged: new Map(),
   blockingDamage: undefined,
   dryRun: undefined,
+  preflightPassed: new Map(),
+  failingSince: new Map(),
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),
   storeCheck: createBackgroundRead(),
@@ -217,11 +223,12 @@ export function recordAttempt({ triedSince }: Cache, stepId: string, tick: Tick)
 
 /** Resets a step so that its timeout restarts with the next attempt. */
 export function resetAttempts(
-  { triedSince, progressedIn, lastTried, unready }: Cache,
+  { triedSince, progressedIn, lastTried, unready, failingSince }: Cache,
   step: Pick<StepStatus, 'id' | 'kind'>,
 ): void {
   triedSince.delete(step.id);
   progressedIn.delete(step.id);
+  failingSince.delete(step.id);
   lastTried.delete(step.id);
   unready.delete(subjectOf(step));
 }

@@ -49,11 +49,16 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
 
 export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
 
-function preflightObstacle({ conditions }: DRScenarioStatus): Violation | undefined {
+function preflightObstacle({ conditions, replication }: DRScenarioStatus): Violation | undefined {
   const [replicated, dns] = ['Replicated', 'DNSReady'].map((type) => findCondition(conditions, type));
   if (replicated?.reason === 'CaptureFailed' || replicated?.reason === 'VerificationFailed') {
     const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;
-    return { rule: 'PreflightFailed', message };
+    // One failure may be transient, and its retry is due soon.
+    return {
+      rule: 'PreflightFailed',
+      message,
+      ...(replication?.consecutiveFailures === 1 && { isTemporary: true }),
+    };
   }
   if (dns === undefined || dns.status === 'True') return undefined;
   const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;

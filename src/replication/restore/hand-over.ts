@@ -2,11 +2,13 @@
  * Transfers the fields of all restored objects to their field managers in the source. It costs one write per object,
  * so it runs only after the application is serving. Only `managedFields` changes.
  */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
+import { withSecondAttempt } from '../../request-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
 import { transferredManagedFields } from '../objects/hand-over.ts';
 import type { Target } from './target.ts';
@@ -31,7 +33,7 @@ export async function handOver(
   const forEach = <Item>(items: readonly Item[], work: (item: Item) => Promise<void>) =>
     inParallel(items, PARALLEL, async (item) => {
       try {
-        await work(item);
+        await withSecondAttempt(() => work(item), signal);
       } catch (error) {
         if (signal.aborted || !(error instanceof KubeError)) throw error;
         problems.push(error.message);

@@ -3,11 +3,13 @@
  * release silently prunes unknown fields, which might go unnoticed until, say, a configured backup is missing. Such
  * objects are therefore dry-run before they are created.
  */
+
 import { isFields } from '../../api/fields.ts';
 import { groupOf } from '../../api/object.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import { isCustom } from '../../domain/graph/kinds.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { withSecondAttempt } from '../../request-outcome.ts';
 import { omit } from '../objects/editing.ts';
 import { normalize } from '../objects/normalize.ts';
 import { fieldsPruned, type RestoreBlocker } from './blockers.ts';
@@ -31,7 +33,7 @@ export async function checkPrunedFields(
   const { ownerReferences: _, ...metadata } = normalize(captured).metadata;
   const sent = { ...normalize(captured), metadata };
   try {
-    const kept = await target.cluster.create(sent, signal, { dryRun: true });
+    const kept = await withSecondAttempt(() => target.cluster.create(sent, signal, { dryRun: true }), signal);
     const lost = missingIn(omit(kept, ENVELOPE_FIELDS), omit(sent, ENVELOPE_FIELDS), '');
     if (lost.length === 0) return undefined;
     return fieldsPruned(key, firstFew(lost, MAX_LISTED_FIELDS), target.cluster.name);

@@ -11,6 +11,7 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { JOBS } from '../../kube/resource-types.ts';
+import { withSecondAttempt } from '../../request-outcome.ts';
 import type { DecisionContext } from './decide-in-target.ts';
 import { prepare } from './prepare.ts';
 
@@ -65,12 +66,13 @@ export async function restoreFinishedJobs(
     namespaces.includes(metadata.namespace ?? ''),
   );
   const notes = await inParallel(jobs, PARALLEL, async (job) => {
-    const problem = await restoreFinished({ cluster, point, scenario }, job, signal).catch(
-      (error: unknown) => {
-        if (!(error instanceof KubeError) || !REFUSALS.has(error.code)) throw error;
-        return error.message;
-      },
-    );
+    const problem = await withSecondAttempt(
+      () => restoreFinished({ cluster, point, scenario }, job, signal),
+      signal,
+    ).catch((error: unknown) => {
+      if (!(error instanceof KubeError) || !REFUSALS.has(error.code)) throw error;
+      return error.message;
+    });
     return problem === undefined
       ? []
       : [`${objectKey(job)} has finished in the source, but may run again in ${cluster.name}: ${problem}`];

@@ -5,28 +5,22 @@ import { counted } from '../../../domain/counted.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
-import type { Millis } from '../../../domain/time.ts';
 import { millis, seconds } from '../../../domain/time.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
-import { StoreError } from '../../../store/store.ts';
+import { outcomeOf } from '../../../request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
 import type { FinalCapture } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
+import { shouldGiveUp } from './give-up.ts';
 import type { StepContext } from './step.ts';
 import { joinMessages } from './unapplied.ts';
 
 /** Recovery point names have a resolution of one second. */
 const NAME_RESOLUTION = seconds(1);
-
-/** The application is down meanwhile, so a store gets only this long to recover. */
-const STORE_RETRY_TIME = seconds(30);
-
-const mayRecover = ({ code }: StoreError, age: Millis): boolean =>
-  (code === 'StoreBusy' || code === 'StoreUnavailable') && age < STORE_RETRY_TIME;
 
 export const capture = fenceStep({
   side: 'from',
@@ -40,12 +34,13 @@ export const capture = fenceStep({
       // Only the step's timeout applies, and a running mover extends it.
       limit: millis(Number.POSITIVE_INFINITY),
     };
-    const reading = await readInBackground(cache.finalCapture, request, deps, signal).catch(
-      (error: unknown) => {
-        if (!(error instanceof StoreError) || mayRecover(error, context.age)) throw error;
-        return { kind: 'read', value: { kind: 'failed', message: error.message } } as const;
-      },
-    );
+    const outcome = await outcomeOf(readInBackground(cache.finalCapture, request, deps, signal), signal);
+    if (outcome.kind !== 'done') {
+      if (!shouldGiveUp(outcome, context)) throw outcome.error;
+      cancelRead(cache.finalCapture);
+      return { kind: 'failed', message: outcome.error.message };
+    }
+    const reading = outcome.value;
     if (reading.kind === 'reading') return progressOf(deps.transfers?.of(fence.scenario) ?? []);
     const copied = reading.value;
     const replanned = copied.kind === 'failed' ? copied : replan(world, fence.move, copied.point);

@@ -1,6 +1,6 @@
 /** The check step of a DR test or a planned move. A check is retried until it passes or times out. */
-import { namespaceOfCheck } from '../../../domain/access/spec.ts';
 
+import { namespaceOfCheck } from '../../../domain/access/spec.ts';
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
 import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
@@ -8,8 +8,8 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { millis } from '../../../domain/time.ts';
-import { isRetryableCheckError, runCheck } from '../../../dr-test/check.ts';
-import { KubeError } from '../../../kube/errors.ts';
+import { type CheckResult, isRetryableCheckError, runCheck } from '../../../dr-test/check.ts';
+import { outcomeOf } from '../../../request-outcome.ts';
 import { checkDatabase } from './check-database.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { moveChecksHint } from './move-preflight.ts';
@@ -43,15 +43,13 @@ async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promi
     object: (key: string) => point.object(key),
   };
   const remaining = millis(checkTimeout(wanted) - age);
-  const result = await runCheck(wanted, remaining, place, signal).catch((error: unknown) => {
-    if (!(error instanceof KubeError)) throw error;
-    return isRetryableCheckError(error)
-      ? { kind: 'not-yet' as const, message: error.message }
-      : {
-          kind: 'bad' as const,
-          message: `${error.message}. ${(drill === undefined ? moveChecksHint : drTestRbacHint)(target.name)}`,
-        };
-  });
+  const outcome = await outcomeOf(runCheck(wanted, remaining, place, signal), signal);
+  if (outcome.kind === 'refused' && outcome.from === 'cluster' && !isRetryableCheckError(outcome.error)) {
+    const hint = drill === undefined ? moveChecksHint : drTestRbacHint;
+    return { kind: 'failed', message: `${outcome.error.message}. ${hint(target.name)}` };
+  }
+  const result: CheckResult =
+    outcome.kind === 'done' ? outcome.value : { kind: 'not-yet', message: outcome.error.message };
   if (result.kind === 'good') return { kind: 'done', message: result.message };
   const isOver = result.kind === 'bad' || remaining <= 0;
   return { kind: isOver ? 'failed' : 'waiting', message: result.message };

@@ -15,7 +15,7 @@ import {
 } from '../../../gitops/deployer-hosts.ts';
 import { visitDeployers } from '../../../gitops/find-deployers.ts';
 import { resumeDeployers, suspendDeployer, suspensionLabel } from '../../../gitops/suspend.ts';
-import { KubeError } from '../../../kube/errors.ts';
+import { classifyFailure } from '../../../request-outcome.ts';
 import { regionFacts } from '../gather.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import type { StepActions, StepContext } from './step.ts';
@@ -59,8 +59,9 @@ export const suspend: StepActions = {
         ...deployer,
         failure: await suspendDeployer(suspender, deployer, deps.clock, bounded).catch((error: unknown) => {
           // A refusal must not keep the application down.
-          if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-          return `was not suspended and may undo the move: ${error.message}`;
+          const failure = classifyFailure(error);
+          if (failure?.error.code !== 'Forbidden') throw error;
+          return `was not suspended and may undo the move: ${failure.error.message}`;
         }),
       }));
       const failed = results.filter(({ failure }) => failure !== undefined);

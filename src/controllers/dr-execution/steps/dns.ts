@@ -21,8 +21,8 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { between, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { KubeError } from '../../../kube/errors.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
+import { classifyFailure } from '../../../request-outcome.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';
 import type { StepActions } from './step.ts';
 
@@ -173,6 +173,7 @@ async function unlessSwitched(
 const reportErrorAs =
   (kind: 'blocked' | 'applied') =>
   (error: unknown): Observation => {
-    if (!(error instanceof KubeError)) throw error;
-    return { kind, message: error.message };
+    const failure = classifyFailure(error);
+    if (failure?.from !== 'cluster') throw error;
+    return { kind, message: failure.error.message };
   };

@@ -11,10 +11,10 @@ import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
 import { type FenceTarget, fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
 import { listIn } from '../../../fencing/requests.ts';
 import { nudgeControllers, wakePods } from '../../../fencing/stop-pods.ts';
-import { KubeError } from '../../../kube/errors.ts';
 import { STATEFUL_SETS } from '../../../kube/resource-types.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
+import { classifyFailure } from '../../../request-outcome.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import type { StepActions, StepContext } from './step.ts';
@@ -61,7 +61,7 @@ export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): St
         signal,
       );
     } catch (error) {
-      const isUnreachable = error instanceof KubeError && error.code === 'Unreachable';
+      const isUnreachable = classifyFailure(error)?.error.code === 'Unreachable';
       if (!isUnreachable || (await regionFacts(side.region, deps.objective, signal)).verdict !== 'Failed')
         throw error;
       return {

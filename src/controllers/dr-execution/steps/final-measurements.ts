@@ -8,6 +8,7 @@ import { between, type Clock, type Millis, seconds } from '../../../domain/time.
 import type { Cluster } from '../../../kube/cluster.ts';
 import { withDeadline } from '../../../kube/deadline.ts';
 import { describeError } from '../../../kube/log.ts';
+import { withSecondAttempt } from '../../../request-outcome.ts';
 import { openIfPrompt } from '../open-point.ts';
 import { verifyPvcs } from './restored-pvcs.ts';
 import type { StepContext } from './step.ts';
@@ -39,7 +40,7 @@ export async function takeFinalMeasurements(
   const pvcs = world.execution.status.findings?.pvcs?.map(({ claim }) => claim) ?? [];
   try {
     await withDeadline(deps.clock, PVC_DEADLINE, signal, (bounded) =>
-      verifyPvcs(pvcs, { ...context, point, target }, bounded),
+      withSecondAttempt(() => verifyPvcs(pvcs, { ...context, point, target }, bounded), bounded),
     );
   } catch (error) {
     signal.throwIfAborted();

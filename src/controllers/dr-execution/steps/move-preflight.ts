@@ -9,7 +9,7 @@ import { describeFinding } from '../../../domain/feasibility/feasibility-finding
 import { firstFew } from '../../../domain/first-few.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
-import { fromRfc3339, instant, seconds } from '../../../domain/time.ts';
+import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain/time.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
@@ -19,9 +19,10 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
 import { listOf, STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
-import { StoreError } from '../../../store/store.ts';
+import { outcomeOf } from '../../../request-outcome.ts';
 import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-capacity.ts';
 import { deployerCheckOf } from './deployers.ts';
+import { shouldGiveUp } from './give-up.ts';
 import type { RestoreContext } from './in-region.ts';
 
 /** How long one pass sends dry-run requests. */
@@ -30,19 +31,67 @@ const DRY_RUN_BUDGET = seconds(10);
 export const moveChecksHint = (region: string): string =>
   `Checks with beforeDNS need the chart value recovery.moveChecks=true in ${region}`;
 
-/** @returns undefined if the move can proceed. @throws KubeError */
+/** A comparison of volumes can take hours. Older results are checked again before the application is stopped. */
+const MAX_RESULT_AGE = minutes(1);
+
+/** @returns undefined if the move can proceed. @throws KubeError, StoreError */
 export async function checkMovePreflight(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
+  const { cache, deps, world } = context;
+  const obstacle = await runPendingChecks(context, signal);
+  if (obstacle !== undefined || world.execution.spec.skipPreflight === true) return obstacle;
+  const comparison = await comparePrefills(context, signal);
+  if (comparison !== undefined) return comparison;
+  for (const [name, passedAt] of cache.preflightPassed)
+    if (between(passedAt, deps.clock.tick()) > MAX_RESULT_AGE) cache.preflightPassed.delete(name);
+  return runPendingChecks(context, signal);
+}
+
+/** Runs the checks that have not passed yet. @throws KubeError or StoreError, while it is worth retrying */
+async function runPendingChecks(
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const { step, cache, deps } = context;
+  for (const [name, check] of [
+    ['access', checkAccess],
+    ['target', checkTarget],
+  ] as const) {
+    if (cache.preflightPassed.has(name)) continue;
+    const outcome = await outcomeOf(check(context, signal), signal);
+    if (outcome.kind !== 'done') {
+      if (!shouldGiveUp(outcome, context)) throw outcome.error;
+      const subject =
+        outcome.from === 'store'
+          ? 'the final capture could not be stored'
+          : 'the preflight checks could not run';
+      return { kind: 'failed', message: `${subject}: ${outcome.error.message}` };
+    }
+    cache.failingSince.delete(step.id);
+    if (outcome.value !== undefined) return outcome.value;
+    cache.preflightPassed.set(name, deps.clock.tick());
+  }
+  return undefined;
+}
+
+/** @throws KubeError, StoreError */
+async function checkAccess(context: RestoreContext, signal: AbortSignal): Promise<Observation | undefined> {
+  const { world, identity, deps } = context;
+  await checkStoreWritable(deps.store(inStoreOf(world.acceptedSpec, world.plan.store)), identity, signal);
+  const message = await checkPermissionProblem(context, signal);
+  return message === undefined ? undefined : { kind: 'failed', message };
+}
+
+/** @throws KubeError */
+async function checkTarget(context: RestoreContext, signal: AbortSignal): Promise<Observation | undefined> {
   const { engine, identity, target, point, cache, deps, world } = context;
-  const denied = (await storeProblemOf(context, signal)) ?? (await checkPermissionProblem(context, signal));
-  if (denied !== undefined) return { kind: 'failed', message: denied };
   if (world.execution.spec.skipPreflight === true) return undefined;
   const budget = { clock: deps.clock, time: DRY_RUN_BUDGET };
   const progress = await engine.dryRun(point, identity, target, cache.dryRun, budget, signal);
-  cache.dryRun = progress.done < progress.total ? progress : undefined;
-  if (cache.dryRun !== undefined)
+  cache.dryRun = progress;
+  if (progress.done < progress.total)
     return {
       kind: 'waiting',
       message: `dry run in ${target.name}: ${progress.done} of ${progress.total} objects`,
@@ -54,11 +103,8 @@ export async function checkMovePreflight(
   );
   if (problems.length === 0 && world.plan.move?.fenced === true)
     problems.push(...(await unprovisionablePvcs(point, target, signal)));
-  if (problems.length === 0) {
-    // The comparison takes many passes, which need not repeat the dry run.
-    cache.dryRun = progress;
-    return comparePrefills(context, signal);
-  }
+  if (problems.length === 0) return undefined;
+  cache.dryRun = undefined;
   return {
     kind: 'failed',
     message: `${target.name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
@@ -117,19 +163,6 @@ export async function unprovisionablePvcs(
       remedy: 'create the StorageClass with a provisioner, or fail back manually',
     });
   });
-}
-
-async function storeProblemOf(
-  { world, identity, deps }: RestoreContext,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  try {
-    await checkStoreWritable(deps.store(inStoreOf(world.acceptedSpec, world.plan.store)), identity, signal);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    return `the final capture could not be stored: ${error.message}`;
-  }
 }
 
 /** A Job needs no additional permission. @throws KubeError */

@@ -11,10 +11,10 @@ import { isCustom } from '../../../domain/graph/kinds.ts';
 import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import { type DrTestSandbox, isolate } from '../../../dr-test/isolate.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { KubeError } from '../../../kube/errors.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { getOne, SECRET } from '../../../replication/volumes/kinds.ts';
+import { outcomeOf } from '../../../request-outcome.ts';
 import type { RestoreContext } from './in-region.ts';
 import { describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
 
@@ -30,13 +30,11 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
   const objects = point.manifest.objects.flatMap(({ key }) => (mayRunPods(key) && point.object(key)) || []);
   const sandbox = sandboxOf(context, objects, pullSecret);
   if (sandbox === undefined) return { kind: 'failed', message: 'the plan has no DR test settings' };
-  let isolation: Awaited<ReturnType<typeof isolate>>;
-  try {
-    isolation = await isolate(sandbox, target, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.denial !== 'rbac') throw error;
-    return { kind: 'failed', message: `${error.message}. ${drTestRbacHint(target.name)}` };
-  }
+  const outcome = await outcomeOf(isolate(sandbox, target, signal), signal);
+  if (outcome.kind === 'refused' && outcome.from === 'cluster' && outcome.error.denial === 'rbac')
+    return { kind: 'failed', message: `${outcome.error.message}. ${drTestRbacHint(target.name)}` };
+  if (outcome.kind !== 'done') throw outcome.error;
+  const isolation = outcome.value;
   if (isolation.kind === 'waiting') return isolation;
   if (isolation.kind === 'open') return { kind: 'failed', message: isolation.message };
   const unapplied = (await engine.preflight(point, identity, target, signal)).filter(isUnapplied);

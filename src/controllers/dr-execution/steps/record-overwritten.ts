@@ -17,10 +17,9 @@ import {
   divergenceFile,
 } from '../../../fencing/divergence/divergence.ts';
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
-import { KubeError } from '../../../kube/errors.ts';
+import { withinDeadline } from '../../../kube/deadline.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
-import { StoreError } from '../../../store/store.ts';
+import { classifyFailure, withSecondAttempt } from '../../../request-outcome.ts';
 import { surveyRegion } from '../../settle-left-region.ts';
 import type { RestoreContext } from './in-region.ts';
 
@@ -42,7 +41,10 @@ export async function recordOverwritten(
   // For an unsettled region, the prepare step has just recorded every change.
   if (move === undefined || !overwrites || move.unsettledSince !== undefined) return [];
   try {
-    const changes = await overwrittenChanges(context, move, conflicts, signal);
+    const changes = await withSecondAttempt(
+      () => overwrittenChanges(context, move, conflicts, signal),
+      signal,
+    );
     if (changes.length === 0) return [];
     const until = keptUntil(world.acceptedSpec, deps.clock.now());
 
@@ -56,22 +58,17 @@ export async function recordOverwritten(
       signal,
     );
     // A repeated step must not replace the record, because the objects may have been overwritten since.
-    await withinDeadline(deps.clock, WRITE_DEADLINE, signal, (bounded) => opened.create(file, body, bounded));
+    await withinDeadline(deps.clock, WRITE_DEADLINE, signal, (bounded) =>
+      withSecondAttempt(() => opened.create(file, body, bounded), bounded),
+    );
     return [
       `${counted(changes.length, 'object')} in ${target.name} differed from the recovery point and can be found in the store, in ${file}: ${firstFew(changes.map(describeChange), 5, '; ')}`,
     ];
   } catch (error) {
     signal.throwIfAborted();
-    if (
-      !(
-        error instanceof KubeError ||
-        error instanceof StoreError ||
-        error instanceof InvalidRulesError ||
-        error instanceof DeadlineExceededError
-      )
-    )
-      throw error;
-    return [`the objects that are overwritten in ${target.name} were not saved first: ${error.message}`];
+    const cause = error instanceof InvalidRulesError ? error : classifyFailure(error)?.error;
+    if (cause === undefined) throw error;
+    return [`the objects that are overwritten in ${target.name} were not saved first: ${cause.message}`];
   }
 }
 

@@ -6,7 +6,7 @@ import { describeMissingDependency } from '../../../domain/feasibility/missing-d
 import { firstFew } from '../../../domain/first-few.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
-import { StoreError } from '../../../store/store.ts';
+import { classifyFailure } from '../../../request-outcome.ts';
 import { ReadTimeoutError } from '../../background-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ExecutionDeps } from '../deps.ts';
@@ -44,9 +44,9 @@ type ReadResult = Extract<Opened, { kind: 'open' }> | Unreadable;
 
 /** A successful recovery must not fail just because its point can no longer be read. */
 function unreadable(error: unknown): Unreadable {
-  const isExpected =
-    error instanceof StoreError || error instanceof PointDamagedError || error instanceof ReadTimeoutError;
-  if (!isExpected) throw error;
+  const failure = classifyFailure(error);
+  if (failure?.from === 'store') return { kind: 'unreadable', message: failure.error.message };
+  if (!(error instanceof PointDamagedError || error instanceof ReadTimeoutError)) throw error;
   return { kind: 'unreadable', message: error.message };
 }
 

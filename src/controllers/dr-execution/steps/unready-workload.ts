@@ -1,12 +1,13 @@
 /** Attends to a workload that a restore step waits for: starts the Pods that it holds back, and explains the wait. */
+
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/graph/pod-template.ts';
 import { seconds } from '../../../domain/time.ts';
 import { whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';
-import { KubeError } from '../../../kube/errors.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { EVENT, listOf, POD } from '../../../replication/volumes/kinds.ts';
+import { classifyFailure } from '../../../request-outcome.ts';
 import type { RestoreContext } from './in-region.ts';
 
 /** A shorter wait is not worth listing Pods and Events for. */
@@ -21,8 +22,9 @@ export async function attendToWorkload(
   if (!WORKLOAD_KINDS.includes(kindOf(workload))) return [];
   const { namespace = '' } = workload.metadata;
   const failureTo = (action: string) => (error: unknown) => {
-    if (signal.aborted || !(error instanceof KubeError)) throw error;
-    return `cannot ${action}: ${error.message}`;
+    const failure = classifyFailure(error);
+    if (signal.aborted || failure === undefined) throw error;
+    return `cannot ${action}: ${failure.error.message}`;
   };
   const hasData = (pvc: KubeObject): boolean =>
     (point.manifest.volumes ?? []).some(

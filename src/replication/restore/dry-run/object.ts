@@ -11,6 +11,7 @@ import { firstFew } from '../../../domain/first-few.ts';
 import { ACTIVATION_FIELDS } from '../../../domain/gitops/adoption.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import { withSecondAttempt } from '../../../request-outcome.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
 import type { Decision } from '../../objects/overwrite-rules.ts';
@@ -229,7 +230,7 @@ export class ObjectDryRunner {
     try {
       const options = { fieldManager: FIELD_MANAGER, force, dryRun: true };
       const written = await withFreePorts(object, (candidate) =>
-        this.#cluster.apply(candidate, options, signal),
+        withSecondAttempt(() => this.#cluster.apply(candidate, options, signal), signal),
       );
       return { kind: 'accepted', newAs, note: nodePortNote(object, written) };
     } catch (error) {

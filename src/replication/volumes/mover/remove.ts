@@ -1,4 +1,5 @@
 /** Removes the objects of the mover. It never deletes the data of a volume that the mover did not create. */
+
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { folderOf, isProvisioned, overlappingVolumes } from '../../../domain/mover/folders.ts';
@@ -8,6 +9,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError } from '../../../kube/log.ts';
+import { withSecondAttempt } from '../../../request-outcome.ts';
 import {
   CONTENT,
   GROUP_CONTENT,
@@ -138,7 +140,7 @@ export async function withCleanup<T>(
   } finally {
     // With a signal of its own: a Pod of cancelled work would keep its lock and its volume.
     await withinDeadline(mover.clock, CLEANUP_DEADLINE, new AbortController().signal, (bounded) =>
-      removeMoverObjects(region, labelSelector, bounded),
+      withSecondAttempt(() => removeMoverObjects(region, labelSelector, bounded), bounded),
     ).catch((error: unknown) =>
       mover.log.warn(
         { cluster: region.name, error: describeError(error) },

@@ -1,0 +1,21 @@
+/** Decides when a planned move stops retrying before its step times out. Unlike a failover, it can be rolled back. */
+import { between, seconds } from '../../../domain/time.ts';
+import type { Failure } from '../../../request-outcome.ts';
+import type { StepContext } from './step.ts';
+
+/** The application is down during the final capture, so a fault gets only this long to clear. */
+const RETRY_TIME = seconds(30);
+
+/**
+ * Records the failure. The time counts from the first one, because the step may have been copying data for hours.
+ * A cluster's refusal gets that time too: an API server that has just started can deny what it later allows.
+ */
+export function shouldGiveUp({ kind, from }: Failure, { step, cache, deps }: StepContext): boolean {
+  if (from === 'store' && kind === 'refused') return true;
+  // The region's verdict ends a move whose cluster stays unreachable.
+  if (from !== 'store' && kind !== 'refused') return false;
+  const now = deps.clock.tick();
+  const since = cache.failingSince.get(step.id) ?? now;
+  cache.failingSince.set(step.id, since);
+  return between(since, now) >= RETRY_TIME;
+}

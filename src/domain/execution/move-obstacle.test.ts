@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { withConditions } from '../conditions.ts';
+import { instant } from '../time.ts';
+import { moveObstacleOf } from './move-obstacle.ts';
+
+const conditions = withConditions(
+  [],
+  [
+    { type: 'Closable', status: 'True', reason: 'MayClose', message: '' },
+    { type: 'Replicated', status: 'False', reason: 'CaptureFailed', message: '' },
+  ],
+  1,
+  instant(0),
+);
+const after = (consecutiveFailures: number) =>
+  moveObstacleOf({ conditions, replication: { consecutiveFailures } }, false);
+
+test('a planned move waits for the retry of one failed capture, and is refused after two', () => {
+  expect(after(1)).toMatchObject({ rule: 'PreflightFailed', isTemporary: true });
+  expect(after(2)).toEqual({ rule: 'PreflightFailed', message: expect.any(String) });
+});
