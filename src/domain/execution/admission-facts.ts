@@ -73,6 +73,7 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     since: parseInstant(verdictSince),
     failingSince: parseInstant(failingSince),
     lastServed: parseInstant(lastServedAt),
+    hasReturned: status.recoversAt !== undefined,
     withheld,
     isUnproven: isUnused(status),
     message,

@@ -33,6 +33,8 @@ export interface RegionFacts {
   readonly since: Instant | undefined;
   /** For a failed region: when the failure was first observed, which precedes the verdict. */
   readonly failingSince?: Instant | undefined;
+  /** The region is back, and stays marked Failed only until `failure.recoverAfter` has passed. */
+  readonly hasReturned?: boolean;
   /** When the region was last observed serving traffic, if ever. */
   readonly lastServed?: Instant | undefined;
   /** Why a failure of this region would not trigger an automatic failover. Undefined if it would. */

@@ -5,6 +5,7 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { measuredDurations } from '../feasibility/durations.ts';
 import { fromRfc3339, instant } from '../time.ts';
+import { regionFactsOf } from './admission-facts.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 import { reportOf } from './report.ts';
 
@@ -132,6 +133,22 @@ describe('reportOf', () => {
     ])('%s', (_what, source, lost) => {
       expect(reportOf({ ...facts, source }).lost).toBe(lost);
     });
+  });
+
+  test.each([
+    ['has returned', { recoversAt: '2026-01-01T00:05:00Z' }, 60_000],
+    ['has served since', { lastServedAt: '2026-01-01T00:00:55Z' }, 55_000],
+  ])('reports a growing loss if the source is marked Failed but %s', (_what, seen, achievedRpoMillis) => {
+    const failed = {
+      verdict: 'Failed',
+      failingSince: '2026-01-01T00:00:40Z',
+      verdictSince: '2026-01-01T00:00:45Z',
+    } as const;
+
+    const report = reportOf({ ...facts, source: regionFactsOf({ ...failed, ...seen }, undefined) });
+
+    expect(report).toMatchObject({ achievedRpoMillis, lossIsGrowing: true });
+    expect(report.warnings).toContainEqual(expect.stringContaining('will be lost'));
   });
 
   test('reports which hostnames are served, and since when', () => {

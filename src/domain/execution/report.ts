@@ -163,19 +163,26 @@ interface Loss {
 
 /**
  * Writes are lost up to the time when the source was fenced or last observed serving. Only a region that is marked
- * Failed is known to accept no more writes.
+ * Failed, and has not been seen since, is known to accept no more writes.
  */
 function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
   const planned = plan.lostAt === undefined ? undefined : fromRfc3339(plan.lostAt);
   // For a Restore, the loss is the changes made to the restored objects since the capture.
   if (kindOf(plan) !== 'Failover') return { until: begunAt, isGrowing: false };
   const { verdict = plan.sourceVerdict, failingSince = planned, lastServed } = source ?? {};
-  if (verdict === 'Failed') {
+  if (verdict === 'Failed' && !isSeenSinceFailure(source)) {
     const known = [failingSince, lastServed].filter((moment) => moment !== undefined);
     return { until: known.toSorted((a, b) => a - b).at(-1) ?? begunAt, isGrowing: false };
   }
-  const isSeen = verdict === 'Healthy' || verdict === 'Degraded';
+  const isSeen = verdict === 'Healthy' || verdict === 'Degraded' || source?.hasReturned === true;
   return { until: isSeen ? now : (lastServed ?? begunAt), isGrowing: true };
+}
+
+/** The verdict outlasts the outage by `failure.recoverAfter`, and also stays while only some zones serve. */
+function isSeenSinceFailure(source: RegionFacts | undefined): boolean {
+  if (source?.verdict !== 'Failed') return false;
+  const { hasReturned = false, since, lastServed } = source;
+  return hasReturned || (since !== undefined && lastServed !== undefined && lastServed > since);
 }
 
 /** Each PVC's data has its own capture time, in RFC 3339. */
@@ -262,7 +269,7 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
         ]),
   ];
   if (!isMove(plan)) return unverified;
-  const warnings = [...fenceWarnings(plan, steps, source?.verdict ?? plan.sourceVerdict), ...unverified];
+  const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
   if (manifest === undefined) {
     const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects omitted from it are not listed here.`;
     return [...warnings, message];
@@ -290,20 +297,25 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
 function fenceWarnings(
   plan: ExecutionPlan,
   steps: readonly StepStatus[],
-  sourceVerdict: string | undefined,
+  source: RegionFacts | undefined,
 ): readonly string[] {
   if (kindOf(plan) === 'PlannedMove') return [];
   if (plan.move?.closable !== true || steps.some(({ phase }) => phase !== 'Succeeded'))
-    return [unfencedWarning(plan, sourceVerdict)];
+    return [unfencedWarning(plan, source)];
   return [
     `${plan.sourceRegion} will be fenced as soon as it is reachable. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
   ];
 }
 
 /** The risk from an unfenced source depends on its last verdict. */
-function unfencedWarning({ sourceRegion, recoveryRegion }: ExecutionPlan, sourceVerdict = 'Unknown'): string {
+function unfencedWarning(plan: ExecutionPlan, source: RegionFacts | undefined): string {
+  const { sourceRegion, recoveryRegion } = plan;
+  const sourceVerdict = source?.verdict ?? plan.sourceVerdict ?? 'Unknown';
   const both = `workloads may be active in ${sourceRegion} and ${recoveryRegion} at once`;
   const growing = `new writes to ${sourceRegion} are not being replicated and will be lost`;
+  if (isSeenSinceFailure(source)) {
+    return `${sourceRegion} has responded since it was marked Failed and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
+  }
   if (sourceVerdict === 'Failed') {
     return `${sourceRegion} was marked Failed and has NOT been fenced: when it returns, ${both}. Scale down the workloads in ${sourceRegion} before it serves traffic again.`;
   }
