@@ -9,7 +9,7 @@ import {
   type DRScenarioStatus,
   drScenarioKind,
 } from '../../api/v1alpha1/dr-scenario.ts';
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { effectiveSpec as specInEffect } from '../../domain/fencing/reverse-replication.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
 import { confirmedCalls } from '../../domain/region/calls.ts';
@@ -330,7 +330,7 @@ async function publish(
       { scenario: `${namespace}/${name}`, error: error.message },
       'the API server rejected the status update',
     );
-    deps.events.record(object, 'Warning', 'StatusRefused' satisfies DRScenarioReason, message);
+    deps.events.record(object, 'Warning', 'StatusRefused' satisfies DRScenarioEventReason, message);
     return undefined;
   }
 }

@@ -1,6 +1,7 @@
 /** Reports changes in a scenario's status through metrics, logs and Events. */
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { isSummaryCondition } from '../../domain/gitops/summary-conditions.ts';
 import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
@@ -57,7 +58,12 @@ export function report(
   for (const { name: point, damage } of status.recoveryPoints ?? []) {
     const isKnown = inputs.points.offered.some((known) => known.name === point && known.damage !== undefined);
     if (damage !== undefined && !isKnown)
-      deps.events.record(inputs.object, 'Warning', 'RecoveryPointDamaged', damage);
+      deps.events.record(
+        inputs.object,
+        'Warning',
+        'RecoveryPointDamaged' satisfies DRScenarioEventReason,
+        damage,
+      );
   }
   for (const condition of status.conditions ?? []) {
     if (isSummaryCondition(condition)) continue;
@@ -82,7 +88,7 @@ function reportProblem(
   log.warn(fields, problem);
   const reported = new Set(points.missing.map(({ name }) => name));
   if (missing.some((name) => !reported.has(name)))
-    events.record(object, 'Warning', 'RecoveryPointsMissing', problem);
+    events.record(object, 'Warning', 'RecoveryPointsMissing' satisfies DRScenarioEventReason, problem);
 }
 
 /** Omits a prediction that exceeds the RTO only because of unmeasured steps, because it would raise an alert. */

@@ -3,7 +3,7 @@
 import type { ReceiverEntry } from '../../api/allowlists.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
 import { notificationsOf } from '../../domain/notify/from-status.ts';
 import type { StatusNotification } from '../../domain/notify/notification.ts';
@@ -54,7 +54,7 @@ export const NOT_ALLOWED =
 export function reportNotAllowed({ receiver, scenario }: Subscription, events: EventRecorder): void {
   if (scenario === undefined) return;
   const message = `receiver ${receiver.name} in spec.notify gets no notifications: ${NOT_ALLOWED}`;
-  events.record(scenario, 'Warning', 'ReceiverNotAllowed' satisfies DRScenarioReason, message);
+  events.record(scenario, 'Warning', 'ReceiverNotAllowed' satisfies DRScenarioEventReason, message);
 }
 
 export const currentNotifications = ({

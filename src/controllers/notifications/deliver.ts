@@ -2,7 +2,7 @@
  * Delivers the pending notifications of one receiver. Each receiver has its own queue key, so an unreachable one does
  * not block the others. It is retried with backoff and receives its notifications in order when it recovers.
  */
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import {
   ALERT_RESEND_INTERVAL,
   type Alert,
@@ -54,7 +54,7 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
 function reportDelay({ receiver, scenario }: Subscription, cause: string, { events }: DeliverDeps): string {
   const message = `cannot deliver notifications to receiver ${receiver.name}: ${cause}; delivery will be retried`;
   if (scenario !== undefined)
-    events.record(scenario, 'Warning', 'NotificationDelayed' satisfies DRScenarioReason, message);
+    events.record(scenario, 'Warning', 'NotificationDelayed' satisfies DRScenarioEventReason, message);
   return message;
 }
 

@@ -1,7 +1,7 @@
 /** Delivers the queued notifications of one webhook, oldest first, and removes the accepted ones from the outbox. */
 
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { slackMessageOf, teamsMessageOf } from '../../domain/notify/chat-messages.ts';
 import { isStale } from '../../domain/notify/deduplicate.ts';
 import type { Notice } from '../../domain/notify/notification.ts';
@@ -115,5 +115,5 @@ function giveUp({ news }: OutboxEntry, { key, receiver, scenario }: Subscription
   const message = `dropped a notification that could not be delivered to receiver ${receiver.name} within a day: ${news.summary}`;
   deps.log.error({ receiver: key, id: news.id }, message);
   if (scenario !== undefined)
-    deps.events.record(scenario, 'Warning', 'NotificationLost' satisfies DRScenarioReason, message);
+    deps.events.record(scenario, 'Warning', 'NotificationLost' satisfies DRScenarioEventReason, message);
 }

@@ -137,6 +137,18 @@ const rows: readonly Row[] = [
     conditions: [['SourceIntact', 'MuchVanished']],
     is: 'Act: Confirmation required',
   },
+  {
+    when: 'recovery points are missing',
+    status: { missingPoints: [{ name: 'p1' }] },
+    is: 'Act: Confirmation required',
+    and: { next: expect.stringContaining('delete recoverypoint p1') },
+  },
+  {
+    when: 'recovery points are missing and none is current',
+    status: { missingPoints: [{ name: 'p1' }] },
+    conditions: [tooOld],
+    is: 'Broken: RPO exceeded',
+  },
   { when: 'its spec is invalid', conditions: [['Accepted', 'InvalidSpec']], is: 'Broken: Invalid spec' },
   {
     when: 'its recovery region is down',

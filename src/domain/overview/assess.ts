@@ -5,6 +5,7 @@
 
 import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
 import { fencingStateOf } from '../fencing/state.ts';
+import { firstFew } from '../first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { directionOf, isLost, isReversed, type ScenarioFacts } from './facts.ts';
@@ -19,21 +20,36 @@ import {
 import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
 import { describeReturn } from './returned-region.ts';
 
+const MAX_LISTED_POINTS = 5;
 const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
+
+const CONFIRMATION_REQUIRED = {
+  urgency: 'Act',
+  state: 'Confirmation required',
+  jsonState: 'Waits for your answer',
+} as const;
 
 const confirmationRequired: Rule = (facts) => {
   const unconfirmed = [conditionOf(facts, 'SourceIntact'), conditionOf(facts, 'Replicated')].find(
-    (condition) => hasReason(condition, 'MuchVanished', 'RecoveryPointsMissing', 'NamesElsewhere'),
+    (condition) => hasReason<'SourceIntact' | 'Replicated'>(condition, 'MuchVanished', 'NamesElsewhere'),
   );
   return (
     unconfirmed && {
-      urgency: 'Act',
-      state: 'Confirmation required',
-      jsonState: 'Waits for your answer',
+      ...CONFIRMATION_REQUIRED,
       why: unconfirmed.message,
       next: 'review the message, then confirm or fix what it reports',
     }
   );
+};
+
+const pointsMissing: Rule = ({ scenario: { namespace, status } }) => {
+  const names = (status.missingPoints ?? []).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  return {
+    ...CONFIRMATION_REQUIRED,
+    why: `recovery points are missing from the store: ${firstFew(names, MAX_LISTED_POINTS)}`,
+    next: `restore their files. If they are permanently lost, delete their remaining data with: kubectl -n ${namespace} delete recoverypoint ${names.slice(0, MAX_LISTED_POINTS).join(' ')}`,
+  };
 };
 
 const notAccepted: Rule = (facts) => {
@@ -133,7 +149,7 @@ const noPointYet: Rule = (facts) => {
 const rpoExceeded: Rule = (facts) => {
   const protection = conditionOf(facts, 'Protected');
   if (protection?.status !== 'False') return undefined;
-  if (protection.reason === 'RecoveryKeyMissing')
+  if (hasReason(protection, 'RecoveryKeyMissing'))
     return {
       urgency: 'Broken',
       state: 'Recovery key missing',
@@ -263,6 +279,8 @@ const RULES: readonly Rule[] = [
   noPointYet,
   rpoExceeded,
   protectionUnknown,
+  // Without a current recovery point, the remains of a missing one may be the last copy of the data.
+  pointsMissing,
   notFeasible,
   dnsNotReady,
   // A running DR test takes precedence over a failed one, whose remedy is to test again.

@@ -1,7 +1,6 @@
 /** The result of assessing a scenario, and helpers for the rules that produce it. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { findCondition } from '../conditions.ts';
+import type { DRScenarioCondition, DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ScenarioFacts } from './facts.ts';
 
 /** Most urgent first. `Act`: the user must act now. `Broken`: a recovery would miss its objectives. */
@@ -25,10 +24,16 @@ export interface Assessment {
 
 export type Rule = (facts: ScenarioFacts) => Assessment | undefined;
 
-export const conditionOf = ({ scenario }: ScenarioFacts, type: string): Condition | undefined =>
-  findCondition(scenario.status.conditions ?? [], type);
+type ConditionOf<Type> = Omit<Condition, 'type'> & { readonly type: Type };
 
-export const hasReason = (
-  condition: Condition | undefined,
-  ...reasons: readonly DRScenarioReason[]
+export const conditionOf = <Type extends DRScenarioCondition>(
+  { scenario }: ScenarioFacts,
+  type: Type,
+): ConditionOf<Type> | undefined =>
+  scenario.status.conditions?.find((condition): condition is ConditionOf<Type> => condition.type === type);
+
+/** A reason that this type of condition cannot have does not compile. */
+export const hasReason = <Type extends DRScenarioCondition>(
+  condition: ConditionOf<Type> | undefined,
+  ...reasons: readonly NoInfer<DRScenarioReason<Type>>[]
 ): boolean => reasons.some((reason) => reason === condition?.reason);

@@ -1,5 +1,6 @@
 /** Assessment rules for a scenario whose region has failed or whose failover is in progress. Pure. */
 
+import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../conditions.ts';
 import { isFailoverBlocked } from '../execution/blocked.ts';
 import { firstFew } from '../first-few.ts';
@@ -20,7 +21,8 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
   const { status, name } = running;
   if (
     status.phase !== 'Running' &&
-    findCondition(status.conditions ?? [], 'Admitted')?.reason === 'WaitsForApproval'
+    findCondition(status.conditions ?? [], 'Admitted')?.reason ===
+      ('WaitsForApproval' satisfies DRExecutionReason)
   )
     return {
       urgency: 'Act',
@@ -30,7 +32,10 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
       next: `approve ${name}`,
       execution: name,
     };
-  if (findCondition(status.conditions ?? [], 'Admitted')?.reason === 'FailoversPerHour')
+  if (
+    findCondition(status.conditions ?? [], 'Admitted')?.reason ===
+    ('FailoversPerHour' satisfies DRExecutionReason)
+  )
     return {
       urgency: 'Act',
       state: 'Down, hourly failover limit reached',
@@ -46,7 +51,8 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
       jsonState: 'Down, held by a rule',
       why: status.message ?? name,
       next:
-        findCondition(status.conditions, 'Admitted')?.reason === 'StoreUnavailable'
+        findCondition(status.conditions, 'Admitted')?.reason ===
+        ('StoreUnavailable' satisfies DRExecutionReason)
           ? 'restore access to the store, unless the message offers a recovery point that does not need it'
           : 'fix the cause, or fail over manually to a recovery point of your choice',
       execution: name,

@@ -3,7 +3,7 @@
  * the regions that remain fenced.
  */
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { isChanging } from '../../../domain/fencing/state.ts';
 import { type Clock, elapsed, fromRfc3339, minutes, seconds } from '../../../domain/time.ts';
 import { removalCommand } from '../../../fencing/policy.ts';
@@ -56,7 +56,7 @@ export async function finalizeScenario(
   deps.events.record(
     object,
     fencedRegions.length === 0 ? 'Normal' : 'Warning',
-    'GatesLeft' satisfies DRScenarioReason,
+    'GatesLeft' satisfies DRScenarioEventReason,
     message,
   );
   deps.log.warn({ scenario: `${scenario.namespace}/${scenario.name}` }, message);

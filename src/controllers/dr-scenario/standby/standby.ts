@@ -5,6 +5,7 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { currentAsOf } from '../../../domain/protection/point-age.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
 import { between, type Instant, minutes, seconds, type Tick } from '../../../domain/time.ts';
@@ -228,7 +229,7 @@ function reportChanges(
   const fields = { scenario: `${scenario.namespace}/${scenario.name}`, cluster: region };
   for (const repaired of report.repaired) {
     const message = `${repaired.object} was changed in ${region} (${repaired.message}) and has been reverted`;
-    deps.events.record(object, 'Warning', 'StandbyRepaired', message);
+    deps.events.record(object, 'Warning', 'StandbyRepaired' satisfies DRScenarioEventReason, message);
     deps.log.warn(fields, message);
   }
   if (report.pruned.length > 0)
