@@ -84,7 +84,10 @@ export function* restore(
   const differing = compared.filter(([path, file]) => !hasSameContent(present.get(path), file));
   const half = Math.floor(differing.length / 2);
   download(differing.slice(0, half), target, restic);
-  target.write(differing.slice(half, half + 1), { content: UNWRITTEN, modifiedAt: restic.now });
+  target.write(downloadable(differing.slice(half, half + 1), restic), {
+    content: UNWRITTEN,
+    modifiedAt: restic.now,
+  });
 
   yield differing.length > 0 ? 'read' : 'nothing';
   // After an error, the mover tries again and compares every file.
@@ -143,12 +146,21 @@ function applyDiff(
   return changed.every((path) => present.has(path));
 }
 
-/** Writes the content that differs, and leaves the times for later. @returns whether all of it could be read */
-function download(entries: readonly [string, DiskFile][], target: Target, restic: Restic): boolean {
-  const [present, readable] = [target.files, restic.repository.readablePacks()];
+type Entries = readonly [string, DiskFile][];
+
+function downloadable(entries: Entries, { repository }: Restic): Entries {
+  const readable = repository.readablePacks();
+  return entries.filter(([, file]) => file.bytes === 0 || readable.has(digestOf(packOf(file))));
+}
+
+/**
+ * Writes the content that differs, and leaves the times for later. A file whose pack cannot be read is neither
+ * created nor changed. @returns whether there was no such file
+ */
+function download(entries: Entries, target: Target, restic: Restic): boolean {
+  const present = target.files;
   const needed = entries.filter(([path, file]) => !hasSameContent(present.get(path), file));
-  const lost = needed.filter(([, file]) => file.bytes > 0 && !readable.has(digestOf(packOf(file))));
-  target.write(needed, { modifiedAt: restic.now });
-  target.write(lost, { content: UNWRITTEN, modifiedAt: restic.now });
-  return lost.length === 0;
+  const written = downloadable(needed, restic);
+  target.write(written, { modifiedAt: restic.now });
+  return written.length === needed.length;
 }
