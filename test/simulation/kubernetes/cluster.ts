@@ -1,0 +1,107 @@
+/** A whole cluster: an API server with its controllers, nodes and storage. */
+import type { Disk, Files } from '../data/disk.ts';
+import { ApiServer, type ApiServerOptions } from './api-server.ts';
+import { runDeployments } from './controllers/deployments.ts';
+import { runGarbageCollector } from './controllers/garbage-collector.ts';
+import { runJobs } from './controllers/jobs.ts';
+import { Manager } from './controllers/manager.ts';
+import { runNamespaces } from './controllers/namespaces.ts';
+import { runPodScheduler } from './controllers/pod-scheduler.ts';
+import { runServices } from './controllers/services.ts';
+import { runSnapshots } from './controllers/snapshots.ts';
+import { runStatefulSets } from './controllers/stateful-sets.ts';
+import { runVolumes } from './controllers/volumes.ts';
+import { type Installation, initialObjects } from './initial-objects.ts';
+import { Kubelet } from './node/kubelet.ts';
+import { withSystemPrograms } from './node/system-programs.ts';
+import { type Pod, timestamp } from './objects.ts';
+import type { Program } from './program.ts';
+import { diskOfClaim, type StorageSystem } from './storage-system.ts';
+
+export interface ClusterOptions extends Omit<ApiServerOptions, 'hasSnapshots'>, Installation {
+  /** The IP address of its load balancers. */
+  readonly address: string;
+  readonly program: Program;
+}
+
+export class ModelCluster implements StorageSystem {
+  readonly name: string;
+  readonly address: string;
+  readonly api: ApiServer;
+  /** To share an NFS export between clusters, add the same Disk to each before its PersistentVolume is created. */
+  readonly disks = new Map<string, Disk>();
+  readonly snapshots = new Map<string, Files>();
+  readonly #manager: Manager;
+  readonly #kubelet: Kubelet;
+  readonly #retryPods: () => void;
+  readonly #retryClaims: () => void;
+  #podCapacity = Infinity;
+  #diskCapacity = Infinity;
+
+  constructor(options: ClusterOptions) {
+    const { name, address, scheduler, dice, program } = options;
+    this.name = name;
+    this.address = address;
+    this.api = new ApiServer(options);
+    const manager = new Manager(this.api, scheduler, dice.fork(`${name}/controllers`));
+    this.#manager = manager;
+    runGarbageCollector(manager);
+    runNamespaces(manager);
+    runDeployments(manager);
+    runStatefulSets(manager);
+    runJobs(manager);
+    runServices(manager, address);
+    if (options.hasSnapshots) runSnapshots(manager, this);
+    this.#retryClaims = runVolumes(manager, this);
+    this.#retryPods = runPodScheduler(manager, this);
+    this.#kubelet = new Kubelet(manager, this, withSystemPrograms(this.api, program));
+    for (const object of initialObjects(options, timestamp(this.api.now))) this.api.create(object);
+  }
+
+  get isDown(): boolean {
+    return this.#manager.isDown;
+  }
+
+  /** Further Pods are unschedulable. Those in kube-system do not count. */
+  get podCapacity(): number {
+    return this.#podCapacity;
+  }
+
+  set podCapacity(count: number) {
+    this.#podCapacity = count;
+    this.#retryPods();
+  }
+
+  /** With this many disks, further PVCs stay Pending. */
+  get diskCapacity(): number {
+    return this.#diskCapacity;
+  }
+
+  set diskCapacity(count: number) {
+    this.#diskCapacity = count;
+    this.#retryClaims();
+  }
+
+  diskOf(namespace: string, claim: string): Disk | undefined {
+    return diskOfClaim(this.api, this, namespace, claim);
+  }
+
+  /** The Pods in which a container other than an init container runs, whatever the API reports. */
+  runningPods(): Pod[] {
+    return this.#kubelet.runningPods();
+  }
+
+  /** A power loss. The caller must keep requests away from `api` until `start`. */
+  stop(): void {
+    this.#manager.isDown = true;
+    this.#kubelet.stop();
+    this.api.dropWatches();
+  }
+
+  /** Containers run again if their restart policy allows it. The other Pods fail. */
+  start(): void {
+    if (!this.isDown) return;
+    this.#manager.start();
+    this.#kubelet.start();
+  }
+}

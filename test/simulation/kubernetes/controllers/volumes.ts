@@ -1,0 +1,221 @@
+/** Binds, provisions, protects and reclaims volumes: the PersistentVolume controller and the CSI provisioner. */
+import type { Files } from '../../data/disk.ts';
+import { NotModelled } from '../../kernel/scheduler.ts';
+import { CLAIM_PROTECTION, defaultClassIn, VOLUME_PROTECTION } from '../api/assigned-fields.ts';
+import type { ApiServer } from '../api-server.ts';
+import {
+  bytesOf,
+  type PersistentVolumeClaim as Claim,
+  claimNamesOf,
+  isTerminating,
+  namespaceOf,
+  type PersistentVolume,
+} from '../objects.ts';
+import { selects } from '../selectors.ts';
+import { CSI_DRIVER, diskIdOf, diskOfClaim, type StorageSystem } from '../storage-system.ts';
+import type { Manager } from './manager.ts';
+
+export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
+const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed';
+const BOUND_BY_CONTROLLER = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
+
+const claimRefTo = ({ apiVersion, kind, metadata: { namespace, name, uid, resourceVersion } }: Claim) => ({
+  apiVersion,
+  kind,
+  namespace,
+  name,
+  uid,
+  resourceVersion,
+});
+
+const isReservedFor = ({ spec: { claimRef } }: PersistentVolume, { metadata }: Claim): boolean =>
+  claimRef?.name === metadata.name &&
+  claimRef.namespace === metadata.namespace &&
+  (claimRef.uid || metadata.uid) === metadata.uid;
+
+const fits = (volume: PersistentVolume, { spec }: Claim): boolean =>
+  !isTerminating(volume) &&
+  volume.spec.volumeMode === spec.volumeMode &&
+  bytesOf(volume.spec.capacity.storage) >= bytesOf(spec.resources.requests.storage) &&
+  spec.accessModes.every((mode) => volume.spec.accessModes.includes(mode));
+
+const isFreeFor = (volume: PersistentVolume, claim: Claim): boolean =>
+  volume.spec.claimRef === undefined &&
+  (volume.spec.storageClassName ?? '') === (claim.spec.storageClassName ?? '') &&
+  fits(volume, claim);
+
+export const bindsLate = (api: ApiServer, { spec }: Claim): boolean =>
+  !spec.volumeName &&
+  api.get('StorageClass', '', spec.storageClassName ?? '')?.volumeBindingMode === 'WaitForFirstConsumer';
+
+/** @returns a function that retries the unbound PVCs */
+export function runVolumes(manager: Manager, storage: StorageSystem): () => void {
+  const { api } = manager;
+  const unbound = new Map<string, Claim>();
+  const enqueueClaim = manager.control('PersistentVolumeClaim', (claim) =>
+    reconcileClaim(manager, storage, claim),
+  );
+  const enqueueVolume = manager.control('PersistentVolume', (volume) =>
+    reconcileVolume(manager, storage, volume),
+  );
+  const retry = (): void => {
+    for (const claim of unbound.values()) enqueueClaim(claim);
+  };
+  manager.on('PersistentVolumeClaim', ({ object, isGone }) => {
+    if (isGone || object.status.phase === 'Bound') unbound.delete(object.metadata.uid);
+    else unbound.set(object.metadata.uid, object);
+    if (isGone)
+      for (const volume of api.all('PersistentVolume'))
+        if (isReservedFor(volume, object)) enqueueVolume(volume);
+  });
+  manager.on('PersistentVolume', ({ old, object }) => {
+    const [id, reference] = [diskIdOf(object), old?.spec.claimRef];
+    if (object.spec.nfs !== undefined && !storage.disks.has(id))
+      storage.disks.set(id, { id, files: new Map() });
+    enqueueClaim(reference && api.get('PersistentVolumeClaim', reference.namespace, reference.name));
+  });
+  for (const kind of ['PersistentVolume', 'StorageClass', 'VolumeSnapshot']) manager.on(kind, retry);
+  manager.on('Pod', ({ object, isGone }) => {
+    if (isGone)
+      for (const name of claimNamesOf(object))
+        enqueueClaim(api.get('PersistentVolumeClaim', namespaceOf(object), name));
+  });
+  return retry;
+}
+
+function reconcileClaim(manager: Manager, storage: StorageSystem, claim: Claim): void {
+  const { api } = manager;
+  const { metadata, spec } = claim;
+  if (isTerminating(claim)) {
+    // Even a Pod that has ended holds its PVCs.
+    const isUsed = api
+      .all('Pod', metadata.namespace)
+      .some((pod) => pod.spec.nodeName !== undefined && claimNamesOf(pod).includes(metadata.name));
+    if (!isUsed) manager.setFinalizer(claim, CLAIM_PROTECTION, false);
+    return;
+  }
+  manager.setFinalizer(claim, CLAIM_PROTECTION, true);
+  const wasBound = metadata.annotations?.[BIND_COMPLETED] !== undefined;
+  if (spec.volumeName || wasBound) {
+    const volume = api.get('PersistentVolume', '', spec.volumeName ?? '');
+    const isAnothers =
+      wasBound && volume?.spec.claimRef !== undefined && volume.spec.claimRef.uid !== metadata.uid;
+    if (volume !== undefined && !isAnothers && (isReservedFor(volume, claim) || isFreeFor(volume, claim)))
+      bind(manager, claim, volume);
+    else if (wasBound) manager.setStatus(claim, { phase: 'Lost', accessModes: null, capacity: null });
+    return;
+  }
+  const volumes = api.all('PersistentVolume');
+  const reserved = volumes.find((volume) => isReservedFor(volume, claim) && fits(volume, claim));
+  if (reserved !== undefined) return bind(manager, claim, reserved);
+  if (bindsLate(api, claim) && metadata.annotations?.[SELECTED_NODE] === undefined) return;
+  // A free volume is preferred to a new one, even if the PVC has a data source.
+  const [smallest] = volumes
+    .filter((volume) => isFreeFor(volume, claim) && selects(spec.selector, volume.metadata.labels))
+    .toSorted((a, b) => bytesOf(a.spec.capacity.storage) - bytesOf(b.spec.capacity.storage));
+  if (smallest !== undefined) bind(manager, claim, smallest);
+  else if (spec.storageClassName === undefined)
+    manager.patch(claim, { spec: { storageClassName: defaultClassIn(api.all('StorageClass')) } });
+  else if (spec.storageClassName !== '') provision(manager, storage, claim, spec.storageClassName);
+}
+
+function bind(manager: Manager, claim: Claim, volume: PersistentVolume): void {
+  const { claimRef, accessModes } = volume.spec;
+  const { requests } = claim.spec.resources;
+  const isExpanded =
+    claim.status.phase === 'Bound' && bytesOf(requests.storage) > bytesOf(volume.spec.capacity.storage);
+  if (isExpanded) manager.patch(volume, { spec: { capacity: requests } });
+  if (!claimRef?.uid)
+    manager.patch(volume, {
+      metadata: { annotations: claimRef ? undefined : BOUND_BY_CONTROLLER },
+      spec: { claimRef: claimRefTo(claim) },
+    });
+  manager.setStatus(volume, { phase: 'Bound' });
+  const annotations = { [BIND_COMPLETED]: 'yes', ...(!claim.spec.volumeName && BOUND_BY_CONTROLLER) };
+  manager.patch(claim, { metadata: { annotations }, spec: { volumeName: volume.metadata.name } });
+  manager.setStatus(claim, { phase: 'Bound', accessModes, capacity: volume.spec.capacity });
+}
+
+function provision(manager: Manager, storage: StorageSystem, claim: Claim, storageClassName: string): void {
+  const fail = (message: string): void => manager.warn(claim, 'ProvisioningFailed', message);
+  const storageClass = manager.api.get('StorageClass', '', storageClassName);
+  if (storageClass === undefined) return fail(`storageclass.storage.k8s.io "${storageClassName}" not found`);
+  const { provisioner, reclaimPolicy } = storageClass;
+  manager.patch(claim, {
+    metadata: {
+      annotations: {
+        'volume.kubernetes.io/storage-provisioner': provisioner,
+        'volume.beta.kubernetes.io/storage-provisioner': provisioner,
+      },
+    },
+  });
+  if (provisioner !== CSI_DRIVER) return;
+  const {
+    metadata: { uid },
+    spec: { accessModes, volumeMode, resources },
+  } = claim;
+  const id = `vol-${uid}`;
+  // After a restore of etcd the disk may exist already.
+  if (!storage.disks.has(id)) {
+    const files =
+      storage.disks.size < storage.diskCapacity
+        ? initialFiles(manager.api, storage, claim)
+        : 'rpc error: code = ResourceExhausted desc = the disk quota is used up';
+    if (typeof files === 'string')
+      return fail(`failed to provision volume with StorageClass "${storageClassName}": ${files}`);
+    storage.disks.set(id, { id, files });
+  }
+  manager.create({
+    kind: 'PersistentVolume',
+    metadata: { name: `pvc-${uid}`, annotations: { [PROVISIONED_BY]: provisioner } },
+    spec: {
+      accessModes,
+      volumeMode,
+      storageClassName,
+      capacity: resources.requests,
+      claimRef: claimRefTo(claim),
+      persistentVolumeReclaimPolicy: reclaimPolicy,
+      csi: { driver: provisioner, volumeHandle: id },
+    },
+  });
+}
+
+/** @returns the content of a new volume, or why its data source cannot be read */
+function initialFiles(api: ApiServer, storage: StorageSystem, claim: Claim): Files | string {
+  const { dataSource, resources } = claim.spec;
+  if (dataSource === undefined) return new Map();
+  const { kind, name } = dataSource;
+  if (kind === 'PersistentVolumeClaim')
+    return diskOfClaim(api, storage, namespaceOf(claim), name)?.files ?? `the PVC ${name} is not bound`;
+  if (kind !== 'VolumeSnapshot') throw new NotModelled(`a data source of kind ${kind}`);
+  const snapshot = api.get(kind, namespaceOf(claim), name);
+  if (snapshot?.status?.readyToUse !== true) return `snapshot ${name} is not Ready`;
+  if (isTerminating(snapshot)) return `snapshot ${name} is currently being deleted`;
+  const { boundVolumeSnapshotContentName = '', restoreSize = '0' } = snapshot.status;
+  if (bytesOf(resources.requests.storage) < bytesOf(restoreSize))
+    return `requested volume size is less than the size of the source snapshot ${name}`;
+  const handle =
+    api.get('VolumeSnapshotContent', '', boundVolumeSnapshotContentName)?.status?.snapshotHandle ?? '';
+  return (
+    storage.snapshots.get(handle) ?? `rpc error: code = NotFound desc = snapshot ${handle} does not exist`
+  );
+}
+
+function reconcileVolume(manager: Manager, storage: StorageSystem, volume: PersistentVolume): void {
+  const { claimRef, persistentVolumeReclaimPolicy: policy, csi } = volume.spec;
+  const { name, annotations } = volume.metadata;
+  const claim = claimRef && manager.api.get('PersistentVolumeClaim', claimRef.namespace, claimRef.name);
+  if (claim !== undefined && claim.metadata.uid === claimRef?.uid && (claim.spec.volumeName || name) === name)
+    return;
+  const isReclaimed = Boolean(claimRef?.uid) && policy === 'Delete';
+  if (isReclaimed && csi === undefined) manager.setStatus(volume, { phase: 'Failed' });
+  else manager.setStatus(volume, { phase: claimRef?.uid ? 'Released' : 'Available' });
+  // The provisioner acts only once it has seen the volume released, and only on its own volumes.
+  if (isReclaimed && csi !== undefined && annotations?.[PROVISIONED_BY] === CSI_DRIVER) {
+    if (volume.status.phase !== 'Released') return;
+    storage.disks.delete(csi.volumeHandle);
+    manager.api.remove(volume);
+  }
+  if (isTerminating(volume)) manager.setFinalizer(volume, VOLUME_PROTECTION, false);
+}

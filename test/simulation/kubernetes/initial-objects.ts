@@ -1,0 +1,102 @@
+/** The objects of a newly installed cluster. */
+import { DEFAULT_CLASS } from './api/assigned-fields.ts';
+import { DEFAULT_SNAPSHOT_CLASS } from './controllers/snapshots.ts';
+import { CLUSTER_DNS } from './node/system-programs.ts';
+import type { Manifest } from './objects.ts';
+import { CSI_DRIVER } from './storage-system.ts';
+
+export interface Installation {
+  /** Also the region of its nodes. */
+  readonly name: string;
+  readonly hasSnapshots: boolean;
+  readonly bindingMode: 'Immediate' | 'WaitForFirstConsumer';
+}
+
+const DNS_LABELS = { 'k8s-app': 'kube-dns' };
+
+const SYSTEM_OBJECTS: readonly Manifest[] = [
+  { kind: 'Namespace', metadata: { name: 'default' } },
+  { kind: 'Namespace', metadata: { name: 'kube-system' } },
+  {
+    kind: 'Service',
+    metadata: { namespace: 'default', name: 'kubernetes' },
+    spec: { clusterIP: '10.96.0.1', ports: [{ name: 'https', port: 443, targetPort: 6443 }] },
+  },
+  {
+    kind: 'EndpointSlice',
+    metadata: {
+      namespace: 'default',
+      name: 'kubernetes',
+      labels: { 'kubernetes.io/service-name': 'kubernetes' },
+    },
+    addressType: 'IPv4',
+    endpoints: [{ addresses: ['10.0.0.1'], conditions: { ready: true } }],
+    ports: [{ name: 'https', port: 6443, protocol: 'TCP' }],
+  },
+  {
+    kind: 'Service',
+    metadata: { namespace: 'kube-system', name: 'kube-dns', labels: DNS_LABELS },
+    spec: {
+      clusterIP: CLUSTER_DNS.address,
+      selector: DNS_LABELS,
+      ports: [
+        { name: 'dns', port: 53, protocol: 'UDP' },
+        { name: 'dns-tcp', port: 53 },
+      ],
+    },
+  },
+  {
+    kind: 'Deployment',
+    metadata: { namespace: 'kube-system', name: 'coredns' },
+    spec: {
+      selector: { matchLabels: DNS_LABELS },
+      template: {
+        metadata: { labels: DNS_LABELS },
+        spec: { containers: [{ name: 'coredns', image: CLUSTER_DNS.image }] },
+      },
+    },
+  },
+  { kind: 'CSIDriver', metadata: { name: CSI_DRIVER }, spec: { attachRequired: false } },
+];
+
+function nodeObjects(region: string, zone: string, time: string): Manifest[] {
+  const name = `${zone}-1`;
+  const labels = {
+    'kubernetes.io/hostname': name,
+    'kubernetes.io/os': 'linux',
+    'kubernetes.io/arch': 'amd64',
+    'topology.kubernetes.io/region': region,
+    'topology.kubernetes.io/zone': zone,
+  };
+  const capacity = { cpu: '16', memory: '64Gi', 'ephemeral-storage': '200Gi', pods: '110' };
+  const ready = { type: 'Ready', status: 'True', reason: 'KubeletReady', lastTransitionTime: time };
+  return [
+    {
+      kind: 'Node',
+      metadata: { name, labels },
+      status: { capacity, allocatable: capacity, conditions: [ready] },
+    },
+    { kind: 'CSINode', metadata: { name }, spec: { drivers: [{ name: CSI_DRIVER, nodeID: name }] } },
+  ];
+}
+
+export function initialObjects({ name, hasSnapshots, bindingMode }: Installation, time: string): Manifest[] {
+  const snapshotClass = {
+    kind: 'VolumeSnapshotClass',
+    metadata: { name: 'disk', annotations: { [DEFAULT_SNAPSHOT_CLASS]: 'true' } },
+    driver: CSI_DRIVER,
+    deletionPolicy: 'Delete',
+  };
+  return [
+    ...SYSTEM_OBJECTS,
+    ...['a', 'b', 'c'].flatMap((zone) => nodeObjects(name, `${name}-${zone}`, time)),
+    {
+      kind: 'StorageClass',
+      metadata: { name: 'disk', annotations: { [DEFAULT_CLASS]: 'true' } },
+      provisioner: CSI_DRIVER,
+      volumeBindingMode: bindingMode,
+      allowVolumeExpansion: true,
+    },
+    ...(hasSnapshots ? [snapshotClass] : []),
+  ];
+}
