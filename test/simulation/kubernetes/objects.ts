@@ -147,6 +147,7 @@ export interface PodSpec {
   readonly restartPolicy: string;
   readonly terminationGracePeriodSeconds: number;
   readonly serviceAccountName?: string;
+  readonly hostname?: string;
   readonly nodeName?: string;
   readonly nodeSelector?: Labels;
   readonly affinity?: { nodeAffinity?: { requiredDuringSchedulingIgnoredDuringExecution?: NodeSelector } };

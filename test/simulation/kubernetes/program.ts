@@ -15,6 +15,8 @@ export interface Container {
   readonly files: ReadonlyMap<string, string>;
   /** Does not call `run` if the container has ended by then. */
   after(delayMillis: number, run: () => void): void;
+  /** `run` stands for a SIGTERM handler. It is not called on a power loss. */
+  onTerminate(run: () => void): void;
   log(line: string): void;
   exit(code: number, terminationMessage?: string): void;
 }

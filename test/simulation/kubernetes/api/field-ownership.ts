@@ -102,7 +102,8 @@ function retained(
 
 function union(one: FieldSet | undefined, other: FieldSet): FieldSet {
   if (one === undefined) return other;
-  const result = isEmpty(one) === isEmpty(other) ? { ...one } : { '.': LEAF, ...one };
+  const result: Record<string, FieldSet> =
+    isEmpty(one) === isEmpty(other) ? { ...one } : { '.': LEAF, ...one };
   for (const [element, inner] of Object.entries(other)) result[element] = union(one[element], inner);
   return result;
 }

@@ -279,5 +279,5 @@ function writablePart(body: ApiObject, { type, namespace, name, subresource }: C
   const { uid, resourceVersion } = body.metadata;
   const content =
     subresource === 'status' ? { status } : { spec: { replicas: at(body.spec, 'replicas') ?? 0 } };
-  return mergePatch({ metadata: { name, uid, resourceVersion }, ...content } as ApiObject, identity);
+  return mergePatch<unknown>({ metadata: { name, uid, resourceVersion }, ...content }, identity) as ApiObject;
 }

@@ -84,7 +84,7 @@ function environmentOf(
   { env = [], envFrom = [] }: ContainerSpec,
   read: Read,
 ): Record<string, string> {
-  const environment: Record<string, string> = {};
+  const environment: Record<string, string> = { HOSTNAME: pod.spec.hostname ?? pod.metadata.name };
   for (const { prefix = '', secretRef, configMapRef } of envFrom)
     for (const [key, text] of read(secretRef, configMapRef)) environment[prefix + key] = text;
   for (const { name, value = '', valueFrom } of env) {

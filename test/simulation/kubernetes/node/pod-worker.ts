@@ -30,6 +30,7 @@ interface Slot {
   /** In the scheduler's time. */
   notBefore: number;
   log?: string[];
+  onTerminate?: () => void;
 }
 
 const EXIT_CODES = { terminated: 143, unknown: 255 } as const;
@@ -104,6 +105,7 @@ export class PodWorker {
     const delay = this.isRunning
       ? Math.min(dice.between(200, 3000), this.pod.spec.terminationGracePeriodSeconds * 1000)
       : 0;
+    for (const { onTerminate } of this.#slots) if (onTerminate !== undefined) scheduler.after(0, onTerminate);
     scheduler.after(delay, () => this.#kill(EXIT_CODES.terminated));
     this.#stopsAt = scheduler.now + delay;
     return this.#stopsAt;
@@ -162,6 +164,9 @@ export class PodWorker {
       command: [...command, ...args],
       after: (delayMillis, run) => {
         scheduler.after(delayMillis, () => slot.state === state && run());
+      },
+      onTerminate: (run) => {
+        slot.onTerminate = () => slot.state === state && run();
       },
       log: (line) => {
         if (log.push(line) > MAX_LOG_LINES) log.shift();
