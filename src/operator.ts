@@ -22,6 +22,7 @@ import { createReadCache } from './kube/read-cache.ts';
 import type { Reconcile } from './kube/reconciler.ts';
 import { startRegionClusters } from './kube/region-clusters.ts';
 import type { RenewableCluster } from './kube/renewable-cluster-types.ts';
+import { LEASES } from './kube/resource-types.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from './kube/work-queue.ts';
 import type { Memory } from './memory/size-limits.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
@@ -31,6 +32,7 @@ import type { Outside } from './outside.ts';
 import { createReconcilers } from './reconcilers.ts';
 import { serve } from './server/http.ts';
 import { startTriggers, triggerPolicies } from './triggers.ts';
+import { createWriteGuard, guardedOutside } from './write-guard.ts';
 
 export interface Ambient {
   readonly clock: Clock;
@@ -56,14 +58,28 @@ export async function runOperator(
   ambient: Ambient,
   signal: AbortSignal,
 ): Promise<void> {
-  const { clock, random, log, outside, proxyFor } = ambient;
+  const { clock, random, log, proxyFor } = ambient;
+  const guard = createWriteGuard();
+  const outside = guardedOutside(ambient.outside, guard);
   const metrics = createMetrics(clock);
   const client = { clock, random, log, observer: metrics.client, openPool: outside.openPool };
   const connect = (to: Connection, name: string): RenewableCluster =>
-    createCluster(to, { ...client, name, proxyFor, offload: ambient.memory.offload });
+    createCluster(to, {
+      ...client,
+      name,
+      proxyFor,
+      beforeWrite: guard.check,
+      offload: ambient.memory.offload,
+    });
   // A Pod reaches its own API server directly, even if NO_PROXY omits it.
   const route = options.kubeconfig === undefined ? {} : { proxyFor };
-  const objective = createCluster(connection, { ...client, ...route, name: 'objective' });
+  const objective = createCluster(connection, {
+    ...client,
+    ...route,
+    name: 'objective',
+    // The only Leases that this client writes are those of the elections.
+    beforeWrite: ({ kind }) => (kind === LEASES.kind ? undefined : guard.check()),
+  });
   // A replica that is not the leader has nothing to sync, so it is ready immediately.
   const missing = new Set<string>();
   const server = await serve(outside.listen, options.listen, { missing: () => [...missing] }, metrics);
@@ -84,10 +100,11 @@ export async function runOperator(
   metrics.expectLeaders(options.sharding.names.length + 1);
   try {
     const lead = async (leadership: Leadership) => {
+      guard.dependOn(leadership);
       metrics.leading(true);
       missing.add('initial sync with the objective cluster');
       const run = options.isObserver ? runObserver : runControllers;
-      const running = { ...ambient, objective, metrics, connect, leadership, election, quit };
+      const running = { ...ambient, outside, guard, objective, metrics, connect, leadership, election, quit };
       await run(options, running, () => missing.clear());
     };
     await runAsLeader(election, lead, stop.signal);
@@ -99,7 +116,7 @@ export async function runOperator(
   }
 }
 
-interface Running extends Ambient, Pick<ShardDeps, 'election' | 'quit'> {
+interface Running extends Ambient, Pick<ShardDeps, 'election' | 'guard' | 'quit'> {
   readonly objective: Cluster;
   readonly metrics: Metrics;
   readonly connect: (connection: Connection, name: string) => RenewableCluster;

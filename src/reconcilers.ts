@@ -131,7 +131,6 @@ export function createReconcilers(
     storePlace: (spec: DRScenarioSpec) => stores.place(spec),
     outlines: new Map<string, readonly PointOutline[]>(),
     removed: new Set<string>(),
-    assertLeading: (): void => leadership.assertLeading(),
   };
   const dns = { authority: outside.authority, resolveHost: outside.resolveHost };
 

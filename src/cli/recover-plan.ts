@@ -68,7 +68,7 @@ export async function prepareRecovery(
   const { signal } = cli;
   const { store, secrets } = opened;
   const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
-  const fence = await readFence({ cluster, scenario, assertLeading: () => undefined }, signal);
+  const fence = await readFence({ cluster, scenario }, signal);
   const earlier = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
   const continuation = await continuationOf(earlier, options, cluster, signal);
   if (typeof continuation === 'string') return continuation;

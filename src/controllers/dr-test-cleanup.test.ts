@@ -58,7 +58,6 @@ function cleanUp() {
   };
   return drTestCleanupReconciler({
     clock: systemClock,
-    assertLeading: () => undefined,
     clusters,
     objectiveUid: 'here',
     log: silent,

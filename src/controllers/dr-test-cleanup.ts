@@ -24,7 +24,6 @@ export interface DrTestCleanupDeps {
   readonly objectiveUid: string | undefined;
   readonly log: Log;
   readonly clock: Clock;
-  readonly assertLeading: () => void;
 }
 
 /** The interval while a deletion is in progress. */
@@ -84,7 +83,7 @@ async function sweepRestores(
   const delays: Millis[] = [];
   for (const record of await listRestoreRecords(cluster, signal)) {
     if ((await fateOf(record.object, deps, signal)) !== 'leftover') continue;
-    const place = { cluster, scenario: record.scenario, assertLeading: deps.assertLeading };
+    const place = { cluster, scenario: record.scenario };
     const waiting = await releasePvcs(place, record, deps.clock.now(), signal);
     if (waiting === undefined) await removeOne(cluster, record.object, signal);
     else {

@@ -14,6 +14,7 @@ import { onAbort } from '../kube/deadline.ts';
 import { type ElectionDeps, type Leadership, runAsLeader } from '../kube/leader-election.ts';
 import { LEASE_NAME, leaseLock } from '../kube/lease-lock.ts';
 import type { Key } from '../kube/reconciler.ts';
+import type { WriteGuard } from '../write-guard.ts';
 import { resourceOf } from './resources.ts';
 
 /** Whether another process works on this key. @throws KubeError */
@@ -30,6 +31,7 @@ export interface ShardDeps {
   readonly cachedObjective: Cluster;
   readonly namespace: string;
   readonly election: Omit<ElectionDeps, 'lock'>;
+  readonly guard: Pick<WriteGuard, 'dependOn'>;
   readonly regions: () => readonly KubeObject[];
   readonly onGained: (region: string) => void;
   /** Stops the operator. */
@@ -63,6 +65,7 @@ export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
     const lock = leaseLock(objective, { namespace, name: `${LEASE_NAME}-region-${region}` });
     const lead = async (leadership: Leadership): Promise<void> => {
       onAbort(leadership.signal, quit);
+      deps.guard.dependOn(leadership);
       held.set(region, leadership);
       deps.onGained(region);
       await work;

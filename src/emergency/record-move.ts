@@ -37,11 +37,7 @@ export function moveRecorder(
     const placement = emergencyPlacement(execution);
     if (placement === undefined) return;
     if (written === undefined || written.state === 'Moving' || written.epoch < placement.epoch) {
-      const { kind, message } = await unfenceRegion(
-        { cluster: target, scenario, assertLeading: () => undefined },
-        placement,
-        signal,
-      );
+      const { kind, message } = await unfenceRegion({ cluster: target, scenario }, placement, signal);
       if (kind === 'failed') throw new KubeError('Conflict', message, { cluster: target.name });
       written = placement;
     }

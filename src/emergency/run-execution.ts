@@ -152,6 +152,5 @@ function executionDeps({
     evidence: { add: ignore },
     events: { record: ignore },
     observer: { executionStep: ignore, execution: ignore },
-    assertLeading: ignore,
   };
 }

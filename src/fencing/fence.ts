@@ -21,8 +21,6 @@ export const FENCE_READ_TIMEOUT = seconds(5);
 export interface FenceTarget {
   readonly cluster: Cluster;
   readonly scenario: ScenarioName;
-  /** Throws if this replica is no longer the leader. It is called between the last read and the write. */
-  readonly assertLeading: () => void;
 }
 
 export interface FenceOutcome {
@@ -72,7 +70,6 @@ export async function fenceRegion(
       kind: 'done',
       message: `${side.region} is fenced: its Pods have terminated and new ones are denied`,
     };
-  place.assertLeading();
   await terminatePods(place.cluster, side, pods, signal);
   return { kind: 'waiting', message: describeTerminating(pods) };
 }
@@ -93,11 +90,7 @@ export async function unfenceRegion(
 }
 
 /** Deletes the fence, its binding first. @throws KubeError */
-export async function removeFence(
-  { cluster, scenario, assertLeading }: FenceTarget,
-  signal: AbortSignal,
-): Promise<void> {
-  assertLeading();
+export async function removeFence({ cluster, scenario }: FenceTarget, signal: AbortSignal): Promise<void> {
   for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
     await cluster.remove(type, { name: fenceName(scenario) }, signal);
 }
@@ -114,7 +107,6 @@ async function writeFence(
   const before = existing && placementIn(existing);
   if (!mayReplace(before, placement)) return laterMove(side.region, before);
   const wanted = fencePolicy(scenario, placement, side);
-  place.assertLeading();
   if (existing === undefined) await cluster.create(wanted, signal);
   else if (
     !isDeepStrictEqual(before, placementIn(wanted)) ||

@@ -31,7 +31,7 @@ test.each([
   const sleep = async () => void (await hub.cluster.mergePatch(type, object.metadata, { metadata }, signal));
 
   const failure = await suspendDeployer(
-    { scenario: { namespace: 'dr', name: 'shop' }, assertLeading: () => undefined },
+    { namespace: 'dr', name: 'shop' },
     { host: localHost(hub.cluster), type, object, title: 'shop', undoes: undefined },
     { ...manualClock(), sleep },
     signal,

@@ -14,7 +14,6 @@ import {
   suspension,
 } from '../domain/gitops/deployers.ts';
 import { type Clock, seconds } from '../domain/time.ts';
-import type { FenceTarget } from '../fencing/fence.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { DeployerHost } from './deployer-hosts.ts';
 import type { FoundDeployer } from './find-deployers.ts';
@@ -28,8 +27,6 @@ type Until = 'ExecutionEnds' | 'ApplicationLeaves';
 const suspensionsOf = ({ metadata }: KubeObject): readonly string[] =>
   Object.keys(metadata.labels ?? {}).filter((key) => key.startsWith(SUSPENSION_LABEL_PREFIX));
 
-type Suspender = Omit<FenceTarget, 'cluster'>;
-
 /** An ApplicationSet watches its Applications, and resets them within this time unless it is busy. */
 const RESET_TIME = seconds(2);
 
@@ -39,7 +36,7 @@ const RESET_TIME = seconds(2);
  * @throws KubeError
  */
 export async function suspendDeployer(
-  { scenario, assertLeading }: Suspender,
+  scenario: ScenarioName,
   { host: { cluster }, type, object, undoes }: FoundDeployer,
   clock: Clock,
   signal: AbortSignal,
@@ -50,7 +47,6 @@ export async function suspendDeployer(
   const isHeld = undoes !== undefined || (isSuspended(object) && isHeldBy(object, label));
   const until: Until = isHeld ? 'ApplicationLeaves' : 'ExecutionEnds';
   const { annotations, spec } = suspension(object, true);
-  assertLeading();
   await cluster.mergePatch(
     type,
     object.metadata,
@@ -72,7 +68,7 @@ const isHeldBy = ({ metadata }: KubeObject, label: string): boolean =>
 
 /** Ends the suspensions that last no longer than `until`. @returns the deployers that the scenario keeps suspended. @throws KubeError */
 export async function resumeDeployers(
-  { scenario, assertLeading }: Suspender,
+  scenario: ScenarioName,
   host: DeployerHost,
   until: Until,
   signal: AbortSignal,
@@ -92,7 +88,6 @@ export async function resumeDeployers(
       const { annotations, spec } = suspensionsOf(object).length === 1 ? suspension(object, false) : {};
       const { resourceVersion } = object.metadata;
       const metadata = { resourceVersion, labels: { [label]: null }, annotations };
-      assertLeading();
       await cluster.mergePatch(type, object.metadata, { metadata, spec }, signal);
     }
   }

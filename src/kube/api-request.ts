@@ -1,11 +1,12 @@
 /** The request and response types of the transport. */
 import type { Dispatcher } from 'undici';
 import type { Millis } from '../domain/time.ts';
+import type { Releasing } from './cluster.ts';
 
 /** Whether a request may be resent when it is unknown if the server processed it. */
 export type Repeatable = 'repeatable' | 'once';
 
-export interface ApiRequest {
+export interface ApiRequest extends Releasing {
   /** For messages and metrics: `get`, `list`, `apply`… */
   readonly verb: string;
   readonly method: Dispatcher.HttpMethod;

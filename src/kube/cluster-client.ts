@@ -225,7 +225,7 @@ async function putSubresource(
   { transport }: Client,
   type: ResourceType,
   key: Key,
-  { subresource, body, timeout }: SubresourceRequest,
+  { subresource, body, timeout, isRelease }: SubresourceRequest,
   signal: AbortSignal,
 ): Promise<void> {
   await transport.call(
@@ -237,6 +237,7 @@ async function putSubresource(
       accept: '*/*',
       body: { contentType: 'application/json', text: JSON.stringify(body) },
       repeat: 'repeatable',
+      isRelease,
       ...(timeout === undefined ? {} : { deadline: timeout }),
     },
     signal,

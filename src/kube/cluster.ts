@@ -92,14 +92,19 @@ export interface RemoveOptions {
   readonly propagation?: Propagation;
 }
 
-export interface SubresourceRequest {
+export interface Releasing {
+  /** The request unlocks or unfreezes an application, so it is sent even after this replica has lost its Lease. */
+  readonly isRelease?: boolean | undefined;
+}
+
+export interface SubresourceRequest extends Releasing {
   readonly subresource: string;
   readonly body: object;
   /** Default: the client's deadline for a call. */
   readonly timeout?: Millis;
 }
 
-export interface ExecRequest {
+export interface ExecRequest extends Releasing {
   readonly container: string;
   /** Program and arguments; no shell. */
   readonly command: readonly string[];

@@ -33,7 +33,14 @@ export async function exec(
     await withDeadline(deps.clock, request.timeout, signal, async (bounded) => {
       // The API server forwards the request to the container runtime, which returns 406 for any other Accept header.
       const path = pathOf(pod, request);
-      const handshake = { ...context, method: 'GET', path, accept: '*/*', repeat: 'once' } as const;
+      const handshake = {
+        ...context,
+        method: 'GET',
+        path,
+        accept: '*/*',
+        repeat: 'once',
+        isRelease: request.isRelease,
+      } as const;
       const socket = await deps.transport.webSocket(handshake, EXEC_PROTOCOL, bounded);
       isOpen = true;
       // A socket that has closed by then discards the message.

@@ -142,9 +142,22 @@ test('effects are refused when the machine was suspended, although the monotonic
   const [clock, lease] = [manualClock(), sharedLease()];
   const a = candidate('a', lease, clock);
   await clock.advance(seconds(5));
-  a.leadership?.assertLeading();
+  a.leadership?.assertLeaseHeld();
   clock.setWall(instant(clock.now() + 60_000));
-  expect(() => a.leadership?.assertLeading()).toThrow(expect.objectContaining({ code: 'NotLeading' }));
+  expect(() => a.leadership?.assertLeaseHeld()).toThrow(expect.objectContaining({ code: 'NotLeading' }));
+  expect(a.leadership?.signal.aborted).toBe(true);
+});
+
+test('a leader that shuts down may clean up until it releases the lease', async () => {
+  const [clock, lease] = [manualClock(), sharedLease()];
+  const a = candidate('a', lease, clock, seconds(20));
+  await clock.advance(seconds(5));
+  const { leadership } = a;
+  a.stop.abort();
+  await clock.advance(seconds(19));
+  expect(() => leadership?.assertLeaseHeld()).not.toThrow();
+  await clock.advance(seconds(1));
+  expect(() => leadership?.assertLeaseHeld()).toThrow(expect.objectContaining({ code: 'NotLeading' }));
 });
 
 test('a lease deleted under its leader is not taken before the leader had time to stop', async () => {

@@ -55,8 +55,12 @@ export interface Leadership {
   /** Aborts when leadership ends for whatever reason: all work must stop then. */
   readonly signal: AbortSignal;
   isLeading(): boolean;
-  /** Call right before each irreversible effect. @throws NotLeadingError */
-  assertLeading(): void;
+  /**
+   * Passes while no other replica can hold the lease, which includes the cleanup during a shutdown. An overdue renewal
+   * aborts `signal` first, so that no work continues after a refused write.
+   * @throws NotLeadingError
+   */
+  assertLeaseHeld(): void;
 }
 
 /** An action was refused because this replica is not the leader, or can no longer be sure that it is. */
@@ -104,7 +108,7 @@ export async function runAsLeader(
     enforceRenewDeadline(deps, term, ended.signal),
   ]);
   try {
-    await awaitWork(lead(leadershipOf(deps, term)), deps, term, ended.signal);
+    await awaitWork(lead(leadershipOf(deps, term, ended.signal)), deps, term, ended.signal);
   } finally {
     ended.abort();
     unfollow();
@@ -291,14 +295,16 @@ async function release({ lock, clock, timing, log, identity }: ElectionDeps, ter
   }
 }
 
-function leadershipOf({ clock, timing }: ElectionDeps, term: Term): Leadership {
-  const isLeading = (): boolean => !term.end.signal.aborted && age(clock, term) < timing.renewDeadline;
+function leadershipOf(deps: ElectionDeps, term: Term, ended: AbortSignal): Leadership {
+  const isRenewed = (): boolean => age(deps.clock, term) < deps.timing.renewDeadline;
+  const isOver = (): boolean => ended.aborted || term.lost.signal.aborted;
   return {
     signal: term.end.signal,
-    isLeading,
-    assertLeading: () => {
-      if (!isLeading())
-        throw new NotLeadingError('not leading: the lease is lost or was not renewed in time');
+    isLeading: () => !term.end.signal.aborted && isRenewed(),
+    assertLeaseHeld: () => {
+      // After a freeze, a response can be handled before the timer that enforces the deadline.
+      if (!isOver() && !isRenewed()) lose(deps, term, 'the lease was not renewed in time');
+      if (isOver()) throw new NotLeadingError('not leading: the lease is lost or was not renewed in time');
     },
   };
 }

@@ -83,7 +83,7 @@ export function createReadCache(cluster: Cluster, clock: Pick<Clock, 'tick'>): R
       stored(kindOf(object), cluster.apply(object, options, signal), options.dryRun),
     create: (object, signal, options) =>
       stored(kindOf(object), cluster.create(object, signal, options), options?.dryRun),
-    replace: (object, signal) => stored(kindOf(object), cluster.replace(object, signal)),
+    replace: (object, signal, options) => stored(kindOf(object), cluster.replace(object, signal, options)),
     mergePatch: (type, key, patch, signal) => stored(type, cluster.mergePatch(type, key, patch, signal)),
     remove: (type, key, signal, options) =>
       track(type, cluster.remove(type, key, signal, options), (watched, isDeleted) => {

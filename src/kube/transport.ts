@@ -27,6 +27,7 @@ import { DeadlineExceededError, openWithin, withDeadline } from './deadline.ts';
 import type { KubeError } from './errors.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
+import { NotLeadingError } from './leader-election.ts';
 import type { ClientObserver } from './observers.ts';
 import { ProxyError } from './proxy-error.ts';
 import { createSlots, type Slots } from './slots.ts';
@@ -97,6 +98,8 @@ export interface TransportOptions {
   readonly random: Random;
   readonly observer: ClientObserver;
   readonly openPool: OpenPool;
+  /** Runs right before each attempt to send a write or start a command. It refuses by throwing NotLeadingError. */
+  readonly beforeWrite?: (request: ApiRequest) => void;
   /** Default {@link CALL_DEADLINE}. */
   readonly callDeadline?: Millis;
   /** Default {@link LIST_DEADLINE}; for each page. */
@@ -153,7 +156,7 @@ interface Caller {
   renewals: number;
 }
 
-/** Reports the call to the observer, and ensures that it throws only a KubeError or the signal's reason. */
+/** Reports the call to the observer, and ensures that it throws only a KubeError, NotLeadingError or the signal's reason. */
 async function observed<T>(
   { options }: Caller,
   request: ApiRequest,
@@ -170,9 +173,10 @@ async function observed<T>(
     return result;
   } catch (error) {
     const mapped = errorFromFailure(error, contextOf(cluster, request));
-    report(signal.aborted ? 'Cancelled' : mapped.code);
+    const isRefused = error instanceof NotLeadingError;
+    report(signal.aborted || isRefused ? 'Cancelled' : mapped.code);
     signal.throwIfAborted();
-    throw mapped;
+    throw isRefused ? error : mapped;
   }
 }
 
@@ -224,6 +228,7 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
   } catch (failure) {
     // A call that ran out of time or was cancelled has no time for another attempt.
     signal.throwIfAborted();
+    if (failure instanceof NotLeadingError) throw failure;
     const error = errorFromFailure(failure, context);
     if (classifyNetworkError(textAt(failure, 'code') ?? '')?.category === 'client-closed') throw error;
     const safe = request.repeat === 'repeatable' || neverSent(failure);
@@ -265,6 +270,7 @@ async function exchange(
   signal: AbortSignal,
 ) {
   const via = await caller.pool.authenticated(request.isUrgent === true ? 'urgent calls' : 'calls');
+  guardWrite(caller, request);
   try {
     const response = await startHttp(via, toHttp(caller.connection, request, via.headers, signal));
     caller.lastAnswer = caller.options.clock.tick();
@@ -309,6 +315,7 @@ function pass(
 
 async function sendOnce(caller: Caller, use: PoolKind, request: ApiRequest, signal: AbortSignal) {
   const via = await caller.pool.authenticated(use);
+  guardWrite(caller, request);
   return startHttp(via, toHttp(caller.connection, request, via.headers, signal));
 }
 
@@ -346,6 +353,7 @@ function openWebSocket(
 ): Promise<MessageSocket> {
   const { connection, options, pool } = caller;
   return withDeadline(options.clock, limitOf(caller, request), signal, async (bounded) => {
+    guardWrite(caller, request);
     const upgrade = await pool.webSocket(toHttp(connection, request, {}, bounded), protocol);
     if (upgrade.kind === 'open') return upgrade.socket;
     const context = contextOf(options.cluster, request);
@@ -353,6 +361,11 @@ function openWebSocket(
       ? errorFromResponse(upgrade.status, upgrade.text, context)
       : malformed(context, `the server does not support ${protocol}`);
   });
+}
+
+function guardWrite({ options }: Caller, request: ApiRequest): void {
+  const isWrite = request.method !== 'GET' || request.verb === 'exec';
+  if (isWrite && request.isRelease !== true) options.beforeWrite?.(request);
 }
 
 /** A 429 is returned before the request is processed. A 503 or 504 may come from a proxy after the server acted. */

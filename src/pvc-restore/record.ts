@@ -84,7 +84,7 @@ export async function createRestoreRecord(
 
 /** @throws KubeError, with code Conflict if the record has changed since it was read */
 export async function updateRestoreRecord(
-  { cluster, assertLeading }: FenceTarget,
+  { cluster }: FenceTarget,
   { object, ...before }: RestoreRecord,
   change: Partial<Content>,
   signal: AbortSignal,
@@ -94,6 +94,5 @@ export async function updateRestoreRecord(
     metadata: { resourceVersion: object.metadata.resourceVersion },
     data: { record: JSON.stringify(record) },
   };
-  assertLeading();
   return { ...record, object: await cluster.mergePatch(CONFIG_MAPS, object.metadata, patch, signal) };
 }

@@ -77,7 +77,6 @@ export async function bindPvc(
   const { cluster } = place;
   const name = `PVC ${keyText(pvc.metadata)}`;
   const live = await cluster.get(PVCS, pvc.metadata, signal);
-  place.assertLeading();
   if (live === undefined) {
     if (!namesPvc(volume, pvc))
       return `PersistentVolume ${volume.metadata.name} is no longer reserved for ${name}: correct its spec.claimRef`;

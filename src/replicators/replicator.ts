@@ -86,7 +86,6 @@ export interface ReplicatorServices {
 export interface ReplicatorDeps {
   readonly clusters: ScenarioClusters;
   readonly clock: Clock;
-  readonly assertLeading: () => void;
   readonly replicatorServices: ReplicatorServices;
 }
 

@@ -183,7 +183,6 @@ function depsOf(
     log: quiet,
     events: { record: ignore },
     observer: { executionStep: ignore, execution: ignore },
-    assertLeading: ignore,
     objectiveUid: undefined,
     probeImage: 'antipode',
     lifetime: never,

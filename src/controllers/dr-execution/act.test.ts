@@ -126,9 +126,6 @@ describe('preparing', () => {
 
 const engine = (...outcomes: readonly ApplyOutcome[]) =>
   engineOf({ point: openPoint(['web']), restore: () => outcomes });
-const loseLease = () => {
-  throw new Error('the lease is lost');
-};
 
 describe('restoring with the transforms of the plan', () => {
   const transforms = transformsSchema.parse([
@@ -285,21 +282,6 @@ describe('restoring a unit', () => {
       'restore/web': { kind: 'done' },
       'restore/db': { kind: 'blocked', message: 'eu-north does not answer' },
     });
-  });
-
-  test('changes nothing after losing the leader lease', async () => {
-    const touched: string[] = [];
-    const counting = engineOf({
-      point: openPoint(['web']),
-      restore: (keys) => {
-        touched.push(...keys);
-        return [];
-      },
-    });
-    await expect(
-      actOn([restore('web')], { engine: () => counting, assertLeading: loseLease }),
-    ).rejects.toThrow('lease is lost');
-    expect(touched).toEqual([]);
   });
 
   test('limits the concurrent steps across passes, and leaves the others due', async () => {

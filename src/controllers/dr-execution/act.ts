@@ -67,7 +67,7 @@ export const isWatched = ({ id }: StepStatus, { watches }: Cache): boolean =>
 /**
  * Starts as many of `steps` as time and the concurrency limit allow. The others run first in the next pass.
  * @returns the observations of all runs that have ended, including those that earlier passes started
- * @throws only what `assertLeading` throws, or the signal's reason when it is aborted
+ * @throws only the signal's reason when it is aborted
  */
 export async function act(
   steps: readonly StepStatus[],
@@ -84,7 +84,6 @@ export async function act(
   const work = async (): Promise<void> => {
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
       signal.throwIfAborted();
-      deps.assertLeading();
       const context = { step, world, readerFor, cache, deps };
       await runs.start(step.id, (runSignal) => run(context, runSignal), deps.lifetime);
       if (!isPassOver) continue;

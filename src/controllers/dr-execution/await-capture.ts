@@ -29,7 +29,6 @@ export async function awaitCapture(
   const refusal = refusalOf(spec, scenario);
   if (refusal !== undefined) return refuseExecution(execution, refusal, deps, signal);
   let progress = captureProgress(requestedAt, scenario?.status ?? {}, now);
-  deps.assertLeading();
   if (
     progress.kind === 'captured' &&
     spec.keep === true &&

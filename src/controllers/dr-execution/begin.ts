@@ -94,7 +94,6 @@ export async function beginExecution(
     await publish(execution, waitingStatus(execution, queued, now), deps, signal);
     return after(queued.retryAfter);
   }
-  deps.assertLeading();
   if (plan.move?.planned === true && !hasFinalizer(execution.object)) {
     await addMoveFinalizers(execution, deps.objective, signal);
     return REQUEUE_NOW;

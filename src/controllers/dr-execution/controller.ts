@@ -246,7 +246,6 @@ async function advance(
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
   const isAtEnd = isOver(steps) && !isPaused(control);
   const observed = isAtEnd ? await conclude(acting, journal, cache, deps, signal) : {};
-  deps.assertLeading();
   const status = {
     ...nextStatus(world, steps, cache.point?.manifest, now, observed),
     ...(!isAtEnd && findings && { findings }),
@@ -271,7 +270,6 @@ async function conclude(
   if (cache.read.underWay === undefined) await openIfPrompt(world, cache, deps, signal);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = await regionFacts(plan.sourceRegion, deps.objective, signal);
-  deps.assertLeading();
   const warnings = await (kindOf(plan) === 'Test'
     ? drTestWarnings(world, steps, cache, deps, signal)
     : handOverFields(world, cache, deps, signal));

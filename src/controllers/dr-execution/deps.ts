@@ -100,8 +100,6 @@ export interface ExecutionDeps {
   readonly log: Log;
   readonly events: EventRecorder;
   readonly observer: ExecutionObserver;
-  /** Called before every effect. @throws when this process no longer holds the leader lease */
-  readonly assertLeading: () => void;
   /** Aborted when this process stops being the leader. It cancels work that outlasts a pass. */
   readonly lifetime: AbortSignal;
 }

@@ -89,13 +89,13 @@ export async function checkJournal(
 async function fenceInTarget(
   scenario: ScenarioIdentity,
   { recoveryRegion }: ExecutionPlan,
-  { clusters, clock, assertLeading }: ExecutionDeps,
+  { clusters, clock }: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Answer<Placement | undefined>> {
   const access = clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'failed', problem: access.message };
   return answerWithin(clock, TIMEOUT, signal, (bounded) =>
-    readFence({ cluster: access.cluster, scenario, assertLeading }, bounded).catch((error: unknown) => {
+    readFence({ cluster: access.cluster, scenario }, bounded).catch((error: unknown) => {
       // Fencing is optional.
       if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
       throw error;

@@ -14,7 +14,6 @@ const MAX_PUBLISHED_KIB = 1000;
 
 export interface PublishReportDeps {
   readonly objective: Cluster;
-  readonly assertLeading: () => void;
 }
 
 /**
@@ -24,7 +23,7 @@ export interface PublishReportDeps {
 export async function publishReport(
   execution: KubeObject,
   files: Readonly<Record<ReportFormat, Buffer>>,
-  { objective, assertLeading }: PublishReportDeps,
+  { objective }: PublishReportDeps,
   signal: AbortSignal,
 ): Promise<Pick<EvidenceStatus, 'configMap' | 'message'>> {
   const { namespace = '', name: executionName, uid = '' } = execution.metadata;
@@ -48,7 +47,6 @@ export async function publishReport(
       return {
         message: `ConfigMap ${namespace}/${name} already exists and does not belong to this execution`,
       };
-    assertLeading();
     await objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
     return { configMap: name };
   } catch (error) {

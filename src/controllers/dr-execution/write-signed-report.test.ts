@@ -50,7 +50,6 @@ function aWorld(status: DRExecutionStatus = WAITING, changes: Partial<EvidenceDe
     storeAt: () => directoryStore(directory),
     clock: { now: () => instant(0) },
     version: '1',
-    assertLeading: () => undefined,
     ...changes,
   });
   const evidence = () => Object(objective.objects.get(EXECUTION)?.['status']).evidence;
@@ -137,12 +136,7 @@ test('does not publish a report that is too large for a ConfigMap', async () => 
   const { objective } = aWorld();
   const files = { json: randomBytes(2 ** 20), html: Buffer.from('') };
 
-  const result = await publishReport(
-    anEnded().object,
-    files,
-    { objective: objective.cluster, assertLeading: () => undefined },
-    never,
-  );
+  const result = await publishReport(anEnded().object, files, { objective: objective.cluster }, never);
 
   expect(result).toEqual({ message: expect.stringContaining('too large for a ConfigMap') });
   expect(objective.calls).toEqual([]);

@@ -34,7 +34,6 @@ export interface EvidenceDeps extends ReportKeyDeps {
   readonly clock: Pick<Clock, 'now'>;
   /** The version of this operator. */
   readonly version: string;
-  readonly assertLeading: () => void;
 }
 
 export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
@@ -105,7 +104,6 @@ async function write(
   const { object, namespace, name, spec } = execution;
   if (execution.status.startedAt === undefined && (await hasReportedRun(execution, store, signal)))
     return { state: 'None', message: 'the store keeps the report of the earlier run of this execution' };
-  deps.assertLeading();
   const key = await reportKey(deps, signal);
   const report = recordOf(execution, deps.version);
   const path = keyInStore({ namespace, name: spec.scenario }, { name, uid: object.metadata.uid ?? '' });
@@ -115,7 +113,6 @@ async function write(
     json: Buffer.from(signReport(report, key)),
   };
   await store.put(html, files.html, signal);
-  deps.assertLeading();
   await store.put(json, files.json, signal);
   const published = await publishReport(object, files, deps, signal);
   return {

@@ -58,7 +58,6 @@ function setup(...objects: KubeObject[]) {
         status = published;
       },
     },
-    assertLeading: () => undefined,
   });
   async function pass(annotations = {}) {
     objective.put(own('DRPolicy', { ...key, annotations }, { spec, status }));

@@ -41,7 +41,6 @@ export interface DRPolicyDeps {
   readonly clusters: ScenarioClusters;
   readonly clock: Clock;
   readonly metrics: Pick<Metrics, 'policy'>;
-  readonly assertLeading: () => void;
 }
 
 /** On the policy: the UID of a new source cluster that the user accepts. */
@@ -138,7 +137,6 @@ async function enforcePolicy(
     const version = (of: ObjectMeta | undefined): string =>
       JSON.stringify([manifest, of?.uid, of?.generation]);
     if (cache.applied.get(name) === version(before) || before?.deletionTimestamp !== undefined) continue;
-    deps.assertLeading();
     try {
       cache.applied.set(
         name,

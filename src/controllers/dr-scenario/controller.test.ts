@@ -201,11 +201,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     callers: { add: () => void (ended += 1) },
     clock,
     run: (request, stop) =>
-      runCapture(
-        request,
-        { ...common, objective, announcer: { announce: unexpected }, assertLeading: ignore },
-        stop,
-      ),
+      runCapture(request, { ...common, objective, announcer: { announce: unexpected } }, stop),
   });
   let ended = 0;
   const reconcile = drScenarioReconciler({
@@ -261,7 +257,6 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       expect: () => undefined,
       forget: ({ namespace, name }) => void forgotten.push(`${namespace}/${name}`),
     },
-    assertLeading: ignore,
   });
   return {
     points,

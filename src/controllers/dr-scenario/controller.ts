@@ -62,8 +62,6 @@ export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsD
   readonly regionOrder?: Pick<RegionOrder, 'standingOf'>;
   readonly transfers: Pick<Transfers, 'of'>;
   readonly engines: Omit<Engines, 'of'>;
-  /** Throws when this replica is no longer the leader. Called before every side effect. */
-  readonly assertLeading: () => void;
 }
 
 interface Context extends DRScenarioDeps {
@@ -206,10 +204,8 @@ async function startExecutions(
   deps: DRScenarioDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  if (decision.failover.kind === 'start') {
-    deps.assertLeading();
+  if (decision.failover.kind === 'start')
     await startFailover(inputs, decision.failover, deps.objective, signal);
-  }
   await startDueTest(inputs, decision, deps.objective, deps.clock.now(), signal);
 }
 

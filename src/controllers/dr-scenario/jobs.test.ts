@@ -24,7 +24,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
     events: { record: unused },
     transfers: { of: () => [] },
     scenarios: { add: unused },
-    assertLeading: unused,
     clock,
     log: silent,
   };

@@ -40,8 +40,6 @@ export interface LedgerDeps {
   readonly objective: Pick<Cluster, 'get' | 'apply'>;
   /** The operator's namespace. */
   readonly namespace: string;
-  /** Throws when this replica no longer leads. */
-  readonly assertLeading: () => void;
 }
 
 const news = z.object({
@@ -64,7 +62,7 @@ const incident = news
 const incidents = z.record(z.string(), z.record(z.string(), incident));
 const told = z.record(z.string(), z.array(z.string()));
 
-export function createLedger({ objective, namespace, assertLeading }: LedgerDeps): Ledger {
+export function createLedger({ objective, namespace }: LedgerDeps): Ledger {
   let records: Records | undefined;
   let last: Promise<unknown> = Promise.resolve();
   const write = async (update: (records: Records) => Records, signal: AbortSignal): Promise<Records> => {
@@ -73,7 +71,6 @@ export function createLedger({ objective, namespace, assertLeading }: LedgerDeps
     records = before;
     const after = update(before);
     if (isDeepStrictEqual(before, after)) return before;
-    assertLeading();
     const object = configMapOf(namespace, after);
     await objective.apply(object, { fieldManager: FIELD_MANAGER, force: true }, signal);
     records = after;

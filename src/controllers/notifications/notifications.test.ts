@@ -45,13 +45,12 @@ beforeEach(() => {
 function started(): { reconcile: () => Promise<unknown> } {
   const of = (kind: string) => () => others.filter((object) => object.kind === kind);
   const watched = { regions: of('RegionHealth'), scenarios: () => [scenario], executions: of('DRExecution') };
-  const ledger = createLedger({ objective: cluster.cluster, namespace: 'antipode', assertLeading: () => {} });
+  const ledger = createLedger({ objective: cluster.cluster, namespace: 'antipode' });
   const waiting = new Set<string>();
   const record = (_object: KubeObject, _type: string, reason: string) => void events.push(reason);
   const common = {
     objective: cluster.cluster,
     namespace: 'antipode',
-    assertLeading: () => {},
     watched,
     notify: { receivers: byDefault, allowed },
     ledger,

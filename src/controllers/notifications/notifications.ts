@@ -18,8 +18,6 @@ interface NotificationsDeps
   readonly network: Network;
   /** The operator's namespace. */
   readonly namespace: string;
-  /** Throws when this replica no longer leads. */
-  readonly assertLeading: () => void;
 }
 
 export function notificationReconcilers(deps: NotificationsDeps): {

@@ -38,8 +38,6 @@ export interface TestDeps {
   readonly clock: Pick<Clock, 'now'>;
   readonly connect: Connect;
   readonly addressesOf: AddressesOf;
-  /** Throws when this replica no longer leads. */
-  readonly assertLeading: () => void;
 }
 
 /** The queue key for the default receivers, and the prefix for scenarios. No subscription key has a colon. */
@@ -66,7 +64,6 @@ export async function sendTest(key: string, deps: TestDeps, signal: AbortSignal)
   const before = testResultOf(await deps.objective.get(CONFIG_MAPS, place, signal));
   if (before?.id === request.id && before.answers !== undefined) return done;
   const publish = (result: TestResult) => {
-    deps.assertLeading();
     const configMap = {
       apiVersion: 'v1',
       kind: 'ConfigMap',

@@ -93,7 +93,6 @@ function reconcile(archived?: number) {
     engine: () => engine,
     events: { record: (_, type, reason, message) => void events.push(`${type} ${reason}: ${message}`) },
     log: silent,
-    assertLeading: () => undefined,
     removed: new Set(),
   });
   return run(key, signal);

@@ -36,8 +36,6 @@ export interface RemovalDeps {
   ) => Pick<Engine, 'hold' | 'remove' | 'collectGarbage' | 'manifest'>;
   readonly events: EventRecorder;
   readonly log: Log;
-  /** Throws when this replica is no longer the leader. */
-  readonly assertLeading: () => void;
   /** `namespace/name` of the points that this process has removed. An earlier listing of the store may include them. */
   readonly removed: Set<string>;
 }
@@ -73,7 +71,6 @@ export async function removePoint(point: Point, deps: RemovalDeps, signal: Abort
   if (isOffered(point) && !isLast(point)) return RETRY_SOON;
   const needed = isOffered(point) ? LAST_VERIFIED_MESSAGE : await reasonInUse(point, deps.objective, signal);
   if (needed !== undefined) return wait(point, needed, deps, signal);
-  deps.assertLeading();
   try {
     return await deleteData(point, deps, signal);
   } catch (error) {

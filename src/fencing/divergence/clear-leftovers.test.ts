@@ -31,7 +31,6 @@ function aRegion(owner = 'dr.shop') {
   const place = {
     cluster: region.cluster,
     scenario: { namespace: 'dr', name: 'shop' },
-    assertLeading: () => undefined,
   };
   return {
     ...region,

@@ -85,7 +85,6 @@ export async function clear(
   const { cluster, scenario } = place;
   const ours = async (keys: readonly string[]) => {
     const found = await liveObjects(cluster, keys, signal);
-    place.assertLeading();
     return found.filter(({ object }) => isOurs(object, scenario));
   };
   await inParallel(await ours(stopped), MAX_FENCING_REQUESTS, async ({ type, object }) => {

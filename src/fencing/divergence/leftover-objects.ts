@@ -41,7 +41,7 @@ export async function liveObjects(
  * @throws KubeError
  */
 export async function adopt(
-  { cluster, scenario, assertLeading }: FenceTarget,
+  { cluster, scenario }: FenceTarget,
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -49,7 +49,6 @@ export async function adopt(
   const unlabelled = (await liveObjects(cluster, keys, signal)).filter(
     ({ object }) => object.metadata.labels?.[SCENARIO_LABEL] === undefined,
   );
-  assertLeading();
   await inParallel(unlabelled, MAX_FENCING_REQUESTS, ({ type, object }) =>
     cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal),
   );

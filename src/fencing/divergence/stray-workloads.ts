@@ -21,7 +21,7 @@ const WORKLOAD_TYPES = [DEPLOYMENTS, ...POD_CONTROLLERS, CRON_JOBS, JOBS, POD_TE
 
 /** Idempotent. @param manifest with this region's names. @returns a note for each workload. @throws KubeError */
 export async function stopStrayWorkloads(
-  { cluster, scenario, assertLeading }: FenceTarget,
+  { cluster, scenario }: FenceTarget,
   side: Side,
   manifest: PointManifest,
   signal: AbortSignal,
@@ -44,7 +44,6 @@ export async function stopStrayWorkloads(
         );
         continue;
       }
-      assertLeading();
       const stopping = planStop(object);
       if (stopping.kind === 'patch') await cluster.mergePatch(type, object.metadata, stopping.patch, signal);
       // Unfencing restarts objects that have this annotation, so remove it.

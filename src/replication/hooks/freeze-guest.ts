@@ -32,7 +32,12 @@ export async function freezeOrUnfreeze(
   // KubeVirt reads a Go duration, which has no days.
   const body = isFreeze ? { unfreezeTimeout: `${Math.ceil(unfreezeTimeoutOf(hook) / 1000)}s` } : {};
   try {
-    await cluster.putSubresource(VMI_ACTIONS, { namespace, name }, { subresource, body, timeout }, signal);
+    await cluster.putSubresource(
+      VMI_ACTIONS,
+      { namespace, name },
+      { subresource, body, timeout, isRelease: !isFreeze },
+      signal,
+    );
     return DONE;
   } catch (error) {
     signal.throwIfAborted();

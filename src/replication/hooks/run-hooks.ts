@@ -162,7 +162,8 @@ async function runIn(
   if (command === undefined)
     return { ...(await freezeOrUnfreeze(pod, hook, timeout, cluster, signal)), isTerminating };
   try {
-    const result = await cluster.exec({ namespace, name }, { container, command, timeout }, signal);
+    const request = { container, command, timeout, isRelease: hook.when === 'AfterCapture' };
+    const result = await cluster.exec({ namespace, name }, request, signal);
     return { problem: problemOf(pod, result, timeout), again: false, isTerminating };
   } catch (error) {
     signal.throwIfAborted();

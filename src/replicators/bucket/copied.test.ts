@@ -17,7 +17,6 @@ function replicatorOn(cluster: Cluster) {
     {
       clusters: { region: () => ({ kind: 'available', cluster }) } as unknown as Clusters,
       clock: manualClock(),
-      assertLeading: () => undefined,
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
   );

@@ -47,7 +47,6 @@ export function bucketPasses(
   const markOf = (kind: string): string =>
     distinctName(`${kind}-${epoch}`, [JSON.stringify([settings.source, settings.recovery])], 63);
   const remove = async (pod: KubeObject, signal: AbortSignal): Promise<void> => {
-    deps.assertLeading();
     await removeExactly(region(), PODS, pod, signal);
   };
   const remoteOf = async (
@@ -98,7 +97,6 @@ export function bucketPasses(
         annotations: { [PASS_ANNOTATION]: markOf(kind), [STARTED_ANNOTATION]: toRfc3339(deps.clock.now()) },
       };
       const bytesPerSecond = mover.bytesPerSecond && mover.bytesPerSecond / mover.maxPods;
-      deps.assertLeading();
       await createPod(
         moverPod({ name: podName, marks }, mover, podName),
         { version: 1, from, to, epoch, maxDeletions: settings.maxDeletions, bytesPerSecond },

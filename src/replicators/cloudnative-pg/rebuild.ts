@@ -22,7 +22,7 @@ export async function retireCluster(
   cluster: KubeObject,
   site: Site,
   { scenario, spec, name }: Subject,
-  { clock, assertLeading }: ReplicatorDeps,
+  { clock }: ReplicatorDeps,
   signal: AbortSignal,
 ): Promise<void> {
   const api = site.api();
@@ -33,7 +33,6 @@ export async function retireCluster(
     metadata: { ...savedIn(site), labels },
     data: { [MANIFEST_KEY]: manifestText(cluster) },
   };
-  assertLeading();
   await api.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
   const { items: secrets } = await api.list(
     SECRETS,
@@ -48,7 +47,7 @@ export async function retireCluster(
     await api.mergePatch(SECRETS, metadata, { metadata: { labels, ownerReferences: null } }, signal);
   const isLive = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp === undefined;
   for (const pvc of await site.list(PVCS, signal))
-    await retirePvc({ cluster: api, scenario, assertLeading }, pvc, keptUntil(spec, clock.now()), signal);
+    await retirePvc({ cluster: api, scenario }, pvc, keptUntil(spec, clock.now()), signal);
   if (!(await site.list(PVCS, signal)).some(isLive)) await removeExactly(api, CNPG_CLUSTERS, cluster, signal);
 }
 

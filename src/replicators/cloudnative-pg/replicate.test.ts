@@ -80,7 +80,6 @@ async function aPair() {
     {
       clusters: { region } as unknown as Clusters,
       clock,
-      assertLeading: () => undefined,
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
   );

@@ -35,7 +35,6 @@ async function failingOver(epoch: number) {
     {
       clusters: { region } as unknown as Clusters,
       clock,
-      assertLeading: () => undefined,
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
   );

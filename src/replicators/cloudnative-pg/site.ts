@@ -52,7 +52,6 @@ export function siteIn(region: string, key: NamespacedName, subject: Subject, de
       siteIn(region, { namespace, name: boundedName(`${name}-reclone`, MAX_NAME) }, subject, deps),
     read: (signal) => api().get(CNPG_CLUSTERS, key, signal),
     patch: ({ metadata: { resourceVersion } }, patch, signal) => {
-      deps.assertLeading();
       return api().mergePatch(
         CNPG_CLUSTERS,
         key,

@@ -42,7 +42,6 @@ export function jobTransport(template: string, { scenario, spec }: Subject, deps
           const message = `${region.name} has no PodTemplate ${namespace}/${inSource.name} with the label ${REPLICATOR_LABEL}=${call.subject}: create it in both regions`;
           return { kind: 'error', message };
         }
-        deps.assertLeading();
         await createIfAbsent(jobFor(call, found, deps.clock.now()), region, signal);
       }
       if (job === undefined || !isFinished(job))

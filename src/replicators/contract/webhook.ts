@@ -39,7 +39,6 @@ export function webhookTransport(
       const signed = webhookHeaders(secret?.key, call.id, body, askedAt);
       if (signed === undefined) return error(`Secret ${secretName} has no signing key: ${KEY_FORMAT}`);
       const headers = { 'user-agent': 'antipode', 'content-type': 'application/json', ...signed };
-      deps.assertLeading();
       try {
         return await withinDeadline(clock, TIMEOUT, signal, (bounded) =>
           network.request(

@@ -151,7 +151,6 @@ export async function setUp(
     log: quiet,
     events: { record: (_object, _type, reason, message) => void events.push(`${reason}: ${message}`) },
     observer: { executionStep: ignore, execution: ignore },
-    assertLeading: ignore,
     objectiveUid: undefined,
     probeImage: 'antipode',
     lifetime: never,

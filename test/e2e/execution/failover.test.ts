@@ -8,6 +8,7 @@ import { publish } from '../../../src/controllers/dr-execution/status.ts';
 import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import { millis, seconds } from '../../../src/domain/time.ts';
+import type { Cluster } from '../../../src/kube/cluster.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
 import { after, done } from '../../../src/kube/reconciler.ts';
 import { getLab } from '../lab.ts';
@@ -67,15 +68,20 @@ test('an execution completes when the operator is killed at every step, before a
   const { deps } = bench;
   let calls = 0;
   const killed = new Error('killed');
-  // Every pass is a new process, and two out of three are killed: at the first leadership check, before any
-  // effect, or at the last one, after the effects but before their outcome is published.
+  // Every pass is a new process, and two out of three are killed: before any effect, or after the effects but
+  // before their outcome is published.
+  const unpublishing: Cluster = {
+    ...deps.objective,
+    apply: (object, options, signal) =>
+      options.subresource === 'status'
+        ? Promise.reject(killed)
+        : deps.objective.apply(object, options, signal),
+  };
   const pass = async () => {
     calls += 1;
-    const effects = { left: [0, Number.POSITIVE_INFINITY, 1][calls % 3] ?? 0 };
-    const assertLeading = () => {
-      if (effects.left-- <= 0) throw killed;
-    };
-    return drExecutionReconciler({ ...deps, assertLeading })(key, never).catch((error: unknown) => {
+    const signal = calls % 3 === 0 ? AbortSignal.abort(killed) : never;
+    const objective = calls % 3 === 2 ? unpublishing : deps.objective;
+    return drExecutionReconciler({ ...deps, objective })(key, signal).catch((error: unknown) => {
       if (error !== killed) throw error;
       return after(millis(50));
     });

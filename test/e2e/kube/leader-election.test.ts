@@ -89,7 +89,7 @@ test('a replica takes over immediately if the leader stops, and after the lease 
     }, POLL_OPTIONS)
     .toBe(true);
   expect(both).not.toContain(true);
-  expect(() => first.state.leadership?.assertLeading()).toThrow('not leading');
+  expect(() => first.state.leadership?.assertLeaseHeld()).toThrow('not leading');
   expect(await first.ended).toBe('lost');
   await server.link.heal();
 

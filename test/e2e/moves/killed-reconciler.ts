@@ -157,7 +157,6 @@ function depsOf(
     log: quiet,
     events: { record: ignore },
     observer: { executionStep: ignore, execution: ignore },
-    assertLeading: () => lifetime.throwIfAborted(),
     probeImage: 'antipode',
     lifetime,
   };

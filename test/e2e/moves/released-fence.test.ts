@@ -33,7 +33,7 @@ test('a region fenced by d3d676b stays fenced until a later epoch opens it', asy
         metadata: { name, labels, annotations },
       })),
   ]);
-  const place = { cluster, scenario, assertLeading: () => undefined };
+  const place = { cluster, scenario };
   const createJob = () => region.kubectl(['-n', 'shop', 'create', 'job', 'writer', '--image=writer']);
 
   const placement = await readFence(place, signal);

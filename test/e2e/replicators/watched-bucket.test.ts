@@ -35,7 +35,6 @@ test('the lag is that of the canary, and a planned move waits for objects that a
     {
       clock: systemClock,
       clusters: { objective: cluster, region: () => ({ kind: 'available', cluster }) },
-      assertLeading: () => undefined,
       replicatorServices: { ...NO_REPLICATOR_SERVICES, secrets },
     },
   );

@@ -265,7 +265,7 @@ test('a fence stops a VM, whose state survives the final capture and its return 
     left: side,
     startedAt: manifest.capturedAt,
   } as const;
-  const fence = { cluster: admin.source, scenario, assertLeading: () => undefined };
+  const fence = { cluster: admin.source, scenario };
 
   await waitFor({ what: 'the fence', seconds: 120 }, async () =>
     (await fenceRegion(fence, placement, side, signal)).kind === 'done' ? true : undefined,

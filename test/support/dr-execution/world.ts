@@ -152,7 +152,6 @@ export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => (
   log: silent,
   events: { record: ignore },
   observer: { executionStep: ignore, execution: ignore },
-  assertLeading: ignore,
   lifetime: new AbortController().signal,
   ...changes,
 });

@@ -80,7 +80,6 @@ export async function viewAfterFencing(
       log: recordingLog(),
       engine: unexpected,
       store: unexpected,
-      assertLeading: () => undefined,
     },
     new AbortController().signal,
   );

@@ -47,7 +47,7 @@ export function startNotifier(cluster: MemoryCluster, clock: Pick<Clock, 'now'>,
     reasons.push(reason);
     write(message);
   };
-  const base = { objective: cluster.cluster, namespace: 'antipode', assertLeading: () => {} };
+  const base = { objective: cluster.cluster, namespace: 'antipode' };
   const deps = {
     ...base,
     watched: { regions: of('RegionHealth'), scenarios: of('DRScenario'), executions: of('DRExecution') },

@@ -144,7 +144,6 @@ export async function startMember(
     reason,
     partOf,
   };
-  deps.assertLeading();
   try {
     await createIfAbsent(
       { apiVersion: API_VERSION, kind: drExecutionKind.kind, metadata, spec },

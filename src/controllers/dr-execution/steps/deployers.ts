@@ -54,10 +54,9 @@ export const suspend: StepActions = {
     inRegion(context, signal, async (restoring) => {
       const { target, identity, world, deps } = restoring;
       const check = { ...deployerCheckOf(restoring), ...managementLimit(context) };
-      const suspender = { scenario: identity, assertLeading: deps.assertLeading };
       const { results, unseen, problem } = await visitDeployers(check, signal, async (deployer, bounded) => ({
         ...deployer,
-        failure: await suspendDeployer(suspender, deployer, deps.clock, bounded).catch((error: unknown) => {
+        failure: await suspendDeployer(identity, deployer, deps.clock, bounded).catch((error: unknown) => {
           // A refusal must not keep the application down.
           const failure = classifyFailure(error);
           if (failure?.error.code !== 'Forbidden') throw error;
@@ -104,7 +103,7 @@ export const resume: StepActions = {
     const isRolledBack = plan.move?.planned === true && !isCommitted(steps);
     const until = isRolledBack ? 'ApplicationLeaves' : 'ExecutionEnds';
     const resumeIn = async (host: DeployerHost, bounded: AbortSignal) =>
-      (await resumeDeployers({ scenario, assertLeading: deps.assertLeading }, host, until, bounded)).map(
+      (await resumeDeployers(scenario, host, until, bounded)).map(
         (deployer) =>
           `${deployer.kind} ${deployer.metadata.namespace}/${deployer.metadata.name} in ${host.cluster.name} stays suspended until the application leaves ${region}, because it would undo the move. To release there, change its manifests so that the application runs, then run: ${resumeCommand(deployer)}`,
       );

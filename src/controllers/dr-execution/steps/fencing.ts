@@ -55,11 +55,7 @@ export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): St
     });
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
     try {
-      return await work(
-        { cluster: access.cluster, scenario, assertLeading: deps.assertLeading, move, side, placement },
-        context,
-        signal,
-      );
+      return await work({ cluster: access.cluster, scenario, move, side, placement }, context, signal);
     } catch (error) {
       const isUnreachable = classifyFailure(error)?.error.code === 'Unreachable';
       if (!isUnreachable || (await regionFacts(side.region, deps.objective, signal)).verdict !== 'Failed')

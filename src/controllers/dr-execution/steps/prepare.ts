@@ -80,7 +80,7 @@ async function settleTarget(
       closedAt: toRfc3339(deps.clock.now()),
     },
     left: move.to,
-    place: { cluster: target, scenario: identity, assertLeading: deps.assertLeading },
+    place: { cluster: target, scenario: identity },
     active: undefined,
   };
   const divergence = await settleLeftRegion(leaving, deps, signal);

@@ -50,7 +50,6 @@ const waiting = (message: string): Observation => ({ kind: 'waiting', message })
 const placeIn = (cluster: Cluster, { world: { execution }, deps }: StepContext): FenceTarget => ({
   cluster,
   scenario: { namespace: execution.namespace, name: execution.spec.scenario },
-  assertLeading: deps.assertLeading,
 });
 
 /** @returns the PVCs as they are now, or why one cannot be replaced. @throws KubeError */

@@ -33,7 +33,6 @@ export async function applyInTurn(
     tick((cache.triedSince.get(step.id) ?? since) + between(since, deps.clock.tick())),
   );
   if (entry === undefined) return undefined;
-  deps.assertLeading();
   const outcomes = await apply();
   const seen = outcomes
     .flatMap((outcome) => (outcome.kind === 'applied' ? [outcome.object] : []))

@@ -23,7 +23,7 @@ const captured = (changes: Partial<PointManifest> = {}): GraphRecord => recordOf
 /** An objective cluster with one ConfigMap or none. */
 function objectiveWith(present?: KubeObject, refusal?: KubeError) {
   const log = recordingLog();
-  const state = { configMap: present, writes: 0, isLeading: true };
+  const state = { configMap: present, writes: 0 };
   const objective = partialCluster('objective', {
     get: async () => state.configMap,
     apply: async (object) => {
@@ -33,10 +33,7 @@ function objectiveWith(present?: KubeObject, refusal?: KubeError) {
       return object;
     },
   });
-  const assertLeading = () => {
-    if (!state.isLeading) throw new Error('not leading');
-  };
-  return { state, log, deps: { objective, log, assertLeading } };
+  return { state, log, deps: { objective, log } };
 }
 
 describe('the published graph', () => {
@@ -106,14 +103,6 @@ describe('the published graph', () => {
     const { state, deps } = objectiveWith();
 
     expect(await recordGraph(scenario, undefined, deps, signal)).toEqual({ kind: 'nothing-new' });
-    expect(state.writes).toBe(0);
-  });
-
-  it('is not written by a replica that no longer leads', async () => {
-    const { state, deps } = objectiveWith();
-    state.isLeading = false;
-
-    await expect(recordGraph(scenario, captured(), deps, signal)).rejects.toThrow('not leading');
     expect(state.writes).toBe(0);
   });
 });

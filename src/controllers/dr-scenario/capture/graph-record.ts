@@ -21,8 +21,6 @@ import { CONFIG_MAPS } from '../../../kube/resource-types.ts';
 export interface GraphRecordDeps {
   readonly objective: Cluster;
   readonly log: Log;
-  /** Throws when this replica is no longer the leader. */
-  readonly assertLeading: () => void;
 }
 
 export type GraphRecordOutcome =
@@ -56,7 +54,7 @@ export async function recordGraph(
 async function publishGraph(
   scenario: KubeObject,
   record: GraphRecord,
-  { objective, assertLeading }: GraphRecordDeps,
+  { objective }: GraphRecordDeps,
   signal: AbortSignal,
 ): Promise<GraphRecordOutcome> {
   const { namespace = '', name } = scenario.metadata;
@@ -72,7 +70,6 @@ async function publishGraph(
     const packed = await pack(record);
     if (packed.kind === 'too-large')
       return notWritten(`${record.units.length} units do not fit into a ConfigMap, even without evidence`);
-    assertLeading();
     const configMap = configMapOf(scenario, digest, packed.text);
     await objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
     return { kind: 'written' };

@@ -31,7 +31,6 @@ async function announcing(ingress: object, recovery: object) {
     outlines: new Map(),
     clock: manualClock(),
     log: silent,
-    assertLeading: () => undefined,
   };
   const { announcements } = await runCapture(
     { inputs: aScenarioInputs(), spec, generation: 1 },

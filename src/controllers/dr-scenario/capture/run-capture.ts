@@ -20,17 +20,14 @@ export interface CaptureEnd {
 
 export interface RunCaptureDeps extends ReplicationDeps {
   readonly log: Log;
-  /** Throws when this replica is no longer the leader. */
-  readonly assertLeading: () => void;
 }
 
-/** Rejects only when it is aborted or this replica is no longer the leader. */
+/** Rejects only when it is aborted. */
 export async function runCapture(
   subject: CaptureSubject,
   deps: RunCaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureEnd> {
-  deps.assertLeading();
   const { inputs, spec } = subject;
   const startedAt = deps.clock.tick();
   const captured = capture(subject, deps, signal).catch((error: unknown): CaptureOutcome => {

@@ -24,7 +24,6 @@ export async function catchUpDns(
   for (const record of spec.dns.records) {
     const { hostname } = record;
     if (!published.some((name) => name.hostname === hostname && name.region === left?.region)) continue;
-    deps.assertLeading();
     const request = {
       scenario,
       record,

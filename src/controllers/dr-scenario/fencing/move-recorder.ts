@@ -42,7 +42,7 @@ export interface RecordedMoves {
   readonly refreshAfter: Millis;
 }
 
-type Deps = Pick<FencingDeps, 'store' | 'clusters' | 'clock' | 'log' | 'assertLeading'> & JobQueues;
+type Deps = Pick<FencingDeps, 'store' | 'clusters' | 'clock' | 'log'> & JobQueues;
 
 /** The scenario waits for the first attempt. */
 const FIRST_TIMEOUT = seconds(3);
@@ -128,7 +128,6 @@ async function save(wanted: MoveRecord, store: Store, deps: Deps, signal: AbortS
     ...move,
     namespaceUid: known ?? (await identify(scenario, move.active, deps, signal)),
   };
-  deps.assertLeading();
   await writeMoveRecord(store, { ...wanted, move: identified }, 'operator', signal);
 }
 

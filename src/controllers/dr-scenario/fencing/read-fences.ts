@@ -29,7 +29,6 @@ export interface FencingDeps {
   readonly announcer: DnsPublisher;
   readonly clock: Clock;
   readonly log: Log;
-  readonly assertLeading: () => void;
   /** Whether the group that has moved the scenario is still starting other applications. */
   readonly isGroupBusy?: (scenario: Principal) => boolean;
 }
@@ -52,7 +51,7 @@ export async function readFences(
   }: FencingRegion): Promise<readonly (readonly [string, ObservedFence])[]> => {
     const access = deps.clusters.region(region, request.scenario);
     if (access.kind === 'unavailable') return [];
-    const place = { cluster: access.cluster, scenario: request.scenario, assertLeading: deps.assertLeading };
+    const place = { cluster: access.cluster, scenario: request.scenario };
     try {
       return await withinDeadline(deps.clock, FENCE_READ_TIMEOUT, signal, async (bounded) => {
         const denied = forbidden ?? (await deps.rights(access.cluster, bounded));

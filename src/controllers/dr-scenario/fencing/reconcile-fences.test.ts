@@ -49,7 +49,6 @@ test('a region is not fenced if a DNS record was switched to it since the last r
     log: recordingLog(),
     engine: vi.fn<() => never>(),
     store: vi.fn<() => never>(),
-    assertLeading: vi.fn<() => never>(),
   };
 
   const { state: fence } = await reconcileFences(request, undefined, deps, new AbortController().signal);

@@ -41,7 +41,7 @@ test('when a management cluster returns, only the deployer that would stop the a
         gates: [{ region: 'west', state: 'Closed' }],
       } as unknown as FencingResult,
       last,
-      { clusters: { region }, clock, log: silent, assertLeading: () => undefined } as unknown as FencingDeps,
+      { clusters: { region }, clock, log: silent } as unknown as FencingDeps,
       new AbortController().signal,
     );
   };

@@ -23,7 +23,7 @@ export async function resumeInManagementClusters(
   { scenario, spec, regions, targetPlacement }: FencingRequest,
   { placement, state, gates }: FencingResult,
   last: Resumption | undefined,
-  { clusters, clock, log, assertLeading }: FencingDeps,
+  { clusters, clock, log }: FencingDeps,
   signal: AbortSignal,
 ): Promise<Resumption | undefined> {
   const hasMoved = (placement ?? targetPlacement) !== undefined;
@@ -46,7 +46,7 @@ export async function resumeInManagementClusters(
         access,
         { clock, time: TIMEOUT },
         signal,
-        (host, bounded) => resumeDeployers({ scenario, assertLeading }, host, until, bounded),
+        (host, bounded) => resumeDeployers(scenario, host, until, bounded),
       );
       return problem;
     }),

@@ -65,8 +65,6 @@ export interface StandbyCache {
 export interface StandbyDeps extends Pick<ReplicationDeps, 'clusters' | 'engine' | 'clock'> {
   readonly log: Log;
   readonly events: EventRecorder;
-  /** Throws when this replica is no longer the leader. */
-  readonly assertLeading: () => void;
 }
 
 /** Drift in the standby is corrected within this time, even without captures. */
@@ -152,7 +150,6 @@ async function syncStandby(
   signal: AbortSignal,
 ): Promise<StandbyCache> {
   if (cache !== undefined && !isDue(cache, request, deps.clock.tick())) return cache;
-  deps.assertLeading();
   const kinds = cache?.request.region === request.region ? cache.kinds : undefined;
   const answer = await applyRequest(request, kinds, deps, signal).catch((error: unknown): StandbyResult => {
     signal.throwIfAborted();
