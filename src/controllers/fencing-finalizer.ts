@@ -19,13 +19,13 @@ export async function setFinalizer(
   object: KubeObject,
   isWanted: boolean,
   signal: AbortSignal,
-): Promise<void> {
-  if (hasFinalizer(object) === isWanted) return;
+): Promise<KubeObject> {
+  if (hasFinalizer(object) === isWanted) return object;
   const { finalizers: before = [], resourceVersion } = object.metadata;
   const finalizers = isWanted
     ? [...before, FENCING_FINALIZER]
     : before.filter((finalizer) => finalizer !== FENCING_FINALIZER);
-  await objective.mergePatch(
+  return objective.mergePatch(
     resourceOf(kind),
     object.metadata,
     { metadata: { resourceVersion, finalizers } },

@@ -1,12 +1,15 @@
 import { expect, test, vi } from 'vitest';
 import { partialCluster } from '../../test/support/region.ts';
+import type { KubeObject } from '../api/object.ts';
+import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { type Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
 import { publishStatus } from './resources.ts';
 
 const object = {
   apiVersion: 'antipode.dev/v1alpha1',
   kind: 'DRScenario',
-  metadata: { namespace: 'dr', name: 'shop' },
+  metadata: { namespace: 'dr', name: 'shop', uid: 'first', resourceVersion: '1' },
   status: { data: '1/1', phase: 'Protected' },
 };
 
@@ -16,6 +19,71 @@ test.each([
   ['lacks a field', 1, { phase: 'Protected', data: undefined }],
 ])('a status that %s is written %i times', async (_what, times, status) => {
   const apply = vi.fn<Cluster['apply']>(async () => object);
-  await publishStatus(partialCluster('objective', { apply }), object, status, new AbortController().signal);
+  await publishStatus(
+    partialCluster('objective', { apply }),
+    drScenarioKind,
+    object,
+    status,
+    new AbortController().signal,
+  );
   expect(apply).toHaveBeenCalledTimes(times);
+});
+
+const AT_RISK = { phase: 'AtRisk' };
+
+/** Publishes AT_RISK from `object`, while the server holds a later version with these changes. */
+async function publishOver(changes: object, options: Parameters<typeof publishStatus>[5] = {}) {
+  let stored: KubeObject = { ...object, metadata: { ...object.metadata, resourceVersion: '2' }, ...changes };
+  const cluster = partialCluster('objective', {
+    get: async () => stored,
+    apply: async (sent) => {
+      const { uid, resourceVersion } = { ...stored.metadata, ...sent.metadata };
+      if (uid !== stored.metadata.uid || resourceVersion !== stored.metadata.resourceVersion)
+        throw new KubeError('Conflict', 'the object has been modified', { cluster: 'objective' });
+      stored = { ...stored, status: sent['status'] };
+      return stored;
+    },
+  });
+  const outcome = await publishStatus(
+    cluster,
+    drScenarioKind,
+    object,
+    AT_RISK,
+    new AbortController().signal,
+    options,
+  ).then(
+    () => 'Published',
+    (error: KubeError) => error.code,
+  );
+  return [outcome, stored['status']];
+}
+
+test("a former leader does not overwrite its successor's status", async () => {
+  const status = { phase: 'FailedOver' };
+  expect(await publishOver({ status })).toEqual(['Conflict', status]);
+});
+
+test('a recreated object does not get the status of its predecessor', async () => {
+  const metadata = { ...object.metadata, uid: 'second' };
+  expect(await publishOver({ metadata })).toEqual(['Conflict', object.status]);
+});
+
+test('an edit of the spec does not lose the status', async () => {
+  expect(await publishOver({ spec: { suspend: true } })).toEqual(['Published', AT_RISK]);
+});
+
+test('an edit of the spec stops a status that needs the same version', async () => {
+  expect(await publishOver({ spec: {} }, { needsSameVersion: true })).toEqual(['Conflict', object.status]);
+});
+
+test('a write whose response was lost counts as published', async () => {
+  expect(await publishOver({ status: AT_RISK }, { needsSameVersion: true })).toEqual(['Published', AT_RISK]);
+});
+
+test("a change to another manager's fields does not lose the status", async () => {
+  const status = { ...object.status, kept: 'audit' };
+  expect(await publishOver({ status }, { owns: (field) => field !== 'kept' })).toEqual([
+    'Published',
+    AT_RISK,
+  ]);
 });

@@ -1,10 +1,12 @@
 /** Helpers for Antipode's own kinds: their resource types, and publishing their status. */
 import { isDeepStrictEqual } from 'node:util';
+import { type Fields, fieldsAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
 
 /** The resource type of one of our kinds, known without discovery. */
 export function resourceOf(definition: KindDefinition): ResourceType {
@@ -18,25 +20,72 @@ export function resourceOf(definition: KindDefinition): ResourceType {
   };
 }
 
+interface StatusOptions {
+  /** @default FIELD_MANAGER */
+  readonly fieldManager?: string;
+  /** Whether this field manager owns a top-level field of the status. Default: it owns all of them. */
+  readonly owns?: (field: string) => boolean;
+  /** The status must not be written if the spec or metadata has changed either. */
+  readonly needsSameVersion?: boolean;
+}
+
+const STATUS_ATTEMPTS = 3;
+
 /**
  * Publishes a whole status by server-side apply, which removes omitted fields. Skips an unchanged status, because it
  * costs the API server as much as a changed one.
+ *
+ * It replaces only the status that was read, so a delayed write cannot undo a newer one or reach a recreated object.
+ * A change to anything else, such as the spec or a finalizer, only repeats the write.
+ * @param cluster must not read from a cache
  * @param object the object as it was read
- * @throws KubeError
+ * @throws KubeError, with code Conflict if the status has changed since it was read
  */
 export async function publishStatus(
   cluster: Cluster,
+  definition: KindDefinition,
   object: KubeObject,
   status: object,
   signal: AbortSignal,
+  { fieldManager = FIELD_MANAGER, owns = () => true, needsSameVersion = false }: StatusOptions = {},
 ): Promise<void> {
+  const ownStatus = (of: KubeObject): Fields =>
+    Object.fromEntries(Object.entries(fieldsAt(of, 'status') ?? {}).filter(([field]) => owns(field)));
   // Compare the serialised form, which has no undefined values.
-  if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), object['status'])) return;
-  const { name, namespace } = object.metadata;
-  const metadata = namespace === undefined ? { name } : { name, namespace };
-  await cluster.apply(
-    { apiVersion: API_VERSION, kind: object.kind, metadata, status },
-    { fieldManager: FIELD_MANAGER, force: true, subresource: 'status' },
-    signal,
-  );
+  const wanted: unknown = JSON.parse(JSON.stringify(status));
+  const options = { fieldManager, force: true, subresource: 'status' } as const;
+  let current = object;
+  for (let attempt = 1; !isDeepStrictEqual(ownStatus(current), wanted); attempt += 1) {
+    try {
+      await cluster.apply(withStatus(current, status), options, signal);
+      return;
+    } catch (error) {
+      if (!isConflict(error) || attempt === STATUS_ATTEMPTS) throw error;
+      const live = await cluster.get(resourceOf(definition), object.metadata, signal);
+      if (live === undefined || live.metadata.uid !== object.metadata.uid) throw error;
+      // After a lost response, the client's retry conflicts with the write itself.
+      const isWritten = isDeepStrictEqual(ownStatus(live), wanted);
+      const canRepeat = !needsSameVersion && isDeepStrictEqual(ownStatus(live), ownStatus(object));
+      if (!isWritten && !canRepeat) throw error;
+      current = live;
+    }
+  }
+}
+
+export const isConflict = (error: unknown): boolean =>
+  error instanceof KubeError && error.code === 'Conflict';
+
+function withStatus({ kind, metadata }: KubeObject, status: object): KubeObject {
+  const { name, namespace, uid, resourceVersion } = metadata;
+  return {
+    apiVersion: API_VERSION,
+    kind,
+    metadata: {
+      name,
+      ...(namespace === undefined ? {} : { namespace }),
+      ...(uid === undefined ? {} : { uid }),
+      ...(resourceVersion === undefined ? {} : { resourceVersion }),
+    },
+    status,
+  };
 }

@@ -28,6 +28,7 @@ import type { Principal } from '../../kube/cluster.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { createSlots } from '../../kube/slots.ts';
 import { cancelRead } from '../background-read.ts';
+import { isConflict } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
 import { isWatched } from './act.ts';
 import { awaitCapture } from './await-capture.ts';
@@ -149,9 +150,19 @@ export function drExecutionReconciler(
     }
     const cache = cacheOf(key);
     cache.principal ??= principalOf(world.execution);
+    resumeUnpublished(world.execution, cache);
     const steps = cache.deferred?.steps ?? world.steps;
     return advance({ ...world, steps }, cache, depsFor(cache.principal, deps), signal);
   };
+}
+
+/** After a conflict with an edit, the steps that had ended do not run again. Another journal supersedes their results. */
+function resumeUnpublished({ status }: Execution, cache: Cache): void {
+  const { unpublished } = cache;
+  cache.unpublished = undefined;
+  if (unpublished === undefined || !isDeepStrictEqual(status, unpublished.base)) return;
+  cache.deferred = unpublished.deferred;
+  cache.runs.putBack(unpublished.observations);
 }
 
 const principalOf = ({ namespace, spec, object }: Execution): Principal => ({
@@ -239,7 +250,8 @@ async function advance(
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);
   const journal = await runSteps(acting, isRetry, cache, deps, signal);
-  const { steps, findings, replanned } = journal;
+  const { steps, findings, observations, replanned } = journal;
+  const unpublished = { base: execution.status, deferred: cache.deferred, observations };
   const now = deps.clock.now();
   if (defer(acting, journal, cache, deps.clock.tick()))
     return nextPass(world, steps, cache, deps.clock.tick());
@@ -252,7 +264,10 @@ async function advance(
     ...(replanned && { plan: replanned.plan }),
     ...(retries === 0 ? {} : { retries }),
   };
-  await publish(execution, status, deps, signal);
+  await publish(execution, status, deps, signal).catch((error: unknown) => {
+    if (isConflict(error)) cache.unpublished = unpublished;
+    throw error;
+  });
   if (isAtEnd) return done;
   return nextPass(world, steps, cache, deps.clock.tick());
 }

@@ -1,6 +1,6 @@
 /** The dependencies of the execution controller, and the in-memory state that it keeps between passes. */
 
-import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
@@ -10,6 +10,7 @@ import type { HostResolver } from '../../dns/resolve-host.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
 import { type StoreFacts } from '../../domain/execution/available-points.ts';
+import type { Observation } from '../../domain/execution/reducer.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
@@ -173,6 +174,14 @@ export interface Cache {
   /** The journal with the progress that has not been published yet, and since when it differs. */
   deferred:
     | { readonly steps: readonly StepStatus[]; readonly findings: Findings | undefined; readonly since: Tick }
+    | undefined;
+  /** The progress of the last pass if a conflict kept it from being published, and the status that it builds on. */
+  unpublished?:
+    | {
+        readonly base: DRExecutionStatus;
+        readonly deferred: Cache['deferred'];
+        readonly observations: ReadonlyMap<string, Observation>;
+      }
     | undefined;
 }
 

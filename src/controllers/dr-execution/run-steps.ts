@@ -15,6 +15,8 @@ import { requestOf } from './running-status.ts';
 export interface Journal {
   readonly steps: readonly StepStatus[];
   readonly findings: Findings | undefined;
+  /** The observations that led to these steps. */
+  readonly observations: ReadonlyMap<string, Observation>;
   /** Set if the final capture of a planned move has replaced the plan. */
   readonly replanned: Extract<Observation, { kind: 'done' }>['replanned'];
 }
@@ -64,5 +66,5 @@ function nextJournal(
     (cache.deferred ?? execution.status).findings,
     ...[...observations.values()].map((observed) => observed.findings),
   ]);
-  return { steps: reduce(replanned?.steps ?? steps, pass), findings, replanned };
+  return { steps: reduce(replanned?.steps ?? steps, pass), findings, observations, replanned };
 }

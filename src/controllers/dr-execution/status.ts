@@ -5,12 +5,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { KubeObject } from '../../api/object.ts';
-import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { truncateToSchema } from '../../api/truncate.ts';
-import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import {
   type DRExecutionStatus,
+  drExecutionKind,
   drExecutionStatus,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
@@ -20,6 +18,7 @@ import { isEndPhase } from '../../domain/execution/ended.ts';
 import { withinSize } from '../../domain/execution/journal-size.ts';
 import { executionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { elapsed, fromRfc3339, type Millis, millis } from '../../domain/time.ts';
+import { publishStatus } from '../resources.ts';
 import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
 
@@ -43,7 +42,10 @@ export async function publish(
   const summarised = { ...desired, observedGeneration: generation, conditions };
   const status = writable(isEndPhase(desired.phase) ? withPendingReport(summarised) : summarised);
   if (isDeepStrictEqual(execution.status, status)) return;
-  await apply(execution.object, status, deps, signal);
+  // No step may start from a journal that has not seen the user's latest pause or cancellation.
+  await publishStatus(deps.objective, drExecutionKind, execution.object, status, signal, {
+    needsSameVersion: true,
+  });
   recordChanges(execution, status, deps);
 }
 
@@ -54,7 +56,7 @@ export function publishEvidence(
   deps: Pick<ExecutionDeps, 'objective'>,
   signal: AbortSignal,
 ): Promise<void> {
-  return apply(object, writable({ ...status, evidence }), deps, signal);
+  return publishStatus(deps.objective, drExecutionKind, object, writable({ ...status, evidence }), signal);
 }
 
 const writable = (status: DRExecutionStatus): DRExecutionStatus =>
@@ -68,31 +70,6 @@ const withPendingReport = ({ findings: _reported, ...status }: DRExecutionStatus
   ...status,
   evidence: { state: 'Waiting', message: 'being written' },
 });
-
-async function apply(
-  object: KubeObject,
-  status: DRExecutionStatus,
-  { objective }: Pick<ExecutionDeps, 'objective'>,
-  signal: AbortSignal,
-): Promise<void> {
-  const options = { fieldManager: FIELD_MANAGER, force: true, subresource: 'status' } as const;
-  await objective.apply(withStatus(object, status), options, signal);
-}
-
-function withStatus({ kind, metadata }: KubeObject, status: DRExecutionStatus): KubeObject {
-  const { name, namespace, uid, resourceVersion } = metadata;
-  return {
-    apiVersion: API_VERSION,
-    kind,
-    metadata: {
-      name,
-      ...(namespace === undefined ? {} : { namespace }),
-      ...(uid === undefined ? {} : { uid }),
-      ...(resourceVersion === undefined ? {} : { resourceVersion }),
-    },
-    status,
-  };
-}
 
 function recordChanges(execution: Execution, status: DRExecutionStatus, deps: ExecutionDeps): void {
   const { object, namespace, name, spec } = execution;

@@ -24,6 +24,8 @@ export interface StepRuns {
   settle(ids: readonly string[], signal: AbortSignal): Promise<void>;
   /** Returns the observations of the runs that have ended, once. */
   collect(): ReadonlyMap<string, Observation>;
+  /** Makes collected observations available again, because their journal was not published. */
+  putBack(collected: ReadonlyMap<string, Observation>): void;
   /** Aborts all runs and discards their observations. Resolves when they have ended. */
   abort(): Promise<void>;
 }
@@ -66,6 +68,9 @@ export function createStepRuns(): StepRuns {
       const collected = observations;
       observations = new Map();
       return collected;
+    },
+    putBack(collected) {
+      observations = new Map([...collected, ...observations]);
     },
     async abort() {
       const aborted = [...runs.values()];

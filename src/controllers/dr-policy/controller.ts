@@ -98,7 +98,7 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
       observedGeneration: parsed.generation,
       conditions,
     });
-    await publishStatus(deps.objective, object, status, signal);
+    await publishStatus(deps.objective, drPolicyKind, object, status, signal);
     deps.metrics.policy(keyText(key), status);
     return after(INTERVAL);
   };

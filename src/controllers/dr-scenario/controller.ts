@@ -194,8 +194,10 @@ async function reconcileFencing(
   // The fence reconciler queues the scenario as soon as it has read them.
   if (mustLocate && !isChecked())
     return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
-  if (hasFences(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
-  return { kind: 'continue', view };
+  if (!hasFences(parsed.status)) return { kind: 'continue', view };
+  // The status is written with the resourceVersion that this patch returns.
+  const patched = await setFinalizer(context.objective, drScenarioKind, object, true, signal);
+  return { kind: 'continue', view: { ...view, inputs: { ...view.inputs, object: patched } } };
 }
 
 /** Creates the DRExecutions that are due: an automatic failover and a scheduled DR test. */
@@ -316,7 +318,7 @@ async function publish(
   );
   await recordGraph(object, sourceViewOf(outcome.capture, outcome.preview)?.record, deps, signal);
   try {
-    await publishStatus(deps.objective, object, status, signal);
+    await publishStatus(deps.objective, drScenarioKind, object, status, signal);
     return status;
   } catch (error) {
     if (!(error instanceof KubeError) || error.retry !== 'never' || error.code === 'NotFound') throw error;

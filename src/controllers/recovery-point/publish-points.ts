@@ -22,6 +22,7 @@ import type { Log } from '../../kube/log.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
+import { isPointControllerField } from './status.ts';
 
 export interface DesiredPoints {
   readonly scenario: { readonly namespace: string; readonly name: string };
@@ -88,7 +89,7 @@ async function publishPoint(
 ): Promise<void> {
   const { namespace } = scenario;
   const { sourceRegion, held } = stored.get(name) ?? {};
-  const object = known?.object ?? {
+  const manifest = {
     apiVersion: API_VERSION,
     kind: recoveryPointKind.kind,
     metadata: {
@@ -99,14 +100,16 @@ async function publishPoint(
     },
     spec: { scenario: scenario.name, ...(held === undefined ? {} : { keep: held }) },
   };
-  if (known === undefined) await objective.create(object, signal);
+  const object = known?.object ?? (await objective.create(manifest, signal));
   const region = known?.status.sourceRegion ?? sourceRegion;
   const fittedStatus = truncateToSchema(recoveryPointStatus, {
     ...status,
     ...(region === undefined ? {} : { sourceRegion: region }),
   });
   if (known === undefined || needsUpdate(known.status, fittedStatus))
-    await publishStatus(objective, object, fittedStatus, signal);
+    await publishStatus(objective, recoveryPointKind, object, fittedStatus, signal, {
+      owns: (field) => !isPointControllerField(field),
+    });
 }
 
 /** The scenario reports every confirmation of an unchanged source. The RecoveryPoint gets at most one a minute. */

@@ -4,21 +4,20 @@
  */
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
-import { API_VERSION } from '../../api/v1alpha1/common.ts';
-import type { RecoveryPointStatus } from '../../api/v1alpha1/recovery-point.ts';
+import { type RecoveryPointStatus, recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { publishStatus } from '../resources.ts';
+
+export const isPointControllerField = (field: string): boolean => field === 'kept' || field === 'message';
 
 /** @throws KubeError */
 export async function publishPointStatus(
   { kept, message }: Pick<RecoveryPointStatus, 'kept' | 'message'>,
-  { kind, metadata: { name, namespace = '' } }: KubeObject,
+  object: KubeObject,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const status = { ...(kept === undefined ? {} : { kept }), ...(message === undefined ? {} : { message }) };
-  await objective.apply(
-    { apiVersion: API_VERSION, kind, metadata: { name, namespace }, status },
-    { fieldManager: `${FIELD_MANAGER}-recovery-point`, force: true, subresource: 'status' },
-    signal,
-  );
+  const options = { fieldManager: `${FIELD_MANAGER}-recovery-point`, owns: isPointControllerField };
+  await publishStatus(objective, recoveryPointKind, object, status, signal, options);
 }

@@ -5,6 +5,7 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { isAnsweredByFenced, tenancyOf } from '../../domain/health/fenced-probes.ts';
 import type { RegionObservation } from '../../domain/health/isolation.ts';
@@ -119,7 +120,7 @@ async function handleInvalidOrDeleted(
   const { object, status: before, generation, message } = subject;
   const status = invalidStatus(before, generation, message, deps.clock.now());
   if (isSameRegionStatus(before, status)) return done;
-  await publishStatus(deps.objective, object, status, signal);
+  await publishStatus(deps.objective, regionHealthKind, object, status, signal);
   for (const { type, reason, message: text } of eventsBetween(before, status))
     deps.events.record(object, type, reason, text);
   return done;
@@ -225,7 +226,7 @@ async function publish(
   const status = statusOf(subject, results, decision, surroundings, clock.now());
   const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < STATUS_REFRESH_INTERVAL;
   if (recent && isSameRegionStatus(before, status)) return publishedAt;
-  await publishStatus(objective, object, status, signal);
+  await publishStatus(objective, regionHealthKind, object, status, signal);
   report(object, before, status, deps);
   return clock.tick();
 }
