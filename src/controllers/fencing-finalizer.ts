@@ -12,7 +12,10 @@ export const hasFinalizer = ({ metadata }: KubeObject): boolean =>
 export const isGone = (object: KubeObject): boolean =>
   object.metadata.deletionTimestamp !== undefined && !hasFinalizer(object);
 
-/** Writes only on a change. @throws KubeError, with code Conflict if the object changed since it was read */
+/**
+ * Writes only on a change, and returns the resulting object.
+ * @throws KubeError, with code Conflict if the object changed since it was read
+ */
 export async function setFinalizer(
   objective: Cluster,
   kind: KindDefinition,

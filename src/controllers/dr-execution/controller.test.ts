@@ -531,3 +531,23 @@ describe('many units at once', () => {
     expect(phase).toBe('Succeeded');
   });
 });
+
+test('a finished step does not run again when its journal conflicts with an edit', async () => {
+  const restored: string[] = [];
+  const engine = engineOf({
+    point: openPoint(['db', 'web']),
+    restore: (keys) => {
+      restored.push(...keys);
+      return [];
+    },
+  });
+  let writes = 0;
+  operator = driven({
+    acceptedSpec: withoutDns,
+    conflicts: () => (writes += 1) % 3 !== 0,
+    deps: () => ({ engine: () => engine }),
+  });
+
+  expect(await operator.during(seconds(10))).toMatchObject({ phase: 'Succeeded' });
+  expect(restored).toHaveLength(2);
+});

@@ -10,6 +10,7 @@ import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.t
 import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admit.ts';
 import { type Millis, toRfc3339 } from '../../../src/domain/time.ts';
 import { runController } from '../../../src/kube/controller-loop.ts';
+import { KubeError } from '../../../src/kube/errors.ts';
 import { unobservedReconciles } from '../../../src/kube/observers.ts';
 import { createWorkQueue } from '../../../src/kube/work-queue.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
@@ -34,6 +35,8 @@ interface Options {
   readonly others?: Map<string, DRExecutionStatus>;
   /** The Services in the objective cluster. Default: none. */
   readonly services?: readonly KubeObject[];
+  /** Whether this status write conflicts, as after an edit by a user. Default: none does. */
+  readonly conflicts?: () => boolean;
   readonly deps?: (clock: ManualClock) => Partial<ExecutionDeps>;
 }
 
@@ -69,6 +72,7 @@ export function driven(options: Options = {}): Driven {
       return { items: all.map(([name, one]) => execution(name, one)), resourceVersion: '1' };
     },
     apply: async (object) => {
+      if (options.conflicts?.()) throw new KubeError('Conflict', 'it was modified', { cluster: 'objective' });
       writes.push(drExecutionStatus.parse(JSON.parse(JSON.stringify(object['status']))));
       return object;
     },
