@@ -11,7 +11,7 @@ import {
   drExecutionKind,
   drExecutionStatus,
 } from '../../src/api/v1alpha1/dr-execution.ts';
-import { drScenarioSpec } from '../../src/api/v1alpha1/dr-scenario.ts';
+import { drScenarioKind, drScenarioSpec } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { systemClock } from '../../src/clock.ts';
 import { drExecutionReconciler } from '../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../src/controllers/dr-execution/deps.ts';
@@ -152,7 +152,7 @@ async function declare(
     recoveryPoint: listed,
     recoveryPoints: [listed],
   };
-  await publishStatus(objective, scenario, accepted, never);
+  await publishStatus(objective, drScenarioKind, scenario, accepted, never);
   return point;
 }
 

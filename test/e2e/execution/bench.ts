@@ -14,7 +14,7 @@ import {
   drExecutionKind,
   drExecutionStatus,
 } from '../../../src/api/v1alpha1/dr-execution.ts';
-import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { drScenarioKind, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { systemClock } from '../../../src/clock.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
@@ -131,7 +131,7 @@ export async function setUp(
     recoveryPoint: point,
     recoveryPoints: [point],
   };
-  await publishStatus(objective, scenario, accepted, never);
+  await publishStatus(objective, drScenarioKind, scenario, accepted, never);
 
   const events: string[] = [];
   const deps: ExecutionDeps = {

@@ -2,6 +2,7 @@
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { drExecutionKind, type StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import { gather } from '../../../src/controllers/dr-execution/gather.ts';
 import { publish } from '../../../src/controllers/dr-execution/status.ts';
@@ -169,7 +170,7 @@ test('a scenario that has already failed over is not restored again', async () =
   const scenario = await objective.get(type, { namespace, name: 'shop' }, never);
   if (scenario === undefined) throw new Error('no scenario');
   const status = { ...(scenario['status'] as object), activeRegion: 'eu-north' };
-  await publishStatus(objective, scenario, status, never);
+  await publishStatus(objective, drScenarioKind, scenario, status, never);
   const key = await bench.execute('failover-1');
 
   expect(await drExecutionReconciler(bench.deps)(key, never)).toEqual(done);

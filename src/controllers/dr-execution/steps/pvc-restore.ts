@@ -47,7 +47,7 @@ const idOf = ({ world }: StepContext): string => drTestId(world.execution.object
 const failed = (message: string): Observation => ({ kind: 'failed', message });
 const waiting = (message: string): Observation => ({ kind: 'waiting', message });
 
-const placeIn = (cluster: Cluster, { world: { execution }, deps }: StepContext): FenceTarget => ({
+const placeIn = (cluster: Cluster, { world: { execution } }: StepContext): FenceTarget => ({
   cluster,
   scenario: { namespace: execution.namespace, name: execution.spec.scenario },
 });

@@ -38,7 +38,7 @@ export async function settlePlacement(
   if (left === undefined || inPrevious === undefined || inActive === undefined || settled === true)
     return { placement };
   if (spec.gitOps?.suspend === true)
-    await resumeDeployers(inPrevious.place, localHost(inPrevious.place.cluster), 'ApplicationLeaves', signal);
+    await resumeDeployers(scenario, localHost(inPrevious.place.cluster), 'ApplicationLeaves', signal);
   const region = { scenario, spec, placement, left, place: inPrevious.place, active: inActive.place.cluster };
   return {
     placement: { ...placement, settled: true },
