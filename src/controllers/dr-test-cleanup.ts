@@ -13,9 +13,9 @@ import type { Cluster, Clusters } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
 import { after, done, type Reconcile } from '../kube/reconciler.ts';
+import { removeOne } from '../kube/requests.ts';
 import { listRestoreRecords } from '../pvc-restore/record.ts';
 import { releasePvcs } from '../pvc-restore/swap.ts';
-import { removeOne } from '../replication/volumes/kinds.ts';
 import { executionsOf, findExecution, moveSince } from './executions.ts';
 
 export interface DrTestCleanupDeps {

@@ -12,8 +12,8 @@ import { formatDuration, type Millis, millis, seconds } from '../domain/time.ts'
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import type { KubeError } from '../kube/errors.ts';
+import { getOne } from '../kube/requests.ts';
 import { podsFor } from '../replication/hooks/pods.ts';
-import { getOne } from '../replication/volumes/kinds.ts';
 import { requestService } from './request-service.ts';
 
 /** Locates the resources of the DR test. */

@@ -1,7 +1,7 @@
 /** Lists the EndpointSlices of a Service. */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { listOf } from '../replication/volumes/kinds.ts';
+import { listOf } from '../kube/requests.ts';
 
 /** @throws KubeError */
 export function listEndpointSlices(

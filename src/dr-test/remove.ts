@@ -6,16 +6,9 @@ import { drTestIdentity } from '../domain/dr-test/namespace-names.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
+import { listOf, typeOf } from '../kube/requests.ts';
 import { setReclaimPolicyDelete } from '../replication/volumes/clean/verification-leftovers.ts';
-import {
-  CONTENT,
-  GROUP_CONTENT,
-  listOf,
-  NAMESPACE,
-  PVC,
-  selectorOf,
-  typeOf,
-} from '../replication/volumes/kinds.ts';
+import { CONTENT, GROUP_CONTENT, NAMESPACE, PVC, selectorOf } from '../replication/volumes/kinds.ts';
 import { settingsIn } from '../replication/volumes/mover/access.ts';
 import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
 

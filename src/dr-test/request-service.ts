@@ -8,8 +8,8 @@ import { HELPER_NAME } from '../domain/dr-test/isolation-helper.ts';
 import { millis, seconds } from '../domain/time.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
+import { getOne } from '../kube/requests.ts';
 import { MAX_RESPONSE_BYTES } from '../kube/service-proxy.ts';
-import { getOne } from '../replication/volumes/kinds.ts';
 import { listEndpointSlices } from './endpoint-slices.ts';
 import { listHelperPods } from './verify-isolation.ts';
 

@@ -26,7 +26,8 @@ import { selectorText } from '../domain/graph/labels.ts';
 import { conditionOf } from '../domain/graph/readiness/verdict.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
-import { getOne, listOf, POD, typeOf } from '../replication/volumes/kinds.ts';
+import { getOne, listOf, typeOf } from '../kube/requests.ts';
+import { POD } from '../replication/volumes/kinds.ts';
 
 export interface ProbeSettings extends Pick<ToolSettings, 'image' | 'tolerations'> {
   /** The Secret with which the image is pulled. It is copied to each test namespace. */

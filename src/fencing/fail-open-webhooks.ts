@@ -8,8 +8,8 @@ import { PARKED_ANNOTATION } from '../api/ownership.ts';
 import type { Side } from '../api/v1alpha1/placement.ts';
 import { labelsAt, matches } from '../domain/graph/labels.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import { listIn } from '../kube/requests.ts';
 import { MUTATING_WEBHOOKS, SERVICES, VALIDATING_WEBHOOKS } from '../kube/resource-types.ts';
-import { listIn } from './requests.ts';
 
 const serviceOf = (webhook: unknown, field: 'namespace' | 'name'): string =>
   textAt(webhook, 'clientConfig', 'service', field) ?? '';

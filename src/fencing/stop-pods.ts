@@ -14,10 +14,10 @@ import { hasTerminated } from '../domain/pod-phase.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { inParallel } from '../kube/parallel.ts';
+import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../kube/requests.ts';
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-types.ts';
 import { normalize } from '../replication/objects/normalize.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
-import { listIn, MAX_FENCING_REQUESTS, removeExactly } from './requests.ts';
 import { markRunningVms, restartVms } from './virtual-machines.ts';
 
 export const isParked = ({ metadata }: KubeObject): boolean =>
@@ -73,8 +73,8 @@ async function deletePods(
     controllerUids.has(metadata.uid),
   );
   const running = jobs.filter((job) => at(job, 'spec', 'suspend') !== true);
-  await inParallel(running, MAX_FENCING_REQUESTS, (job) => suspend(cluster, job, true, signal));
-  await inParallel(pods, MAX_FENCING_REQUESTS, async (pod) => {
+  await inParallel(running, MAX_PARALLEL_REQUESTS, (job) => suspend(cluster, job, true, signal));
+  await inParallel(pods, MAX_PARALLEL_REQUESTS, async (pod) => {
     const controller = controllerOf(pod);
     const isEnding =
       pod.metadata.deletionTimestamp !== undefined ||
@@ -137,11 +137,11 @@ export async function wakePods(
   const parkedOf = async (type: typeof JOBS) =>
     (await listIn(cluster, type, placement.active, signal)).filter(isParked);
   await nudgeControllers(cluster, placement, signal);
-  await inParallel((await parkedOf(JOBS)).filter(isOwn), MAX_FENCING_REQUESTS, (job) =>
+  await inParallel((await parkedOf(JOBS)).filter(isOwn), MAX_PARALLEL_REQUESTS, (job) =>
     unpark(cluster, job, signal),
   );
   const templates = (await parkedOf(POD_TEMPLATES)).filter((template) => isOwn(podIn(template)));
-  const woken = await inParallel(templates, MAX_FENCING_REQUESTS, async (template) => {
+  const woken = await inParallel(templates, MAX_PARALLEL_REQUESTS, async (template) => {
     const pod = await unpark(cluster, template, signal);
     return (
       pod.metadata.deletionTimestamp === undefined && removeExactly(cluster, POD_TEMPLATES, template, signal)
@@ -165,7 +165,7 @@ export async function nudgeControllers(
   const patch = { metadata: { annotations: { [UNFENCED_ANNOTATION]: String(epoch) } } };
   for (const type of POD_CONTROLLERS) {
     const short = (await listIn(cluster, type, active, signal)).filter(belongsTo(active)).filter(lacksPods);
-    await inParallel(short, MAX_FENCING_REQUESTS, ({ metadata }) =>
+    await inParallel(short, MAX_PARALLEL_REQUESTS, ({ metadata }) =>
       cluster.mergePatch(type, metadata, patch, signal),
     );
   }

@@ -12,9 +12,9 @@ import { runStrategyOf } from '../domain/kubevirt/run-state.ts';
 import { hasTerminated } from '../domain/pod-phase.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
+import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../kube/requests.ts';
 import { PODS } from '../kube/resource-types.ts';
 import { startVm } from '../kube/start-vm.ts';
-import { listIn, MAX_FENCING_REQUESTS, removeExactly } from './requests.ts';
 
 /** `typeFor` would discover all kinds again in every cluster that has no KubeVirt. */
 const typeIn = async (
@@ -49,7 +49,7 @@ export async function markRunningVms(
     (vm) =>
       !['Always', 'Halted'].includes(runStrategyOf(vm)) && launchers.some((pod) => isLauncherOf(pod, vm)),
   );
-  await inParallel(running, MAX_FENCING_REQUESTS, ({ metadata }) =>
+  await inParallel(running, MAX_PARALLEL_REQUESTS, ({ metadata }) =>
     cluster.mergePatch(type, metadata, markPatch(String(metadata.generation)), signal),
   );
 }
@@ -69,7 +69,7 @@ export async function restartVms(cluster: Cluster, side: Side, signal: AbortSign
     marked.length === 0
       ? []
       : (await listIn(cluster, PODS, side, signal)).filter((pod) => !hasTerminated(pod));
-  const started = await inParallel(marked, MAX_FENCING_REQUESTS, async (vm) => {
+  const started = await inParallel(marked, MAX_PARALLEL_REQUESTS, async (vm) => {
     // If its spec has changed since, that decides whether it runs.
     if (markOf(vm) === String(vm.metadata.generation) && !pods.some((pod) => isLauncherOf(pod, vm))) {
       const instance = await cluster.get(instances, vm.metadata, signal);

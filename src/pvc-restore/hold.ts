@@ -13,10 +13,10 @@ import type { Instant } from '../domain/time.ts';
 import { DATA_ANNOTATION } from '../domain/volumes/pvc-data-state.ts';
 import { type FenceTarget, isEnforced, readFence } from '../fencing/fence.ts';
 import { creating } from '../fencing/policy.ts';
-import { listIn } from '../fencing/requests.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { keyText } from '../kube/reconciler.ts';
+import { listIn } from '../kube/requests.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, PODS, PVCS } from '../kube/resource-types.ts';
 import { type RestoreRecord, recordName, updateRestoreRecord } from './record.ts';
 

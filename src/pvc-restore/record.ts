@@ -11,9 +11,10 @@ import { type DrTestOwner, drTestMetadata } from '../dr-test/ownership.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
+import { listOf } from '../kube/requests.ts';
 import { CONFIG_MAPS } from '../kube/resource-types.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
-import { CONFIG_MAP, listOf } from '../replication/volumes/kinds.ts';
+import { CONFIG_MAP } from '../replication/volumes/kinds.ts';
 
 const RECORD_LABEL = 'antipode.dev/pvc-restore';
 

@@ -14,12 +14,11 @@ import type { Offer } from '../../inspect/downloads.ts';
 import { InspectError } from '../../inspect/error.ts';
 import { objectDiff } from '../../inspect/object-diff.ts';
 import { listFolder, readFile } from '../../inspect/read-files.ts';
+import { getOne } from '../../kube/requests.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { permittedPoint } from '../../replication/points/permitted-point.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import { getOne } from '../../replication/volumes/kinds.ts';
 import { connector, recoveryKeys } from '../../replication/volumes/mover/access.ts';
-
 import type { ExecutionDeps } from './deps.ts';
 import { type Execution, scenarioIdentity } from './gather.ts';
 import type { FoundScenario } from './scenario-of.ts';

@@ -14,10 +14,10 @@ import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import { inParallel } from '../../kube/parallel.ts';
+import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../../kube/requests.ts';
 import { POD_TEMPLATES, PODS } from '../../kube/resource-types.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { FenceTarget } from '../fence.ts';
-import { listIn, MAX_FENCING_REQUESTS, removeExactly } from '../requests.ts';
 import { parkedName } from '../stop-pods.ts';
 import { freePvc, retirePvc } from './kept-volumes.ts';
 import { isPvcKey, keysIn, liveObjects } from './leftover-objects.ts';
@@ -87,7 +87,7 @@ export async function clear(
     const found = await liveObjects(cluster, keys, signal);
     return found.filter(({ object }) => isOurs(object, scenario));
   };
-  await inParallel(await ours(stopped), MAX_FENCING_REQUESTS, async ({ type, object }) => {
+  await inParallel(await ours(stopped), MAX_PARALLEL_REQUESTS, async ({ type, object }) => {
     const stopping = planStop(object);
     if (stopping.kind === 'patch') await cluster.mergePatch(type, object.metadata, stopping.patch, signal);
   });
@@ -95,7 +95,7 @@ export async function clear(
   const old = pvcs.filter(({ object }) => object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] !== point);
   const namespaces = [...new Set(old.flatMap(({ object }) => object.metadata.namespace ?? []))];
   const pods = await listIn(cluster, PODS, { namespaces }, signal);
-  const awaited = await inParallel(old, MAX_FENCING_REQUESTS, async ({ key, object }) => {
+  const awaited = await inParallel(old, MAX_PARALLEL_REQUESTS, async ({ key, object }) => {
     const user = await freePvc(place, object, pods, signal);
     if (user !== undefined)
       return `${key} is used by Pod ${user.metadata.name}, which does not belong to the scenario`;
@@ -106,7 +106,7 @@ export async function clear(
   // Deleting the owners now would garbage-collect their PVCs before the volumes are set to Retain.
   if (awaited.length > 0) return awaited;
   const gone = await ours(removed.filter((key) => !isPvcKey(key)));
-  await inParallel(gone, MAX_FENCING_REQUESTS, ({ type, object }) =>
+  await inParallel(gone, MAX_PARALLEL_REQUESTS, ({ type, object }) =>
     removeExactly(cluster, type, object, signal),
   );
   for (const ref of removed.map(parseRefKey))

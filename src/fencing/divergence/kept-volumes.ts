@@ -10,9 +10,9 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { removeExactly } from '../../kube/requests.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
-import { removeExactly } from '../requests.ts';
 
 const KEPT_LABEL = 'antipode.dev/kept-for';
 /** Names the DRExecution that restored other data in this volume's place. */

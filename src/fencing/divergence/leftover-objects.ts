@@ -3,8 +3,8 @@ import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { inParallel } from '../../kube/parallel.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../kube/requests.ts';
 import type { FenceTarget } from '../fence.ts';
-import { MAX_FENCING_REQUESTS } from '../requests.ts';
 
 export interface Live {
   readonly key: string;
@@ -26,7 +26,7 @@ export async function liveObjects(
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly Live[]> {
-  const found = await inParallel(keys, MAX_FENCING_REQUESTS, async (key) => {
+  const found = await inParallel(keys, MAX_PARALLEL_REQUESTS, async (key) => {
     const ref = parseRefKey(key);
     const type = ref && (await cluster.typeFor(ref, signal));
     const object = ref && type && (await cluster.get(type, ref, signal));
@@ -49,7 +49,7 @@ export async function adopt(
   const unlabelled = (await liveObjects(cluster, keys, signal)).filter(
     ({ object }) => object.metadata.labels?.[SCENARIO_LABEL] === undefined,
   );
-  await inParallel(unlabelled, MAX_FENCING_REQUESTS, ({ type, object }) =>
+  await inParallel(unlabelled, MAX_PARALLEL_REQUESTS, ({ type, object }) =>
     cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal),
   );
 }

@@ -12,9 +12,9 @@ import { isFinished } from '../../domain/graph/omitted-objects.ts';
 import { KUBEVIRT_GROUP } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
+import { listIn } from '../../kube/requests.ts';
 import { CRON_JOBS, DEPLOYMENTS, JOBS, POD_CONTROLLERS, POD_TEMPLATES } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
-import { listIn } from '../requests.ts';
 import { isParked, podIn } from '../stop-pods.ts';
 
 const WORKLOAD_TYPES = [DEPLOYMENTS, ...POD_CONTROLLERS, CRON_JOBS, JOBS, POD_TEMPLATES];

@@ -13,7 +13,8 @@ import {
 } from '../../domain/workloads/joint-start.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
-import { getOne, listOf, POD, PVC } from '../volumes/kinds.ts';
+import { getOne, listOf } from '../../kube/requests.ts';
+import { POD, PVC } from '../volumes/kinds.ts';
 
 const REVISION = { group: 'apps', kind: 'ControllerRevision' };
 

@@ -1,6 +1,6 @@
-/** The kinds that volume replication uses, the labels and names of the objects it creates, and access helpers. */
+/** The kinds that volume replication uses, the labels and names of the objects it creates, and facts about PVCs. */
 import { textAt } from '../../api/fields.ts';
-import { groupOf, type KubeObject } from '../../api/object.ts';
+import { type KubeObject } from '../../api/object.ts';
 import {
   boundedName,
   distinctName,
@@ -11,8 +11,6 @@ import {
 } from '../../api/ownership.ts';
 import { isRawBlock } from '../../domain/mover/block-copy.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import type { Cluster, ListOptions, ResourceType } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
 import { isOwn, type Owner } from '../points/ownership-marker.ts';
 
 export const SNAPSHOT_GROUP = 'snapshot.storage.k8s.io';
@@ -36,11 +34,6 @@ export const POD = { group: '', kind: 'Pod' } as const;
 export const EVENT = { group: '', kind: 'Event' } as const;
 export const CONFIG_MAP = { group: '', kind: 'ConfigMap' } as const;
 export const PVC = { group: '', kind: 'PersistentVolumeClaim' } as const;
-
-export interface KindName {
-  readonly group: string;
-  readonly kind: string;
-}
 
 /** The scenario and store that own a recovery point. Objects created for the point are labelled with both. */
 export interface PointOwner {
@@ -158,77 +151,6 @@ export function contentName(
 ): string {
   const text = `antipode-${purpose}-${namespace}-${name}-${point}`;
   return distinctName(text, [namespace, name, point], NAME_LIMIT);
-}
-
-/** @returns undefined when the cluster does not serve it, as of its last discovery. @throws KubeError */
-export async function typeOf(
-  cluster: Cluster,
-  { group, kind }: KindName,
-  signal: AbortSignal,
-): Promise<ResourceType | undefined> {
-  const types = await cluster.discover(signal);
-  return types.find((type) => type.group === group && type.kind === kind);
-}
-
-/** Refreshes discovery if the kind is missing, because it may have been installed since. @throws KubeError */
-export async function isServedNow(cluster: Cluster, kind: KindName, signal: AbortSignal): Promise<boolean> {
-  if ((await typeOf(cluster, kind, signal)) !== undefined) return true;
-  await cluster.discover(signal, { refresh: true });
-  return (await typeOf(cluster, kind, signal)) !== undefined;
-}
-
-/** Returns the apiVersion in which the cluster serves a kind. @throws KubeError */
-export async function apiVersionFor(
-  cluster: Cluster,
-  kind: KindName,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const type = await typeOf(cluster, kind, signal);
-  return type && `${type.group}/${type.version}`;
-}
-
-/** Lists objects of a kind; none if the kind is not served. @throws KubeError */
-export async function listOf(
-  cluster: Cluster,
-  kind: KindName,
-  options: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector'>,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const type = await typeOf(cluster, kind, signal);
-  return type === undefined ? [] : (await cluster.list(type, options, signal)).items;
-}
-
-/** @returns undefined when there is none, or its kind is not served. @throws KubeError */
-export async function getOne(
-  cluster: Cluster,
-  kind: KindName,
-  key: Key,
-  signal: AbortSignal,
-): Promise<KubeObject | undefined> {
-  const type = await typeOf(cluster, kind, signal);
-  return type === undefined ? undefined : cluster.get(type, key, signal);
-}
-
-/** @throws KubeError */
-export async function removeOne(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<void> {
-  const { uid, deletionTimestamp } = object.metadata;
-  const type = await typeOf(cluster, { group: groupOf(object.apiVersion), kind: object.kind }, signal);
-  if (type !== undefined && deletionTimestamp === undefined)
-    await cluster.remove(type, object.metadata, signal, uid === undefined ? {} : { uid });
-}
-
-/** Patches an object only if it is unchanged since it was read. @throws KubeError, code Conflict if it has changed */
-export async function patchOne(
-  cluster: Cluster,
-  object: KubeObject,
-  patch: { readonly metadata?: object; readonly spec?: object },
-  signal: AbortSignal,
-): Promise<KubeObject> {
-  const type = await typeOf(cluster, { group: groupOf(object.apiVersion), kind: object.kind }, signal);
-  const metadata = { ...patch.metadata, resourceVersion: object.metadata.resourceVersion };
-  return type === undefined
-    ? object
-    : cluster.mergePatch(type, object.metadata, { ...patch, metadata }, signal);
 }
 
 /** Returns the PVC's volumeMode, which defaults to Filesystem. */

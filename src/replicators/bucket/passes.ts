@@ -6,7 +6,7 @@ import { moverPod } from '../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE, notEnabledIn } from '../../domain/mover/settings.ts';
 import type { RemoteBucket } from '../../domain/mover/task.ts';
 import { fromRfc3339, type Instant, instant, toRfc3339 } from '../../domain/time.ts';
-import { removeExactly } from '../../fencing/requests.ts';
+import { removeExactly } from '../../kube/requests.ts';
 import { PODS } from '../../kube/resource-types.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { MOVER_LABEL } from '../../replication/volumes/mover/marks.ts';

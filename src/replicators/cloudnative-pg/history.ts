@@ -7,16 +7,10 @@ import { counted } from '../../domain/counted.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { type Instant, minutes, parseDuration } from '../../domain/time.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
+import { listOf, removeOne } from '../../kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../kube/resource-types.ts';
 import { snapshotClassFor } from '../../replication/volumes/choose/snapshot-class.ts';
-import {
-  listOf,
-  removeOne,
-  SNAPSHOT,
-  SNAPSHOT_API,
-  SNAPSHOT_CLASS,
-  volumeNameOf,
-} from '../../replication/volumes/kinds.ts';
+import { SNAPSHOT, SNAPSHOT_API, SNAPSHOT_CLASS, volumeNameOf } from '../../replication/volumes/kinds.ts';
 import type { Observed } from '../replicator.ts';
 import type { Pair } from './pair.ts';
 

@@ -8,7 +8,7 @@ import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { linkName } from '../../domain/cloudnative-pg/manifests.ts';
 import { keptUntil, retirePvc } from '../../fencing/divergence/kept-volumes.ts';
-import { removeExactly } from '../../fencing/requests.ts';
+import { removeExactly } from '../../kube/requests.ts';
 import { CONFIG_MAPS, PVCS, SECRETS } from '../../kube/resource-types.ts';
 import type { ReplicatorDeps, Subject } from '../replicator.ts';
 import { CNPG_CLUSTERS, type Site } from './site.ts';

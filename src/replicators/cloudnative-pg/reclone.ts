@@ -12,8 +12,8 @@ import { REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts'
 import { clonedFromStaging, STAGED_BY_ANNOTATION, stagingClone } from '../../domain/cloudnative-pg/clones.ts';
 import { epochOf, hasInstance, isReplica } from '../../domain/cloudnative-pg/cluster.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
-import { removeExactly } from '../../fencing/requests.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
+import { removeExactly } from '../../kube/requests.ts';
 import { JOBS } from '../../kube/resource-types.ts';
 import type { ReplicatorDeps, Subject } from '../replicator.ts';
 import { measurer } from './measure.ts';

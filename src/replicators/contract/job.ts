@@ -16,8 +16,8 @@ import {
   toRfc3339,
   toSeconds,
 } from '../../domain/time.ts';
-import { removeExactly } from '../../fencing/requests.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
+import { removeExactly } from '../../kube/requests.ts';
 import { JOBS, POD_TEMPLATES, PODS } from '../../kube/resource-types.ts';
 import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
 import type { Call, Transport } from './replicator.ts';

@@ -6,7 +6,8 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import { at } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
-import { listOf, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
+import { listOf } from '../../../src/kube/requests.ts';
+import { SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
 import { getLab } from '../lab.ts';
 import {
   capture,

@@ -13,8 +13,8 @@ import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
 import { adopt, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import { stopStrayWorkloads } from '../../../fencing/divergence/stray-workloads.ts';
 import { fenceRegion } from '../../../fencing/fence.ts';
-import { MAX_FENCING_REQUESTS } from '../../../fencing/requests.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../../kube/requests.ts';
 import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { fillWhileWaiting } from './early-fill.ts';
@@ -62,7 +62,7 @@ async function adoptDeployed(
 ): Promise<void> {
   const context = { cluster: target, point, scenario: identity };
   const live = await liveObjects(target, [...replaced, ...stopped, ...removed], signal);
-  const keys = await inParallel(live, MAX_FENCING_REQUESTS, async ({ key, type, object: existing }) => {
+  const keys = await inParallel(live, MAX_PARALLEL_REQUESTS, async ({ key, type, object: existing }) => {
     const captured = point.object(key);
     const decision = captured && (await decideInTarget(context, key, { captured, existing, type }, signal));
     return decision?.kind === 'adopt' ? [key] : [];

@@ -21,9 +21,9 @@ import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
 import { keptUntil, replacedVolume } from '../../../fencing/divergence/kept-volumes.ts';
 import type { FenceTarget } from '../../../fencing/fence.ts';
 import { missingFencePermission } from '../../../fencing/rbac.ts';
-import { listIn } from '../../../fencing/requests.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
+import { listIn, patchOne } from '../../../kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS, STATEFUL_SETS } from '../../../kube/resource-types.ts';
 import { holdPvcs, memberOf, podsOf, stoppedSide } from '../../../pvc-restore/hold.ts';
 import {
@@ -35,7 +35,7 @@ import {
 } from '../../../pvc-restore/record.ts';
 import { bindPvc, releasePvcs, stagingOf, unbound } from '../../../pvc-restore/swap.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
-import { hasVolume, patchOne } from '../../../replication/volumes/kinds.ts';
+import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
 import { type HandOverState, removeStaging } from '../../../replication/volumes/mover/hand-over.ts';
 import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/mover/marks.ts';

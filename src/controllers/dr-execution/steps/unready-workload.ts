@@ -5,8 +5,9 @@ import { kindOf } from '../../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/graph/pod-template.ts';
 import { seconds } from '../../../domain/time.ts';
 import { whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';
+import { listOf } from '../../../kube/requests.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
-import { EVENT, listOf, POD } from '../../../replication/volumes/kinds.ts';
+import { EVENT, POD } from '../../../replication/volumes/kinds.ts';
 import { classifyFailure } from '../../../request-outcome.ts';
 import type { RestoreContext } from './in-region.ts';
 

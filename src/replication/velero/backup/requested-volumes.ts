@@ -4,7 +4,8 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { getOne, SNAPSHOT_CLASS, volumeNameOf } from '../../volumes/kinds.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { SNAPSHOT_CLASS, volumeNameOf } from '../../volumes/kinds.ts';
 import { VeleroProblem } from '../problem.ts';
 import { type SnapshotClass, wantsData } from './backup-request.ts';
 

@@ -14,9 +14,10 @@ import {
 } from '../../../domain/volumes/velero-data-mover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import { getOne, typeOf } from '../../../kube/requests.ts';
 import type { Store } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { getOne, PVC, typeOf } from '../../volumes/kinds.ts';
+import { PVC } from '../../volumes/kinds.ts';
 import { type PvcOperation, pvcOperations } from '../results/operations.ts';
 import { unpackJson } from '../results/results.ts';
 import { labelValue, pointOfWave, restoreFile } from '../settings.ts';

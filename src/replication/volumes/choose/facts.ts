@@ -26,17 +26,15 @@ import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Key } from '../../../kube/reconciler.ts';
+import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
 import type { Regions } from '../../engine.ts';
 import {
-  getOne,
   hasVolume,
-  listOf,
   POD,
   type PointOwner,
   SNAPSHOT,
   SNAPSHOT_API,
   SNAPSHOT_CLASS,
-  typeOf,
   VOLUME,
   volumeNameOf,
 } from '../kinds.ts';

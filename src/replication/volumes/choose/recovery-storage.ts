@@ -7,8 +7,9 @@ import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { defaultStorageClass } from '../../../domain/volumes/provisioning-target.ts';
 import type { PvcFacts } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { isServedNow, listOf } from '../../../kube/requests.ts';
 import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
-import { CSI_DRIVER, isServedNow, listOf, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS } from '../kinds.ts';
+import { CSI_DRIVER, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS } from '../kinds.ts';
 import { unlessUnreachable } from '../verify/unless-unreachable.ts';
 
 interface RecoveryStorage {

@@ -8,7 +8,8 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
-import { CONTENT, GROUP, GROUP_CONTENT, getOne, type KindName, SNAPSHOT, typeOf } from '../kinds.ts';
+import { getOne, type KindName, typeOf } from '../../../kube/requests.ts';
+import { CONTENT, GROUP, GROUP_CONTENT, SNAPSHOT } from '../kinds.ts';
 import { membersOf } from '../snapshot/groups.ts';
 import type { LateContents } from './late-contents.ts';
 

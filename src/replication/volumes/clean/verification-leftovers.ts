@@ -7,17 +7,15 @@ import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import { type KindName, listOf, typeOf } from '../../../kube/requests.ts';
 import {
   CONTENT,
   GROUP_CONTENT,
-  type KindName,
-  listOf,
   type PointOwner,
   PVC,
   pointOf,
   SNAPSHOT,
   selectorOf,
-  typeOf,
   VOLUME,
   volumeNameOf,
 } from '../kinds.ts';

@@ -6,21 +6,18 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { apiVersionFor, type KindName, listOf, typeOf } from '../../../kube/requests.ts';
 import { anyClassOf } from '../choose/driver-class.ts';
 import {
-  apiVersionFor,
   CONTENT,
   GROUP,
   GROUP_CLASS,
   GROUP_CONTENT,
-  type KindName,
-  listOf,
   type PointOwner,
   PVC,
   pointOf,
   SNAPSHOT,
   selectorOf,
-  typeOf,
 } from '../kinds.ts';
 import { contentOf, removeContents, type SnapshotImport, snapshotOf } from './import.ts';
 import { createContent, createOrFind, type NameConflict, nameConflictWith } from './name-conflict.ts';

@@ -9,16 +9,9 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import { listOf, typeOf } from '../../../kube/requests.ts';
 import { anyClassOf } from '../choose/driver-class.ts';
-import {
-  CONTENT,
-  listOf,
-  type OwnerMetadata,
-  SNAPSHOT,
-  SNAPSHOT_API,
-  SNAPSHOT_CLASS,
-  typeOf,
-} from '../kinds.ts';
+import { CONTENT, type OwnerMetadata, SNAPSHOT, SNAPSHOT_API, SNAPSHOT_CLASS } from '../kinds.ts';
 import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
 import { createContent } from './name-conflict.ts';
 

@@ -7,7 +7,7 @@ import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { getOne } from '../kinds.ts';
+import { getOne } from '../../../kube/requests.ts';
 
 /** Describes a name conflict. */
 export interface NameConflict {

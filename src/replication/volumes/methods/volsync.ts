@@ -2,8 +2,9 @@
 import { objectKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { type KindName, listOf, removeOne } from '../../../kube/requests.ts';
 import { tryEach } from '../clean/try-each.ts';
-import { type KindName, listOf, pointOf, removeOne, selectorOf } from '../kinds.ts';
+import { pointOf, selectorOf } from '../kinds.ts';
 import type { PvcToSync } from '../volsync/destination.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../volsync/kinds.ts';
 import { prepareSyncs } from '../volsync/volsync.ts';

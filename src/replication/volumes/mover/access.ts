@@ -26,11 +26,12 @@ import type { Clock } from '../../../domain/time.ts';
 import type { Random } from '../../../kube/backoff.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
+import { getOne } from '../../../kube/requests.ts';
 import type { Slots } from '../../../kube/slots.ts';
 import { readAzureCredentials, readGoogleCredentials, readSettings } from '../../../store/credentials.ts';
 import type { SecretReader } from '../../../store/secrets.ts';
 import type { Store } from '../../../store/store.ts';
-import { CONFIG_MAP, getOne } from '../kinds.ts';
+import { CONFIG_MAP } from '../kinds.ts';
 import type { Transfers } from '../transfers.ts';
 import { readHealth } from './health.ts';
 

@@ -21,7 +21,8 @@ import { between, type Instant, minutes, toRfc3339 } from '../../../domain/time.
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { listOf, NODE, POD } from '../kinds.ts';
+import { listOf } from '../../../kube/requests.ts';
+import { NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';

@@ -4,7 +4,8 @@ import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { isCloneInProgress } from '../../../domain/volumes/provisioning.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
-import { EVENT, getOne, listOf, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { getOne, listOf } from '../../../kube/requests.ts';
+import { EVENT, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import { isProvisionedFor, volumeOfClaim } from './remove.ts';
 import { type CloneSource, cloneClaim, type Workspace } from './source-volumes.ts';
 

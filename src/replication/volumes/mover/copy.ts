@@ -15,9 +15,10 @@ import {
 import { requestedExclusions } from '../../../domain/volumes/requested-strategy.ts';
 import { snapshotFor } from '../../../domain/volumes/strategy.ts';
 import { keyText } from '../../../kube/reconciler.ts';
+import { getOne } from '../../../kube/requests.ts';
 import { parseBandwidth } from '../../../store/rate-limit.ts';
 import { removeVolumeSnapshots } from '../clean/remove-snapshots.ts';
-import { getOne, SNAPSHOT } from '../kinds.ts';
+import { SNAPSHOT } from '../kinds.ts';
 import {
   type Assignment,
   type Copies,

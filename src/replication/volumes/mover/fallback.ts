@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { needsOnlyComparison } from '../../../domain/mover/fill-journal.ts';
 import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
 import { type PointVolume, type ResticCopy, resticCopy } from '../../../domain/protection/point.ts';
-import { patchOne } from '../kinds.ts';
+import { patchOne } from '../../../kube/requests.ts';
 import { type FillState, fillStep } from './fill.ts';
 import { goalOf, type Staging, stagedClaims, stagingSelector } from './staging.ts';
 

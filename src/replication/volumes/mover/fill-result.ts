@@ -16,7 +16,7 @@ import {
   withUnknownContent,
 } from '../../../domain/mover/volume-evidence.ts';
 import { instant } from '../../../domain/time.ts';
-import { patchOne } from '../kinds.ts';
+import { patchOne } from '../../../kube/requests.ts';
 import { diagnose, updateHealth } from './health.ts';
 import { goalOf, type Staging } from './staging.ts';
 

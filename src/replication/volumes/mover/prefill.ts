@@ -16,7 +16,8 @@ import {
   parseDuration,
 } from '../../../domain/time.ts';
 import { hasSpare } from '../../../domain/volumes/requested-strategy.ts';
-import { isOwnInAnyStore, listOf, PVC, selectorOf } from '../kinds.ts';
+import { listOf } from '../../../kube/requests.ts';
+import { isOwnInAnyStore, PVC, selectorOf } from '../kinds.ts';
 import {
   type MaintainContext,
   orRefusal,

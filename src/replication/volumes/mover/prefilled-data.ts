@@ -6,7 +6,8 @@ import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { getOne, POD, type PointOwner, selectorOf } from '../kinds.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { POD, type PointOwner, selectorOf } from '../kinds.ts';
 import { MOVER_LABEL, moverId } from './marks.ts';
 import { stagedClaims, stagingKey } from './staging.ts';
 

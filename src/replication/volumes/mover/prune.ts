@@ -4,7 +4,8 @@ import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../domain/mover/repo
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { between, seconds } from '../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import { getOne, POD } from '../kinds.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { POD } from '../kinds.ts';
 import { type MaintainContext, orRefusal } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { diagnose, readHealth, snapshotsIn, updateHealth } from './health.ts';

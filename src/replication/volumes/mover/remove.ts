@@ -9,20 +9,9 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError } from '../../../kube/log.ts';
+import { getOne, listOf, patchOne, removeOne } from '../../../kube/requests.ts';
 import { withSecondAttempt } from '../../../request-outcome.ts';
-import {
-  CONTENT,
-  GROUP_CONTENT,
-  getOne,
-  listOf,
-  POD,
-  PVC,
-  patchOne,
-  removeOne,
-  SNAPSHOT,
-  VOLUME,
-  volumeNameOf,
-} from '../kinds.ts';
+import { CONTENT, GROUP_CONTENT, POD, PVC, SNAPSHOT, VOLUME, volumeNameOf } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { CLONE_SUFFIX } from './marks.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';

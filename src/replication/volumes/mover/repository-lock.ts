@@ -3,7 +3,8 @@ import { distinctName } from '../../../api/ownership.ts';
 import { podState } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { listOf, POD, type PointOwner } from '../kinds.ts';
+import { listOf } from '../../../kube/requests.ts';
+import { POD, type PointOwner } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverSelector } from './marks.ts';
 

@@ -12,11 +12,12 @@ import { type DriverProperties } from '../../../domain/volumes/drivers.ts';
 import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { enforce, grantOf } from '../../../kube/confined-cluster.ts';
+import { getOne } from '../../../kube/requests.ts';
 import { omit } from '../../objects/editing.ts';
 import { createImport } from '../fill/create-import.ts';
 import type { NameConflict } from '../fill/name-conflict.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
-import { getOne, modeOf, type OwnerMetadata, VOLUME } from '../kinds.ts';
+import { modeOf, type OwnerMetadata, VOLUME } from '../kinds.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 
 /** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */

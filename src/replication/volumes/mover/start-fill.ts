@@ -18,18 +18,8 @@ import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
 import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import {
-  getOne,
-  hasVolume,
-  listOf,
-  NODE,
-  POD,
-  patchOne,
-  STORAGE_CLASS,
-  selectorOf,
-  VOLUME,
-  volumeNameOf,
-} from '../kinds.ts';
+import { getOne, listOf, patchOne } from '../../../kube/requests.ts';
+import { hasVolume, NODE, POD, STORAGE_CLASS, selectorOf, VOLUME, volumeNameOf } from '../kinds.ts';
 import { type MoverAccess, moverAccess } from './access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
 import { bandwidthShare, startPod } from './pods.ts';

@@ -5,7 +5,8 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { between, seconds } from '../../../domain/time.ts';
-import { listOf, NODE } from '../kinds.ts';
+import { listOf } from '../../../kube/requests.ts';
+import { NODE } from '../kinds.ts';
 import type { Assignment, CopyContext, Problems } from '../methods/method.ts';
 
 export function nodesUsing(volume: KubeObject | undefined, nodes: readonly KubeObject[]): KubeObject[] {

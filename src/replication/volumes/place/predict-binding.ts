@@ -9,7 +9,8 @@ import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts
 import { isCopied, isShared } from '../../../domain/volumes/shared-storage.ts';
 import { decideVolumeBinding, type VolumeBinding } from '../../../domain/volumes/volume-binding.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { type KindName, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import type { KindName } from '../../../kube/requests.ts';
+import { STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { SharedLists } from '../verify/shared-lists.ts';
 
 export interface BindingRequest {

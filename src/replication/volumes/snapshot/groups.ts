@@ -9,22 +9,18 @@ import { boundedName } from '../../../api/ownership.ts';
 import { groupLabels, type Labels } from '../../../domain/volumes/snapshot-group.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import { apiVersionFor, getOne, isServedNow, listOf, typeOf } from '../../../kube/requests.ts';
 import type { Regions } from '../../engine.ts';
 import { classesOf } from '../choose/driver-class.ts';
 import {
-  apiVersionFor,
   GROUP,
   GROUP_CLASS,
   GROUP_CONTENT,
-  getOne,
-  isServedNow,
-  listOf,
   ownerMetadataFor,
   type PointOwner,
   PVC,
   SNAPSHOT,
   selectorOf,
-  typeOf,
 } from '../kinds.ts';
 import { isRefusal, pvcKey, type SnapshotRequest } from './snapshots.ts';
 

@@ -11,10 +11,9 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { keyText } from '../../../kube/reconciler.ts';
+import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
 import {
   CONTENT,
-  getOne,
-  listOf,
   modeOf,
   ownerMetadataFor,
   type PointOwner,
@@ -22,7 +21,6 @@ import {
   SNAPSHOT_API,
   selectorOf,
   snapshotName,
-  typeOf,
 } from '../kinds.ts';
 
 /** High, because fewer rounds of requests bring the snapshot times closer together. */

@@ -20,6 +20,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import { pollUntil } from '../../../kube/poll.ts';
+import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
 import { setReclaimPolicyDelete } from '../clean/verification-leftovers.ts';
 import { createImport, removeImport } from '../fill/create-import.ts';
@@ -29,8 +30,6 @@ import {
   CONTENT,
   CSI_NODE,
   GROUP_CONTENT,
-  getOne,
-  listOf,
   NAMESPACE,
   NODE,
   ownerMetadataFor,
@@ -38,7 +37,6 @@ import {
   PVC,
   SNAPSHOT,
   STORAGE_CLASS,
-  typeOf,
 } from '../kinds.ts';
 import { requestNode } from './request-node.ts';
 import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';

@@ -7,8 +7,8 @@ import type { KubeObject } from '../../../api/object.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
+import { type KindName, listOf } from '../../../kube/requests.ts';
 import { sharedReads } from '../../../kube/shared-read.ts';
-import { type KindName, listOf } from '../kinds.ts';
 
 /** Shorter than an execution's polling interval, so that each poll sees fresh data. */
 const CACHE_TTL = millis(400);

@@ -10,7 +10,8 @@ import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts
 import type { ExpectedSnapshot, SnapshotChain } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import { CONTENT, EVENT, getOne, listOf, PVC, SNAPSHOT, STORAGE_CLASS } from '../kinds.ts';
+import { getOne, listOf } from '../../../kube/requests.ts';
+import { CONTENT, EVENT, PVC, SNAPSHOT, STORAGE_CLASS } from '../kinds.ts';
 import type { SharedLists } from './shared-lists.ts';
 
 /** Event messages are truncated to this length, because some drivers write very long ones. */

@@ -12,9 +12,10 @@ import {
   snapshotAnnotationValue,
 } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { getOne, typeOf } from '../../../kube/requests.ts';
 import { removeImport } from '../fill/create-import.ts';
 import { groupOf } from '../fill/import.ts';
-import { contentName, getOne, PVC, restoredName, selectorOf, typeOf } from '../kinds.ts';
+import { contentName, PVC, restoredName, selectorOf } from '../kinds.ts';
 import type { VerificationTarget } from './shared-lists.ts';
 import { readSnapshotChain, readUnboundChain } from './snapshot-chain.ts';
 import { detectWrongVolume } from './uncopied-pvcs.ts';

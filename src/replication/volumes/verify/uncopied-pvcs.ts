@@ -12,7 +12,8 @@ import { storageOf } from '../../../domain/volumes/storage.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import { getOne, PVC, VOLUME } from '../kinds.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { PVC, VOLUME } from '../kinds.ts';
 import { predictVolumeBinding } from '../place/predict-binding.ts';
 import type { VerificationTarget } from './shared-lists.ts';
 

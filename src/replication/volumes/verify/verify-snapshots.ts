@@ -7,13 +7,12 @@ import { counted } from '../../../domain/counted.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { getOne, listOf } from '../../../kube/requests.ts';
 import { removeVerificationLeftovers } from '../clean/verification-leftovers.ts';
 import { findUnreadableSnapshots, type SnapshotImport, snapshotClassesByDriver } from '../fill/import.ts';
 import {
   CONTENT,
   contentName,
-  getOne,
-  listOf,
   ownerMetadataFor,
   type PointOwner,
   pointOf,

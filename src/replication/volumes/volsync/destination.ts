@@ -21,19 +21,11 @@ import {
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { pollUntil } from '../../../kube/poll.ts';
+import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
 import type { Regions } from '../../engine.ts';
 import { classesOf } from '../choose/driver-class.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
-import {
-  getOne,
-  listOf,
-  NAMESPACE,
-  ownerMetadataFor,
-  POD,
-  type PointOwner,
-  SNAPSHOT_CLASS,
-  typeOf,
-} from '../kinds.ts';
+import { NAMESPACE, ownerMetadataFor, POD, type PointOwner, SNAPSHOT_CLASS } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
 import { type Key, REPLICATION_DESTINATION, REPLICATION_SOURCE, replicationSourceKey } from './kinds.ts';
 import { clearStaleSync, type Ends } from './stale-sync.ts';

@@ -9,7 +9,8 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Millis } from '../../../domain/time.ts';
 import { KEEP_IMAGE_LABEL } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { CONTENT, getOne, modeOf, ownerMetadataFor, type PointOwner, SNAPSHOT, typeOf } from '../kinds.ts';
+import { getOne, typeOf } from '../../../kube/requests.ts';
+import { CONTENT, modeOf, ownerMetadataFor, type PointOwner, SNAPSHOT } from '../kinds.ts';
 import { retainContents, takenOf } from '../snapshot/snapshots.ts';
 import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
 

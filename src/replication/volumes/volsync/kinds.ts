@@ -4,8 +4,8 @@ import type { KubeObject } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { VOLSYNC_API } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { isServedNow, typeOf } from '../../../kube/requests.ts';
 import { DRY_RUN_NAME, mayCreate } from '../choose/permission-check.ts';
-import { isServedNow, typeOf } from '../kinds.ts';
 
 export const REPLICATION_SOURCE = { group: 'volsync.backube', kind: 'ReplicationSource' } as const;
 export const REPLICATION_DESTINATION = { group: 'volsync.backube', kind: 'ReplicationDestination' } as const;

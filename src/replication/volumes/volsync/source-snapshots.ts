@@ -9,7 +9,8 @@ import { syncState } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { pollUntil } from '../../../kube/poll.ts';
-import { getOne, listOf, SNAPSHOT } from '../kinds.ts';
+import { getOne, listOf } from '../../../kube/requests.ts';
+import { SNAPSHOT } from '../kinds.ts';
 import { errorOf, hasReached } from '../snapshot/wait-for-snapshots.ts';
 import { type Key, REPLICATION_SOURCE, replicationSourceKey } from './kinds.ts';
 

@@ -7,17 +7,8 @@ import { between, type Clock, type Millis, millis, type Tick } from '../../../do
 import { canStartSync } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { pollUntil } from '../../../kube/poll.ts';
-import {
-  getOne,
-  type KindName,
-  listOf,
-  type PointOwner,
-  PVC,
-  pointOf,
-  SECRET,
-  SNAPSHOT,
-  typeOf,
-} from '../kinds.ts';
+import { getOne, type KindName, listOf, typeOf } from '../../../kube/requests.ts';
+import { type PointOwner, PVC, pointOf, SECRET, SNAPSHOT } from '../kinds.ts';
 
 const POLL_INTERVAL = millis(500);
 /** Kinds that VolSync creates for each end. The next sync uses the same names and would pick up stale objects. */

@@ -9,7 +9,8 @@ import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { buildReplicationSource } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
-import { getOne, ownerMetadataFor, SECRET } from '../kinds.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { ownerMetadataFor, SECRET } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
 import {
   APPLY,

@@ -17,7 +17,8 @@ import {
 import type { Cluster } from '../../../kube/cluster.ts';
 import { pollUntil } from '../../../kube/poll.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import { getOne, listOf, POD } from '../kinds.ts';
+import { getOne, listOf } from '../../../kube/requests.ts';
+import { POD } from '../kinds.ts';
 import type { SyncRequest } from './destination.ts';
 import { type Key, REPLICATION_DESTINATION, REPLICATION_SOURCE } from './kinds.ts';
 
