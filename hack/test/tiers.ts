@@ -76,6 +76,7 @@ export const areaOf = (path: string): Area | undefined =>
 const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
   [/^README\.md$/, ['chart']],
+  [/^test\/simulation\/kubernetes\//, ['lab']],
   [/^hack\/kind\/.*(down|confine|lib)\.sh$/, ['lab']],
   [/^(test\/(bench|faults|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
   // These areas execute commands and manifests from the docs.

@@ -89,6 +89,7 @@ test('a container starts after its Secret exists and its init container has succ
   const { deploy, started, pass, running, send } = await given();
   await deploy(
     pod('app', {
+      automountServiceAccountToken: false,
       initContainers: [{ name: 'init', image: 'init:1' }],
       containers: [
         {
@@ -221,7 +222,7 @@ test('a failing Job is retried up to its limit', async () => {
 
   expect(api.get('Job', 'default', 'task')?.status).toMatchObject({
     failed: 2,
-    conditions: [{ reason: 'BackoffLimitExceeded' }],
+    conditions: [{ type: 'FailureTarget' }, { type: 'Failed', reason: 'BackoffLimitExceeded' }],
   });
 });
 

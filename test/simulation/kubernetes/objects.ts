@@ -147,6 +147,7 @@ export interface PodSpec {
   readonly restartPolicy: string;
   readonly terminationGracePeriodSeconds: number;
   readonly serviceAccountName?: string;
+  readonly priorityClassName?: string;
   readonly hostname?: string;
   readonly nodeName?: string;
   readonly nodeSelector?: Labels;

@@ -1,8 +1,9 @@
 /** The fields that the API server and its built-in admission plugins assign. No field manager owns them. */
 import type { Dice } from '../../kernel/random.ts';
 import { type Fields, mergePatch } from '../json.ts';
-import { type ApiObject, is, type Job, keyOf, namespaceOf, type Pod, type Service } from '../objects.ts';
-import { forbidden, invalid } from './refusals.ts';
+import { type ApiObject, is, type Job, keyOf, type Service } from '../objects.ts';
+import { podFields } from './pod-admission.ts';
+import { invalid } from './refusals.ts';
 import type { ResourceType } from './resource-types.ts';
 import type { Storage } from './storage.ts';
 
@@ -50,26 +51,6 @@ function initialFields(object: ApiObject, storage: Storage): Fields {
   return {
     metadata: protectedBy(CLAIM_PROTECTION),
     spec: { storageClassName, dataSource: dataSourceRef, dataSourceRef },
-  };
-}
-
-function podFields(pod: Pod, storage: Storage): Fields {
-  const { serviceAccountName: account = 'default', schedulingGates } = pod.spec;
-  if (storage.get('ServiceAccount', namespaceOf(pod), account) === undefined)
-    throw forbidden(
-      'pods',
-      pod.metadata.name,
-      `error looking up service account ${namespaceOf(pod)}/${account}: serviceaccount "${account}" not found`,
-    );
-  const gated = {
-    type: 'PodScheduled',
-    status: 'False',
-    reason: 'SchedulingGated',
-    message: 'Scheduling is blocked due to non-empty scheduling gates',
-  };
-  return {
-    spec: { serviceAccountName: account, serviceAccount: account },
-    status: { conditions: schedulingGates && [gated] },
   };
 }
 

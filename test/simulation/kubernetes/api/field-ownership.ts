@@ -185,7 +185,9 @@ export function trackUpdate(
   const entries = given
     .map((entry) => ({ ...entry, fieldsV1: retained(entry.fieldsV1, old, next, schema) ?? LEAF }))
     .filter(({ fieldsV1 }) => !isEmpty(fieldsV1));
-  const changed = changedFields(old ? ownable(old) : { metadata: {} }, ownable(next), schema);
+  // A creator does not own the default status.
+  const before = old ? ownable(old) : { metadata: {}, status: next.status };
+  const changed = changedFields(before, ownable(next), schema);
   if (changed === undefined) return withEntries(next, entries);
   const own = entryIn(entries, writer, 'Update');
   return withEntries(next, [
@@ -202,7 +204,11 @@ export function serverSideApply(
   writer: Writer,
   isForced: boolean,
 ): ApiObject {
-  const entries = old?.metadata.managedFields ?? [];
+  const tracked =
+    old && !old.metadata.managedFields
+      ? trackUpdate(undefined, old, schema, { ...writer, manager: 'before-first-apply' })
+      : old;
+  const entries = tracked?.metadata.managedFields ?? [];
   const own = entryIn(entries, writer, 'Apply');
   const others = entries.filter((entry) => entry !== own);
   const { 'f:metadata': metadata = LEAF, ...rest } = appliedFields(ownable(applied), schema);

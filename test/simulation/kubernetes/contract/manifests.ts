@@ -43,3 +43,9 @@ export const mounting = (claimName: string) => ({
   containers: [{ name: 'main', image: 'app:1', volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
   volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }],
 });
+
+export const configMap = (name: string, data: object = {}, metadata: object = {}): Named =>
+  named('ConfigMap', name, { metadata, data });
+
+export const execution = (fields: object = {}): Named =>
+  mergePatch(named('DRExecution', 'run', { spec: { scenario: 'shop', kind: 'Failover' } }), fields);

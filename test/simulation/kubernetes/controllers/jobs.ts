@@ -63,7 +63,12 @@ export function runJobs(manager: Manager): void {
     };
     const conditions = [
       ...(spec.suspend || status.conditions ? [suspension] : []),
-      ...(outcome ? [outcome] : []),
+      ...(outcome
+        ? [
+            { ...outcome, type: outcome.type === 'Complete' ? 'SuccessCriteriaMet' : 'FailureTarget' },
+            outcome,
+          ]
+        : []),
     ];
     manager.setStatus(job, {
       startTime,
