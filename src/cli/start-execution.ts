@@ -1,4 +1,5 @@
 /** Creates a DRExecution and follows it. */
+
 import type { z } from 'zod';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
@@ -8,6 +9,7 @@ import { wasRolledBack } from '../domain/execution/rollback-status.ts';
 import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { CliContext } from './context.ts';
+import { createExecution } from './create-execution.ts';
 import { describeEnd } from './execution-report.ts';
 import { follow } from './follow.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -78,7 +80,7 @@ export async function start(
     metadata: key,
     spec: { ...request, ...(requestedBy === undefined ? {} : { requestedBy }) },
   };
-  await objective.create(execution, cli.signal);
+  await createExecution(objective, execution, cli.signal);
   const print = progressPrinter(output, cli);
   const report = `${cli.name} report ${key.name} -n ${namespace}`;
   if (!wait) {

@@ -2,6 +2,7 @@
  * Maintains and reports the regional copy of a scenario's newest recovery point. The volume maintenance job calls it
  * before and after each refresh, so that the pre-filled volumes never hold a point that was not copied first.
  */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
@@ -10,6 +11,7 @@ import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { CopyState, Engine, MaintenanceRequest } from '../../../replication/engine.ts';
+import { withSecondAttempt } from '../../../request-outcome.ts';
 import { StoreError } from '../../../store/store.ts';
 
 export interface CopyRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'point' | 'listed'> {
@@ -65,12 +67,11 @@ export async function removeUsedCopies(
   if (departurePoint === undefined) return;
   const access = clusters.region(spec.source.region, scenario);
   if (access.kind === 'unavailable') return;
-  await engine(spec, scenario)
-    .regionalCopies?.(scenario, access.cluster)
-    .remove(signal)
-    .catch((error: unknown) =>
-      log.warn({ ...asProblem(error) }, 'cannot remove the regional copies from the active region'),
-    );
+  const copies = engine(spec, scenario).regionalCopies?.(scenario, access.cluster);
+  if (copies === undefined) return;
+  await withSecondAttempt(() => copies.remove(signal), signal).catch((error: unknown) =>
+    log.warn({ ...asProblem(error) }, 'cannot remove the regional copies from the active region'),
+  );
 }
 
 function asProblem(error: unknown): CopyState {

@@ -17,7 +17,7 @@ import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
-import { POD, PVC } from '../kinds.ts';
+import { POD, PVC, VOLUME } from '../kinds.ts';
 import { recordInJournal } from './fill-result.ts';
 import { isDamage } from './health.ts';
 import { lacksTask, REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
@@ -160,7 +160,10 @@ async function recordResult(
   const { scenario, transfer } = reportingOf(staging);
   mover.transfers.end(scenario, transfer);
   const failed = await recordInJournal(result, staged, staging, signal);
-  const seed = await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal);
+  // A failed request can leave the seed's alias volume without its PVC.
+  const seed =
+    (await getOne(region, VOLUME, { name: seedName(staged) }, signal)) ??
+    (await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal));
   if (seed !== undefined)
     await removeMoverObjects(
       region,
