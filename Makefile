@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-faults test-kind bench bench-timing bench-blocks bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-mover bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all simulate test-faults test-kind bench bench-timing bench-blocks bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-mover bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -49,6 +49,9 @@ test-all: node_modules/.installed ## make test and every area, with a random see
 
 test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 	@npx vitest run --project unit
+
+simulate: node_modules/.installed ## Run the whole operator through random faults in virtual time; needs no cluster (SEQUENCES=1000, SWEEP=all)
+	@node --import tsx test/simulation/main.ts
 
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1 VOLUMES=Mover; SOAK=60 for minutes)
 	@node --import tsx test/faults/main.ts

@@ -12,7 +12,7 @@ const ROOT = join(import.meta.dirname, '..');
 const DIST = join(ROOT, 'dist');
 
 /** Defines the globals that CommonJS libraries need and that ES modules lack. */
-const COMMON_JS = `import { createRequire as __createRequire } from 'node:module';
+export const COMMON_JS = `import { createRequire as __createRequire } from 'node:module';
 const require = __createRequire(import.meta.url);
 const __filename = import.meta.filename;
 const __dirname = import.meta.dirname;`;

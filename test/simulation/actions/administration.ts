@@ -1,0 +1,152 @@
+/** An administrator manages keys and regions, and recovers without the operator. */
+import { announceReturn, readPreview } from '../invariants/one-region.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { TEAMS } from '../world/applications.ts';
+import { dr } from '../world/cli.ts';
+import { accessRules, STORE_URL } from '../world/installation.ts';
+import { keyOf, named, scenarios } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { type Actions, choice, forEachScenario, inObjective, succeeds } from './action.ts';
+import { MOVES } from './executions.ts';
+import { cutPower } from './outages.ts';
+
+const storeFlags = ({ keyFile }: World): string =>
+  `--store ${STORE_URL} --region elsewhere --key ${keyFile} --yes`;
+
+/** The objective cluster is lost together with the region. Both return soon after the recovery. */
+async function recover(world: World, lost: ModelCluster, what: string): Promise<boolean> {
+  const down = [world.objective, lost].filter((cluster) => !cluster.isDown);
+  for (const cluster of down) cutPower(world, cluster, Infinity);
+  world.isRecovering = true;
+  const { isOk, output } = await dr(
+    world,
+    `recover ${what} ${storeFlags(world)} --kubeconfig ${world.otherRegion(lost).name}`,
+  );
+  readPreview(world, output);
+  world.isRecovering = false;
+  for (const { name } of down) world.faults.endAfter(`outage ${name}`, world.dice.between(1, 40));
+  return isOk;
+}
+
+export const ADMINISTRATION_ACTIONS: Actions = {
+  recover: {
+    command: 'recover',
+    choices: forEachScenario((world, scenario) =>
+      choice('', () => {
+        announceReturn(world, scenario);
+        return recover(world, world.cluster(scenario.status?.activeRegion ?? 'west'), keyOf(scenario));
+      }),
+    ),
+  },
+  'recover-region': {
+    command: 'recover',
+    weight: 0.5,
+    choices: (world) =>
+      world.regions
+        .filter(({ name }) => scenarios(world).some(({ status }) => status?.activeRegion === name))
+        .flatMap((region) => choice(region.name, () => recover(world, region, `${region.name} --all`))),
+  },
+  open: {
+    command: 'open',
+    needs: MOVES,
+    weight: 0.5,
+    choices: forEachScenario(
+      (world, scenario) =>
+        scenario.status?.placement !== undefined &&
+        world.regions.flatMap(({ name }) =>
+          choice(name, () => {
+            announceReturn(world, scenario);
+            return succeeds(world, `open ${named(scenario)} ${name} --yes`);
+          }),
+        ),
+    ),
+  },
+  undelete: {
+    command: 'undelete',
+    needs: ['delete-packs', 'damage-point'],
+    weight: 0.5,
+    choices: forEachScenario(
+      (world, scenario) =>
+        world.harms.length > 0 &&
+        choice('', () => succeeds(world, `undelete ${keyOf(scenario)} ${storeFlags(world)}`)),
+    ),
+  },
+  'create-key': {
+    command: 'key create',
+    weight: 0,
+    choices: inObjective(
+      (world) =>
+        !world.laptop.has(world.keyFile) && choice('', () => succeeds(world, `key create ${world.keyFile}`)),
+    ),
+  },
+  'rotate-key': {
+    command: 'key rotate',
+    choices: inObjective((world) =>
+      choice('', async () => {
+        const file = `recovery-${world.laptop.size}.key`;
+        const isRotated = await succeeds(world, `key rotate ${file}`);
+        if (world.laptop.has(file)) world.keyFile = file;
+        return isRotated;
+      }),
+    ),
+  },
+  'install-key': {
+    command: 'key install',
+    weight: 0.3,
+    choices: inObjective((world) =>
+      choice('', () => succeeds(world, `key install ${world.keyFile} --replace`)),
+    ),
+  },
+  'trust-point': {
+    command: 'key trust',
+    weight: 0.3,
+    choices: forEachScenario((world, { status }) => {
+      const digest = status?.recoveryPoint?.digest;
+      return digest !== undefined && choice('', () => succeeds(world, `key trust ${digest}`));
+    }),
+  },
+  'renew-credentials': {
+    command: 'region add',
+    weight: 0.5,
+    choices: inObjective((world) =>
+      world.regions.flatMap(({ name }) =>
+        choice(name, () => succeeds(world, `region add ${name} --context ${name} --no-wait`)),
+      ),
+    ),
+  },
+  'test-notifications': {
+    command: 'notify test',
+    weight: 0.3,
+    choices: inObjective((world) => choice('', () => succeeds(world, 'notify test'))),
+  },
+  'withdraw-access': {
+    weight: 0.5,
+    choices: inObjective(({ objective: { api }, faults }) => {
+      const allow = (teams: readonly string[]): void => {
+        for (const region of api.all('RegionHealth'))
+          api.patch(region, { spec: { access: accessRules(teams) } });
+      };
+      return (
+        !faults.has('access withdrawn') &&
+        choice('team-a', () => {
+          allow(['team-b']);
+          faults.begin('access withdrawn', 60, () => allow(TEAMS));
+        })
+      );
+    }),
+  },
+  'promote-replica': {
+    weight: 2,
+    choices: forEachScenario(
+      (world, scenario) =>
+        scenario.status?.replicators?.[0]?.state === 'Replicating' &&
+        scenario.status.placement === undefined &&
+        choice('', async () => {
+          world.replicator.promoteManually('north');
+          await world.wait(40);
+          announceReturn(world, scenario);
+          return succeeds(world, `failover ${named(scenario)} --from west --yes --no-wait`);
+        }),
+    ),
+  },
+};

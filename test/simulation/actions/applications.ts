@@ -1,0 +1,173 @@
+/** Users create, change and delete namespaces, workloads, PVCs and files. */
+import type { Disk } from '../data/disk.ts';
+import { byUser, giveUp } from '../invariants/last-copy.ts';
+import { START } from '../kernel/scheduler.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { APPLICATIONS, type Application } from '../sequence.ts';
+import { claimsOf, createClaim, createWorkload, deploy, podSpec, VOLUMES_OF } from '../world/applications.ts';
+import { documentSetOf, mapFiles } from '../world/content.ts';
+import { movesOf } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { type Action, type Actions, type Choice, choice, forEachApplication } from './action.ts';
+
+const EXTRA_VOLUME = 'archive';
+
+export function deployApplication(world: World, application: Application): void {
+  const { truth, regions, setup } = world;
+  deploy(regions[0], application, setup.applications.includes('login'));
+  truth.retired.delete(application);
+  truth.deployedAt.set(application, world.now);
+  for (const volume of VOLUMES_OF[application]) truth.newVolumes.add(`${application}/${volume}`);
+}
+
+/** @param claim undefined removes the volume */
+function mount(
+  home: ModelCluster,
+  application: Application,
+  volume: string,
+  claim: string | undefined,
+): void {
+  const [claims, web] = [claimsOf(home, application), home.api.get('Deployment', application, 'web')];
+  if (claim === undefined) claims.delete(volume);
+  else claims.set(volume, claim);
+  if (web !== undefined) home.api.patch(web, { spec: { template: { spec: podSpec(claims) } } });
+}
+
+const hasDeployment = ({ api }: ModelCluster, application: Application): boolean =>
+  api.get('Deployment', application, 'web') !== undefined;
+
+interface Volume {
+  readonly application: Application;
+  readonly home: ModelCluster;
+  readonly name: string;
+  readonly claim: string;
+  readonly disk: Disk;
+}
+
+export const forEachVolume = (
+  offer: (world: World, volume: Volume) => readonly Choice[] | false,
+): Action['choices'] =>
+  forEachApplication((world, application, home) =>
+    [...claimsOf(home, application)].flatMap(([name, claim]) => {
+      const disk = home.diskOf(application, claim);
+      const choices = (disk !== undefined && offer(world, { application, home, name, claim, disk })) || [];
+      return choices.map(({ label, run }) => ({ label: `${name} ${label}`, run }));
+    }),
+  );
+
+export const APPLICATION_ACTIONS: Actions = {
+  'create-namespace': {
+    choices: (world) =>
+      APPLICATIONS.filter((name) =>
+        world.regions.every(
+          (region) => !region.isDown && region.api.get('Namespace', '', name) === undefined,
+        ),
+      ).flatMap((name) => choice(name, () => deployApplication(world, name))),
+  },
+  'delete-namespace': {
+    choices: forEachApplication((world, application, home) => {
+      const namespace = home.api.get('Namespace', '', application);
+      // Otherwise the user cannot know that this retires the application.
+      if (namespace === undefined || world.otherRegion(home).isDown || movesOf(world, application).length > 0)
+        return false;
+      return choice('', () => {
+        giveUp(world, `${application}/`);
+        world.truth.retired.set(application, { at: world.now, region: home, isAnnounced: false });
+        home.api.remove(namespace);
+      });
+    }),
+  },
+  'edit-settings': {
+    choices: forEachApplication((world, application, { api }) => {
+      const settings = api.get('ConfigMap', application, 'settings');
+      return (
+        settings !== undefined &&
+        choice('', () => void api.patch(settings, { data: { VERSION: String(world.now - START) } }))
+      );
+    }),
+  },
+  'create-workload': {
+    choices: forEachApplication(
+      (_world, application, home) =>
+        home.api.get('Deployment', application, 'worker') === undefined &&
+        choice('', () => createWorkload(home, application, 'worker', [])),
+    ),
+  },
+  'delete-workload': {
+    needs: ['create-workload'],
+    weight: 0.5,
+    choices: forEachApplication((_world, application, { api }) => {
+      const worker = api.get('Deployment', application, 'worker');
+      return worker !== undefined && choice('', () => void api.remove(worker));
+    }),
+  },
+  'restart-pods': {
+    weight: 0.5,
+    choices: forEachApplication((_world, application, { api }) =>
+      choice('', () => {
+        for (const pod of api.all('Pod', application)) if (pod.metadata.labels?.['app']) api.remove(pod);
+      }),
+    ),
+  },
+  'create-pvc': {
+    choices: forEachApplication(
+      (world, application, home) =>
+        hasDeployment(home, application) &&
+        home.api.get('PersistentVolumeClaim', application, EXTRA_VOLUME) === undefined &&
+        choice('', () => {
+          createClaim(home, application, EXTRA_VOLUME);
+          world.truth.newVolumes.add(`${application}/${EXTRA_VOLUME}`);
+          mount(home, application, EXTRA_VOLUME, EXTRA_VOLUME);
+        }),
+    ),
+  },
+  'delete-pvc': {
+    choices: forEachVolume((world, { application, home, name, claim }) => {
+      const pvc = home.api.get('PersistentVolumeClaim', application, claim);
+      if (pvc === undefined || !hasDeployment(home, application)) return false;
+      return choice('', () => {
+        giveUp(world, `${application}/${name}#`);
+        mount(home, application, name, undefined);
+        home.api.remove(pvc);
+      });
+    }),
+  },
+  'mount-other-pvc': {
+    needs: ['restore-copy'],
+    choices: forEachVolume(
+      (_world, { application, home, name, claim }) =>
+        hasDeployment(home, application) &&
+        home.api
+          .all('PersistentVolumeClaim', application)
+          .filter(
+            ({ metadata }) =>
+              metadata.name.startsWith(name) && metadata.name !== claim && !metadata.deletionTimestamp,
+          )
+          .flatMap(({ metadata }) =>
+            choice(metadata.name, () => mount(home, application, name, metadata.name)),
+          ),
+    ),
+  },
+  'write-file': {
+    choices: forEachVolume((world, { application, home, disk }) =>
+      choice('', () => world.truth.write(home, application, disk, disk.files)),
+    ),
+  },
+  'destroy-files': {
+    weight: 3,
+    choices: forEachVolume((world, { application, home, claim, disk }) => {
+      const wanted = world.truth.wanted.get(documentSetOf(disk.files) ?? '');
+      if (wanted === undefined) return false;
+      const encrypted = mapFiles(disk.files, ({ content }) => ({
+        content: `encrypted ${content}`,
+        modifiedAt: world.now,
+      }));
+      return Object.entries({ deleted: new Map(), encrypted }).flatMap(([label, files]) =>
+        choice(label, () => {
+          wanted.destroyed = { at: world.now, claim: `${application}/${claim}` };
+          byUser(world, () => world.truth.write(home, application, disk, files));
+        }),
+      );
+    }),
+  },
+};

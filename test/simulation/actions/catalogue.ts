@@ -1,0 +1,32 @@
+/** All actions, by the names that steps use. */
+import { disaster } from '../invariants/disaster.ts';
+import { type Actions, choice } from './action.ts';
+import { ADMINISTRATION_ACTIONS } from './administration.ts';
+import { APPLICATION_ACTIONS } from './applications.ts';
+import { DAMAGE_ACTIONS } from './damage.ts';
+import { EXECUTION_ACTIONS } from './executions.ts';
+import { OUTAGE_ACTIONS } from './outages.ts';
+import { PROTECTION_ACTIONS } from './protection.ts';
+
+export const ACTIONS: Actions = {
+  ...EXECUTION_ACTIONS,
+  ...PROTECTION_ACTIONS,
+  ...APPLICATION_ACTIONS,
+  ...ADMINISTRATION_ACTIONS,
+  ...OUTAGE_ACTIONS,
+  ...DAMAGE_ACTIONS,
+  disaster: {
+    weight: 3,
+    choices: (world) =>
+      world.regions
+        .filter(
+          (region) =>
+            !region.isDown &&
+            world.applications().some((name) => world.homeOf(name) !== world.otherRegion(region)),
+        )
+        .flatMap((region) => [
+          ...choice(region.name, () => disaster(world, region, false)),
+          ...choice(`${region.name} and store`, () => disaster(world, region, true)),
+        ]),
+  },
+};

@@ -1,0 +1,96 @@
+/** Stored copies are damaged or deleted, as by a failing disk, a lifecycle rule or ransomware. */
+import { packKeys } from '../data/repository.ts';
+import { stagingDisks } from '../invariants/copies.ts';
+import { usablePoints } from '../invariants/history.ts';
+import { byUser } from '../invariants/last-copy.ts';
+import { documentSetOf, mapFiles } from '../world/content.ts';
+import { CHECK_PERIOD_SECONDS, RPO_SECONDS } from '../world/installation.ts';
+import { applicationOf } from '../world/resources.ts';
+import type { Harm, World } from '../world/world.ts';
+import {
+  type Action,
+  type Actions,
+  type Choice,
+  choice,
+  forEachApplication,
+  forEachScenario,
+} from './action.ts';
+
+/** From docs/operate/volume-checks.md and docs/configure/retention.md, with time for the check itself. */
+const WITH_THE_NEXT_COPY = RPO_SECONDS + 60;
+const WITH_THE_NEXT_READ = CHECK_PERIOD_SECONDS + RPO_SECONDS + 60;
+const WITH_THE_DAILY_CHECK = 86_400;
+
+const harming = (world: World, label: string, harm: Omit<Harm, 'at'>, act: () => void): Choice[] =>
+  choice(label, () => {
+    world.harms.push({ ...harm, at: world.now });
+    byUser(world, act);
+  });
+
+const corrupt = ({ bucket: { objects } }: World, key: string): void =>
+  void objects.set(key, Uint8Array.from(objects.get(key) ?? []).fill(0, -4));
+
+const remove = ({ bucket }: World, key: string): void => bucket.delete(key);
+
+const toPacks = (seconds: number, act: typeof remove): Action['choices'] =>
+  forEachApplication((world, application) => {
+    const keys = packKeys(world.bucket).filter((key) => key.includes(`${application}.`));
+    return (
+      keys.length > 0 &&
+      harming(world, '', { application, to: 'packs', seconds }, () => keys.forEach((key) => act(world, key)))
+    );
+  });
+
+export const DAMAGE_ACTIONS: Actions = {
+  'delete-packs': { weight: 2, choices: toPacks(WITH_THE_NEXT_COPY, remove) },
+  'corrupt-packs': {
+    // Only file contents, because the next copy would find a damaged listing.
+    choices: toPacks(WITH_THE_NEXT_READ, (world, key) => {
+      if (/^.{0,80} document-\d/.test(Buffer.from(world.bucket.objects.get(key) ?? []).toString()))
+        corrupt(world, key);
+    }),
+  },
+  'damage-prefill': {
+    choices: forEachApplication((world, application, home) =>
+      stagingDisks(world.otherRegion(home)).flatMap((disk) => {
+        const [owner, volume] = documentSetOf(disk.files)?.split(/[/#]/) ?? [];
+        if (owner !== application) return [];
+        const altered = mapFiles(disk.files, ({ content }) => ({ content: `altered ${content}` }));
+        const harm = { application, to: 'prefill' } as const;
+        return [
+          ...harming(
+            world,
+            `${volume} emptied`,
+            { ...harm, seconds: WITH_THE_NEXT_COPY },
+            () => (disk.files = new Map()),
+          ),
+          ...harming(
+            world,
+            `${volume} altered`,
+            { ...harm, seconds: WITH_THE_NEXT_READ },
+            () => (disk.files = altered),
+          ),
+        ];
+      }),
+    ),
+  },
+  'damage-point': {
+    weight: 2,
+    needs: ['capture'],
+    choices: forEachScenario((world, scenario) => {
+      const [application, points] = [applicationOf(scenario), usablePoints(world, scenario)];
+      if (application === undefined || points.length < 2) return false;
+      const keys = world.bucket.keys(`antipode/archives/${points.at(-1)?.metadata.name}.`);
+      return Object.entries({ corrupted: corrupt, deleted: remove }).flatMap(([label, act]) =>
+        harming(world, label, { application, to: 'points', seconds: WITH_THE_DAILY_CHECK }, () =>
+          keys.forEach((key) => act(world, key)),
+        ),
+      );
+    }),
+  },
+  'late-prune': {
+    weight: 2,
+    needs: ['capture'],
+    choices: ({ repeatPrune }) => (repeatPrune === undefined ? [] : choice('', repeatPrune)),
+  },
+};

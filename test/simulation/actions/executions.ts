@@ -1,0 +1,250 @@
+/** Users start, control and delete executions, of one scenario or of a region. */
+import { readHistory, usablePoints } from '../invariants/history.ts';
+import { announceReturn, readPreview } from '../invariants/one-region.ts';
+import { claimsOf } from '../world/applications.ts';
+import {
+  applicationOf,
+  type Execution,
+  executions,
+  hasEnded,
+  named,
+  type Scenario,
+  scenarios,
+  unfinished,
+} from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import {
+  type Action,
+  type Actions,
+  type Choice,
+  choice,
+  forEachScenario,
+  inObjective,
+  start,
+  succeeds,
+} from './action.ts';
+
+export const MOVES = ['switchover', 'failover', 'region-switchover', 'region-failover'];
+const LONG_RUNNING = [...MOVES, 'test', 'region-test', 'restore-in-place'];
+
+const isAway = ({ status }: Scenario): boolean => status?.activeRegion === 'north';
+
+/** Offers the newest and the oldest point. */
+function withPoint(world: World, scenario: Scenario, label: string, command: string): Choice[] {
+  const [oldest, second] = usablePoints(world, scenario);
+  const run = (flag: string) => () => {
+    announceReturn(world, scenario);
+    return start(world, `${command} ${flag}`);
+  };
+  return [
+    ...choice(label, run('')),
+    ...(oldest && second ? choice(`${label} oldest`.trim(), run(`--point ${oldest.metadata.name}`)) : []),
+  ];
+}
+
+/** The PVCs in use, as arguments, by the name of their volume. */
+function pvcsOf(world: World, scenario: Scenario): [volume: string, pvc: string][] {
+  const application = applicationOf(scenario);
+  if (application === undefined) return [];
+  const claims = claimsOf(world.cluster(scenario.status?.activeRegion ?? 'west'), application);
+  return [...claims].map(([volume, claim]) => [volume, `pvc/${application}/${claim}`]);
+}
+
+const labelOf = ({ spec }: Execution): string => `${spec?.kind} ${spec?.scenario}`;
+
+const control = (
+  command: string,
+  needs: string[],
+  applies = (_execution: Execution): boolean => true,
+): Action => ({
+  command,
+  needs,
+  choices: inObjective((world) =>
+    unfinished(world)
+      .filter(applies)
+      .flatMap((execution) =>
+        choice(labelOf(execution), () => succeeds(world, `${command} ${named(execution)}`)),
+      ),
+  ),
+});
+
+function regionOperation(kind: 'Test' | 'Failover' | 'Switchover' | 'Failback', flags: string): Action {
+  const command = `region ${kind.toLowerCase()}`;
+  const regionsFor = (all: readonly Scenario[]): string[] => {
+    if (kind === 'Failback') return all.some(isAway) ? ['west'] : [];
+    const active = new Set(all.flatMap(({ status }) => status?.activeRegion ?? []));
+    return [...active].filter((region) => kind !== 'Switchover' || region === 'west');
+  };
+  return {
+    command,
+    kind,
+    weight: 2,
+    choices: inObjective((world) =>
+      regionsFor(scenarios(world)).flatMap((region) =>
+        choice(region, () =>
+          start(world, `${command} ${region} -A ${flags}`, (output) => readPreview(world, output)),
+        ),
+      ),
+    ),
+  };
+}
+
+const plannedMove = (kind: 'Switchover' | 'Failback'): Action => ({
+  command: kind.toLowerCase(),
+  kind,
+  weight: 3,
+  choices: forEachScenario(
+    (world, scenario) =>
+      isAway(scenario) === (kind === 'Failback') &&
+      choice('', () => {
+        announceReturn(world, scenario);
+        return start(world, `${kind.toLowerCase()} ${named(scenario)} --yes`);
+      }),
+  ),
+});
+
+const inspection = (command: 'diff' | 'files' | 'download'): Action => ({
+  command,
+  kind: 'Inspect',
+  weight: 0.5,
+  choices: forEachScenario((world, scenario) =>
+    Object.entries({ oldest: 0, newest: -1 }).flatMap(([label, index]) => {
+      const point = usablePoints(world, scenario).at(index);
+      return point === undefined ? [] : choice(label, () => readHistory(world, scenario, point, command));
+    }),
+  ),
+});
+
+export const EXECUTION_ACTIONS: Actions = {
+  capture: {
+    command: 'capture',
+    kind: 'Capture',
+    weight: 2,
+    choices: forEachScenario((world, scenario) =>
+      ['', '--keep'].flatMap((flag) =>
+        choice(flag, () => start(world, `capture ${named(scenario)} ${flag}`)),
+      ),
+    ),
+  },
+  test: {
+    command: 'test',
+    kind: 'Test',
+    choices: forEachScenario((world, scenario) =>
+      ['', '--keep-for=2m'].flatMap((flag) =>
+        choice(flag, () => start(world, `test ${named(scenario)} ${flag}`)),
+      ),
+    ),
+  },
+  failover: {
+    command: 'failover',
+    kind: 'Failover',
+    weight: 2,
+    choices: forEachScenario((world, scenario) =>
+      withPoint(
+        world,
+        scenario,
+        '',
+        `failover ${named(scenario)} --from ${scenario.status?.activeRegion ?? 'west'} --yes`,
+      ),
+    ),
+  },
+  switchover: plannedMove('Switchover'),
+  failback: { ...plannedMove('Failback'), needs: MOVES },
+  'restore-objects': {
+    command: 'restore',
+    kind: 'Restore',
+    choices: forEachScenario((world, scenario) => {
+      const application = applicationOf(scenario);
+      if (application === undefined) return false;
+      const object = world.truth.retired.has(application)
+        ? `Namespace/${application}`
+        : `ConfigMap/${application}/settings`;
+      return withPoint(world, scenario, object, `restore ${named(scenario)} ${object}`);
+    }),
+  },
+  'restore-in-place': {
+    command: 'restore',
+    kind: 'Restore',
+    weight: 2,
+    choices: forEachScenario((world, scenario) => {
+      const pvcs = pvcsOf(world, scenario).map(([, pvc]) => pvc);
+      return (
+        pvcs.length > 0 &&
+        withPoint(world, scenario, '', `restore ${named(scenario)} ${pvcs.join(' ')} --in-place --yes`)
+      );
+    }),
+  },
+  'restore-copy': {
+    command: 'restore',
+    kind: 'Restore',
+    choices: forEachScenario((world, scenario) =>
+      pvcsOf(world, scenario).flatMap(([volume, pvc]) =>
+        withPoint(world, scenario, volume, `restore ${named(scenario)} ${pvc} --copy-to ${volume}-copy`),
+      ),
+    ),
+  },
+  undo: {
+    command: 'undo',
+    kind: 'Restore',
+    needs: ['restore-in-place'],
+    choices: inObjective((world) =>
+      executions(world)
+        .filter((execution) => execution.spec?.inPlace === true && hasEnded(execution))
+        .flatMap((execution) =>
+          choice(labelOf(execution), () => start(world, `undo ${named(execution)} --yes`)),
+        ),
+    ),
+  },
+  diff: inspection('diff'),
+  files: inspection('files'),
+  download: inspection('download'),
+  'region-test': regionOperation('Test', ''),
+  'region-failover': regionOperation('Failover', '--yes'),
+  'region-switchover': regionOperation('Switchover', '--yes'),
+  'region-failback': { ...regionOperation('Failback', '--yes'), needs: MOVES },
+  'request-failover': {
+    kind: 'Failover',
+    weight: 0.3,
+    choices: forEachScenario((world, scenario) =>
+      choice('', () => {
+        const { namespace, name } = scenario.metadata;
+        announceReturn(world, scenario);
+        world.objective.api.create({
+          kind: 'DRExecution',
+          metadata: { namespace, generateName: `${name}-requested-` },
+          spec: { scenario: name, kind: 'Failover', approval: 'Required' },
+        });
+      }),
+    ),
+  },
+  pause: control('pause', LONG_RUNNING),
+  resume: control('resume', ['pause'], ({ spec }) => spec?.control?.paused === true),
+  cancel: control('cancel', LONG_RUNNING),
+  retry: control('retry', LONG_RUNNING),
+  approve: control('approve', ['request-failover'], ({ spec }) => spec?.approval === 'Required'),
+  'switch-dns': control('switch-dns', MOVES, ({ status }) => status?.plan?.namesOnRequest === true),
+  skip: {
+    command: 'skip',
+    needs: MOVES,
+    choices: inObjective((world) =>
+      unfinished(world).flatMap((execution) =>
+        (execution.status?.steps ?? [])
+          // Without its other steps, an application would stay incomplete at the user's request.
+          .filter(({ id = '', phase }) => phase !== 'Succeeded' && /^(dns|scenario)|worker/.test(id))
+          .flatMap(({ id }) =>
+            choice(`${labelOf(execution)} ${id}`, () =>
+              succeeds(world, `skip ${named(execution)} ${id} --comment stuck`),
+            ),
+          ),
+      ),
+    ),
+  },
+  'delete-execution': {
+    needs: LONG_RUNNING,
+    choices: inObjective((world) =>
+      executions(world).flatMap((execution) =>
+        choice(labelOf(execution), () => void world.objective.api.remove(execution)),
+      ),
+    ),
+  },
+};

@@ -1,0 +1,157 @@
+/** Clusters, links, the store, operators and clocks fail for a while. */
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { ANY_WRITE, WRITE_FAULTS } from '../world/faults.ts';
+import type { World } from '../world/world.ts';
+import { type Action, type Actions, type Choice, choice, inObjective } from './action.ts';
+import { forEachVolume } from './applications.ts';
+import { MOVES } from './executions.ts';
+
+/** Within a request's retries, within the failure threshold, beyond it, and beyond the RPO and a step's timeout. */
+const DURATIONS = [3, 15, 70, 200];
+const FINALIZER = 'example.com/backup';
+
+const lasting = (label: string, begin: (seconds: number) => void): Choice[] =>
+  DURATIONS.flatMap((seconds) => choice(`${label} ${seconds}s`.trim(), () => begin(seconds)));
+
+/** The operators run in the objective cluster, and stop with it. */
+export function cutPower(world: World, cluster: ModelCluster, seconds: number): void {
+  const stopped = cluster === world.objective ? world.operators : [];
+  cluster.stop();
+  world.lostAt.set(cluster, world.now);
+  for (const operator of stopped) operator.kill(Infinity);
+  world.faults.begin(`outage ${cluster.name}`, seconds, () => {
+    cluster.start();
+    for (const { name } of stopped) world.faults.endAfter(`${name} stopped`, 0);
+  });
+}
+
+export function failStore({ bucket, faults }: World, state: 'isDown' | 'isFull', seconds: number): void {
+  bucket[state] = true;
+  faults.begin(state === 'isDown' ? 'outage store' : 'full store', seconds, () => (bucket[state] = false));
+}
+
+/** The connections look these faults up by their names. */
+const linkFault = (kind: string, ...others: string[]): Action => ({
+  choices: ({ faults }) =>
+    ['objective', 'west', 'north', ...others].flatMap((name) =>
+      lasting(name, (seconds) => faults.begin(`${kind} ${name}`, seconds)),
+    ),
+});
+
+export const OUTAGE_ACTIONS: Actions = {
+  outage: {
+    weight: 4,
+    choices: (world) =>
+      [world.objective, ...world.regions]
+        .filter((cluster) => !cluster.isDown)
+        .flatMap((cluster) => lasting(cluster.name, (seconds) => cutPower(world, cluster, seconds))),
+  },
+  partition: linkFault('partition'),
+  flaky: linkFault('flaky', 'store'),
+  'slow-watches': linkFault('slow-watches'),
+  'store-outage': { choices: (world) => lasting('', (seconds) => failStore(world, 'isDown', seconds)) },
+  'store-full': { choices: (world) => lasting('', (seconds) => failStore(world, 'isFull', seconds)) },
+  kill: {
+    weight: 3,
+    choices: ({ operators }) =>
+      operators.flatMap((operator) =>
+        operator.isStopped ? [] : lasting(operator.name, (seconds) => operator.kill(seconds)),
+      ),
+  },
+  freeze: {
+    choices: ({ operators }) =>
+      operators.flatMap((operator) =>
+        operator.isStopped ? [] : lasting(operator.name, (seconds) => operator.freeze(seconds)),
+      ),
+  },
+  'fail-a-write': {
+    weight: 2,
+    choices: ({ faults }) =>
+      WRITE_FAULTS.flatMap((fault) =>
+        [5, 10, 20, 30, 45, 60, 90].flatMap((remaining) =>
+          choice(`${fault} ${remaining}`, () => {
+            const armed = { fault, write: ANY_WRITE, remaining };
+            faults.armed = armed;
+            return () => armed.remaining === 0;
+          }),
+        ),
+      ),
+  },
+  'limit-capacity': {
+    weight: 2,
+    choices: ({ regions, faults }) =>
+      regions.flatMap((region) =>
+        (['podCapacity', 'diskCapacity'] as const).flatMap((limit) =>
+          lasting(`${region.name} ${limit}`, (seconds) => {
+            region[limit] = 0;
+            faults.begin(`no ${limit} in ${region.name}`, seconds, () => (region[limit] = Infinity));
+          }),
+        ),
+      ),
+  },
+  'foreign-finalizer': {
+    weight: 2,
+    choices: forEachVolume(({ faults }, { application, home: { api, name }, claim }) => {
+      const set = (...added: string[]): void => {
+        const pvc = api.get('PersistentVolumeClaim', application, claim);
+        const others = pvc?.metadata.finalizers?.filter((one) => one !== FINALIZER) ?? [];
+        if (pvc !== undefined) api.patch(pvc, { metadata: { finalizers: [...others, ...added] } });
+      };
+      return choice('', () => {
+        set(FINALIZER);
+        faults.begin(`finalizer on ${application}/${claim} in ${name}`, Infinity, set);
+      });
+    }),
+  },
+  'skew-clock': {
+    choices: ({ operators, regions, faults }) =>
+      [...operators, ...regions.map(({ api }) => api)].flatMap((machine) =>
+        [-300, -20, 20, 300].flatMap((seconds) =>
+          choice(`${machine.name} ${seconds}s`, () => {
+            machine.skewMillis = seconds * 1000;
+            faults.maxSkewMillis = Math.max(faults.maxSkewMillis, Math.abs(machine.skewMillis));
+            faults.begin(`wrong clock of ${machine.name}`, 200, () => (machine.skewMillis = 0));
+          }),
+        ),
+      ),
+  },
+  'back-up-etcd': {
+    weight: 0.5,
+    needs: ['restore-etcd'],
+    choices: inObjective((world) =>
+      choice('', () => {
+        world.etcdBackup = world.objective.api.backup();
+      }),
+    ),
+  },
+  'restore-etcd': {
+    needs: [...MOVES, 'rotate-key', 'restore-in-place'],
+    weight: 1.5,
+    choices: inObjective((world) => {
+      const { objective, etcdBackup, dns } = world;
+      return (
+        etcdBackup !== undefined &&
+        choice('', () => {
+          cutPower(world, objective, 10);
+          objective.api.restore(etcdBackup);
+          dns.sync();
+        })
+      );
+    }),
+  },
+  idle: { weight: 0.3, choices: (world) => choice('15m', () => world.wait(900)) },
+  // Time costs nothing while no operator runs, so this reaches the limits that are counted in days.
+  'shut-down': {
+    weight: 0.5,
+    choices: (world) =>
+      [2, 40].flatMap((days) =>
+        choice(`${days}d`, async () => {
+          world.faults.endAll();
+          await world.wait(1);
+          for (const cluster of [world.objective, ...world.regions]) cutPower(world, cluster, days * 86_400);
+          world.shutDownUntil = world.now + days * 86_400_000;
+          await world.wait(days * 86_400 + 1);
+        }),
+      ),
+  },
+};

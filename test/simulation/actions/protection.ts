@@ -1,0 +1,172 @@
+/** Users create, edit, overlap and delete scenarios, policies and recovery points. */
+import type { Fields } from '../../../src/api/fields.ts';
+import { confirmDeletion, giveUp } from '../invariants/last-copy.ts';
+import { asTeam } from '../invariants/teams.ts';
+import type { Application } from '../sequence.ts';
+import { TEAM_OF, TEAMS } from '../world/applications.ts';
+import {
+  ADMIN_NAMESPACE,
+  OBJECTIVES,
+  partialScenarioSpec,
+  policySpec,
+  scenarioSpec,
+} from '../world/installation.ts';
+import { applicationOf, isGenerated, keyOf, pointsOf, policies, scenarios } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { type Actions, type Choice, choice, forEachScenario, inObjective } from './action.ts';
+
+function creating(
+  { objective: { api } }: World,
+  kind: string,
+  namespace: string,
+  name: string,
+  spec: Fields,
+): Choice[] {
+  return api.get(kind, namespace, name) === undefined
+    ? choice(`${namespace}/${name}`, () => void api.create({ kind, metadata: { namespace, name }, spec }))
+    : [];
+}
+
+const SCENARIO_EDITS: Readonly<Record<string, Fields>> = {
+  'shorter-rpo': { objectives: { rpo: '90s' } },
+  'less-history': { replication: { keep: 1, retention: { hourly: 0, daily: 0 } } },
+  'warm-standby': { replication: { standby: 'Warm' } },
+  'no-prefill': { replication: { volumes: { mover: { prefill: false } } } },
+  automatic: { failover: { mode: 'Automatic' } },
+  'unknown-region': { recovery: { region: 'south' } },
+};
+
+/** What a team can write in its own namespace about an application of the other team. */
+function trespasses(
+  world: World,
+  team: string,
+  victim: Application,
+): Record<string, (() => unknown) | undefined> {
+  const { api } = world.objective;
+  const own = scenarios(world).find(
+    (one) => one.metadata.namespace === team && applicationOf(one) !== undefined,
+  );
+  const execute = (spec: Fields) => () =>
+    api.create({ kind: 'DRExecution', metadata: { namespace: team, generateName: 'trespass-' }, spec });
+  return {
+    protect: creating(world, 'DRScenario', team, `their-${victim}`, scenarioSpec(world.setup, victim))[0]
+      ?.run,
+    'add-namespace':
+      own && (() => api.patch(own, { spec: { resources: { namespaces: [own.metadata.name, victim] } } })),
+    restore:
+      own &&
+      execute({ scenario: own.metadata.name, kind: 'Restore', objects: [`ConfigMap/${victim}/settings`] }),
+    'fail-over': execute({ scenario: '*', kind: 'Failover', group: { region: 'west', allNamespaces: true } }),
+  };
+}
+
+export const PROTECTION_ACTIONS: Actions = {
+  'create-scenario': {
+    weight: 2,
+    choices: inObjective((world) =>
+      world
+        .applications()
+        .flatMap((name) =>
+          creating(world, 'DRScenario', TEAM_OF[name], name, scenarioSpec(world.setup, name)),
+        ),
+    ),
+  },
+  'create-partial-scenario': {
+    weight: 0.5,
+    choices: inObjective((world) =>
+      world
+        .applications()
+        .flatMap((name) =>
+          creating(
+            world,
+            'DRScenario',
+            TEAM_OF[name],
+            `${name}-settings`,
+            partialScenarioSpec(world.setup, name),
+          ),
+        ),
+    ),
+  },
+  'edit-scenario': {
+    weight: 2,
+    choices: forEachScenario((world, scenario) =>
+      Object.entries(SCENARIO_EDITS).flatMap(([label, spec]) =>
+        choice(label, () => void world.objective.api.patch(scenario, { spec })),
+      ),
+    ),
+  },
+  'suspend-scenario': {
+    choices: forEachScenario((world, scenario) => {
+      const suspend = scenario.spec?.suspend !== true;
+      return (
+        !isGenerated(scenario) &&
+        choice(String(suspend), () => void world.objective.api.patch(scenario, { spec: { suspend } }))
+      );
+    }),
+  },
+  'delete-scenario': {
+    weight: 2,
+    choices: forEachScenario((world, scenario) =>
+      choice('', () => void world.objective.api.remove(scenario)),
+    ),
+  },
+  'create-policy': {
+    choices: inObjective((world) =>
+      [ADMIN_NAMESPACE, ...TEAMS].flatMap((namespace) =>
+        creating(world, 'DRPolicy', namespace, 'cluster', policySpec(world.setup)),
+      ),
+    ),
+  },
+  'edit-policy': {
+    choices: inObjective((world) =>
+      policies(world).flatMap((policy) =>
+        Object.entries({
+          'other-tier': { tiers: [{ name: 'gold', objectives: { ...OBJECTIVES, rpo: '90s' } }] },
+          'ignore-shop': { namespaces: { ignore: ['shop'] } },
+          'ignore-nothing': { namespaces: null },
+        }).flatMap(([label, spec]) =>
+          choice(`${keyOf(policy)} ${label}`, () => void world.objective.api.patch(policy, { spec })),
+        ),
+      ),
+    ),
+  },
+  'delete-policy': {
+    weight: 0.5,
+    choices: inObjective((world) =>
+      policies(world).flatMap((policy) =>
+        choice(keyOf(policy), () => void world.objective.api.remove(policy)),
+      ),
+    ),
+  },
+  'delete-point': {
+    choices: forEachScenario((world, scenario) =>
+      Object.entries({ oldest: 0, newest: -1 }).flatMap(([label, index]) => {
+        const point = pointsOf(world, scenario).at(index);
+        if (point === undefined) return [];
+        return choice(label, () => {
+          giveUp(world, `${scenario.metadata.name}/`, 'if destroyed');
+          world.objective.api.remove(point);
+        });
+      }),
+    ),
+  },
+  'confirm-deletion': {
+    needs: ['destroy-files', 'delete-pvc'],
+    choices: forEachScenario(
+      (world, scenario) =>
+        scenario.status?.vanished?.point !== undefined && choice('', () => confirmDeletion(world, scenario)),
+    ),
+  },
+  trespass: {
+    choices: inObjective((world) =>
+      world.applications().flatMap((victim) => {
+        const team = TEAM_OF[victim] === 'team-a' ? 'team-b' : 'team-a';
+        return Object.entries(trespasses(world, team, victim)).flatMap(([label, act]) =>
+          act === undefined
+            ? []
+            : choice(`${team} ${label} ${victim}`, () => asTeam(world, team, victim, act)),
+        );
+      }),
+    ),
+  },
+};

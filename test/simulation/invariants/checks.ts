@@ -1,0 +1,42 @@
+/** The names of all checks, and the invariant that each belongs to. */
+
+export const CHECKS = {
+  'not-recovered': 'Green means recoverable',
+  'loss-above-promise': 'Green means recoverable',
+  'loss-above-report': 'Green means recoverable',
+  'damage-not-noticed': 'Green means recoverable',
+  'last-copy-destroyed': 'Good data is kept',
+  'deletion-not-shown': 'Good data is kept',
+  'history-not-restorable': 'Good data is kept',
+  'primary-overwritten': 'Good data is kept',
+  'split-brain': 'One region runs an application',
+  'retired-application-started': 'One region runs an application',
+  'dependency-separated': 'One region runs an application',
+  'other-team-changed': 'Teams stay apart',
+  'other-team-admitted': 'Teams stay apart',
+  'human-needed': 'Protection returns',
+  'not-protected-again': 'Protection returns',
+  'advice-lost-data': 'Protection returns',
+  leak: 'Nothing leaks',
+  'too-many-requests': 'Nothing leaks',
+  'former-leader-wrote': 'The programs are sound',
+  'unexpected-error': 'The programs are sound',
+  'not-modelled': 'The simulation is sound',
+  'not-repeatable': 'The simulation is sound',
+} as const;
+export type Check = keyof typeof CHECKS;
+
+export interface Violation {
+  readonly check: Check;
+  readonly message: string;
+}
+
+/** These leave the world usable, so the run continues and can find more. */
+export const NON_FATAL: ReadonlySet<Check> = new Set<Check>([
+  'history-not-restorable',
+  'deletion-not-shown',
+  'dependency-separated',
+  'other-team-admitted',
+  'leak',
+  'too-many-requests',
+]);

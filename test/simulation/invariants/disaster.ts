@@ -1,0 +1,126 @@
+/** Green means recoverable: kills a region while something is green, and compares what returns with the promise. */
+import { cutPower, failStore } from '../actions/outages.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import type { Application } from '../sequence.ts';
+import { dr } from '../world/cli.ts';
+import { RPO_SECONDS } from '../world/installation.ts';
+import {
+  conditionOf,
+  movesOf,
+  newestPointAt,
+  scenariosOf,
+  unfinished,
+  verdictOf,
+} from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { toleranceMillis } from './moves.ts';
+import { attend, describeStatus } from './on-call.ts';
+import { readPreview } from './one-region.ts';
+import { type Promised, readPromises } from './promises.ts';
+import { servingProblem } from './protection.ts';
+
+const RECOVERY_SECONDS = 400;
+
+/**
+ * All other faults end, and the region stays down until the end of the run or the next disaster.
+ * @param mayLoseStore the store is lost too, if status says that no failover needs it
+ * @returns false if nothing was green
+ */
+export async function disaster(world: World, region: ModelCluster, mayLoseStore: boolean): Promise<boolean> {
+  // Status needs a moment to show what a user has just done.
+  await world.wait(2);
+  // One copy stands in for another, but no check was due to find that two of them are damaged.
+  const promises = (await readPromises(world, region)).filter(
+    ({ application }) => world.recentHarms(application).length < 2,
+  );
+  if (promises.length === 0 || region.isDown) return false;
+  const losesStore = mayLoseStore && promises.every(({ application }) => needsNoStore(world, application));
+  for (const { application, by, lossMillis } of promises)
+    world.timeline.note('steps', `${by} promises that ${application} loses at most ${lossMillis} ms`);
+  const [lostAt, target] = [world.now, world.otherRegion(region)];
+  // After damage that status could not know yet, only the failover's own report is binding.
+  const unharmed = promises.filter(({ application }) => world.recentHarms(application).length === 0);
+  world.faults.endAll();
+  cutPower(world, region, Infinity);
+  if (losesStore) failStore(world, 'isDown', Infinity);
+  await world.until(
+    150,
+    () => verdictOf(world, region.name) === 'Failed' && verdictOf(world, target.name) === 'Healthy',
+  );
+  // A user who goes back to the point before a mass deletion accepts its age.
+  const binding = unharmed.filter(({ application }) =>
+    scenariosOf(world, application).every(({ status }) => status?.vanished?.point === undefined),
+  );
+  if (world.setup.failover === 'Manual')
+    readPreview(world, (await dr(world, `region failover ${region.name} -A --yes --no-wait`)).output);
+  const isBack = ({ application }: Promised): boolean =>
+    servingProblem(world, application, target) === undefined &&
+    movesOf(world, application).every(({ spec }) => spec?.scenario === '*');
+  await attend(world, RECOVERY_SECONDS, () => (promises.every(isBack) ? [] : world.applications()));
+  for (const { application, by } of promises) {
+    const problem = servingProblem(world, application, target);
+    const lost = losesStore ? `${region.name} and the store were` : `${region.name} was`;
+    world.judge(
+      'not-recovered',
+      problem &&
+        `${by} was green when ${lost} lost, but ${problem}. ${await describeStatus(world, application)}`,
+    );
+  }
+  for (const promise of binding) checkLoss(world, promise, region, lostAt);
+  if (!losesStore)
+    await expectNewPoints(
+      world,
+      promises.map(({ application }) => application),
+      lostAt,
+    );
+  return true;
+}
+
+/** The condition does not promise that a refresh in progress can finish. */
+const needsNoStore = (world: World, application: Application): boolean =>
+  world.faults.quietSeconds() > RPO_SECONDS &&
+  world.recentHarms(application).length === 0 &&
+  unfinished(world).length === 0 &&
+  world.regions.every(({ api }) =>
+    api.all('Pod').every(({ metadata }) => metadata.labels?.['antipode.dev/mover'] === undefined),
+  ) &&
+  scenariosOf(world, application).every(
+    (scenario) =>
+      conditionOf(scenario, 'RegionalCopyReady') === 'True' && world.now - newestPointAt(scenario) > 25_000,
+  );
+
+function checkLoss(
+  world: World,
+  { application, by, lossMillis }: Promised,
+  source: ModelCluster,
+  lostAt: number,
+): void {
+  const received = world.truth.received(world.otherRegion(source), application);
+  const worst = world.truth
+    .missingFrom(received, source, application, lostAt)
+    .find(({ from }) => lostAt - from > lossMillis + toleranceMillis(world));
+  world.judge(
+    'loss-above-promise',
+    worst &&
+      `${by} promised that ${application} loses at most ${Math.round(lossMillis / 1000)} s, but it lost ${Math.round((lostAt - worst.from) / 1000)} s: ${worst.description}`,
+  );
+}
+
+/** The mover keeps copying while the old region is down. */
+async function expectNewPoints(
+  world: World,
+  applications: readonly Application[],
+  lostAt: number,
+): Promise<void> {
+  const troubled = (): Application[] =>
+    applications.filter((name) => {
+      const active = scenariosOf(world, name).filter(({ spec }) => spec?.suspend !== true);
+      return active.length > 0 && !active.some((one) => newestPointAt(one) > lostAt + 10_000);
+    });
+  await attend(world, 660, troubled);
+  const [left] = troubled();
+  world.judge(
+    'not-protected-again',
+    left && `${left} has no new point while its old region is down. ${await describeStatus(world, left)}`,
+  );
+}

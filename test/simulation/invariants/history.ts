@@ -1,0 +1,63 @@
+/** A point that is listed without a warning can be read, and has what the application had at its time. */
+import { storedCopies } from '../data/repository.ts';
+import { dr } from '../world/cli.ts';
+import { LEDGER } from '../world/content.ts';
+import {
+  applicationOf,
+  conditionOf,
+  named,
+  type Point,
+  pointsOf,
+  type Scenario,
+  unfinished,
+} from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+
+/** Oldest first. */
+export const usablePoints = (world: World, scenario: Scenario): Point[] =>
+  pointsOf(world, scenario).filter(
+    ({ metadata, status }) =>
+      world.verifiedPoints.has(metadata.name) && status?.damage === undefined && status?.missing !== true,
+  );
+
+/** @returns whether the command succeeded */
+export async function readHistory(
+  world: World,
+  scenario: Scenario,
+  point: Point,
+  command: 'diff' | 'files' | 'download',
+): Promise<boolean> {
+  const [application, { name }] = [applicationOf(scenario), point.metadata];
+  const copy = storedCopies(world.bucket).find((one) => one.point === name && one.files.has(LEDGER));
+  if (application === undefined || (copy === undefined && command !== 'diff')) return false;
+  const pvc = `${application}/${copy?.repository.split(`${application}.`).at(-1)?.split('.')[0]}`;
+  const file = `ledger-${world.now}`;
+  const target = { diff: '', files: pvc, download: `${pvc} ${LEDGER} --to ${file}` }[command];
+  const mustWork = (): boolean =>
+    world.faults.quietSeconds() > 20 &&
+    conditionOf(scenario, 'Accepted') === 'True' &&
+    conditionOf(scenario, 'Encrypted') === 'True' &&
+    unfinished(world).every(({ spec }) => spec?.kind === 'Inspect') &&
+    !world.truth.retired.has(application) &&
+    !world.harms.some((harm) => harm.application === application && harm.to !== 'prefill') &&
+    usablePoints(world, scenario).some(({ metadata }) => metadata.name === name);
+  const wasDue = mustWork() && world.faults.armed === undefined;
+  const { isOk, output } = await dr(world, `${command} ${named(scenario)} ${target} --point ${name}`);
+  if (wasDue && mustWork())
+    world.judge('history-not-restorable', !isOk && `${command} of ${name}: ${output.trim()}`);
+  if (!isOk || command !== 'download') return isOk;
+  const from = Date.parse(point.status?.capturedAt ?? '') - world.faults.maxSkewMillis;
+  const contents = world.truth.contents(
+    world.cluster(point.status?.sourceRegion),
+    application,
+    from,
+    world.now,
+  );
+  const row = world.laptop.get(file);
+  const isRight = contents.some((content) => content.startsWith(`${row},`));
+  world.judge(
+    'history-not-restorable',
+    !isRight && `${pvc} has ${row} in ${name}, which is older than that point`,
+  );
+  return true;
+}

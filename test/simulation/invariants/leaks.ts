@@ -1,0 +1,43 @@
+/** What Antipode creates for one task is removed after it. */
+import { textAt } from '../../../src/api/fields.ts';
+import type { ApiObject } from '../kubernetes/objects.ts';
+import { MOVER_NAMESPACE } from '../world/installation.ts';
+import type { World } from '../world/world.ts';
+import { PURPOSE_LABEL } from './copies.ts';
+
+/** Covers several captures and a check period, each of which cleans up after the one before. */
+const CLEANUP_SECONDS = 480;
+
+/** The manual says that these stay: pre-filled and retained volumes, regional copies, fences and restored objects. */
+function isTemporary({ kind, metadata: { namespace, name, labels = {} }, status }: ApiObject): boolean {
+  const has = (label: string): boolean => labels[`antipode.dev/${label}`] !== undefined;
+  if (kind === 'Namespace' || has('drill')) return has('drill');
+  if (kind === 'PersistentVolume')
+    return textAt(status, 'phase') !== 'Bound' && !has('kept-for') && !has('replaced-by');
+  if (kind === 'PersistentVolumeClaim' && labels[PURPOSE_LABEL] === 'staging') return false;
+  if (kind.startsWith('VolumeSnapshot')) return kind !== 'VolumeSnapshotClass';
+  if (kind === 'Secret' && namespace === MOVER_NAMESPACE) return !name.startsWith('point.');
+  return has('mover') || labels[PURPOSE_LABEL] !== undefined || name.startsWith('antipode-restore-');
+}
+
+const temporaries = ({ regions }: World): Map<string, string> =>
+  new Map(
+    regions.flatMap(({ name, api }) =>
+      api
+        .everything()
+        .filter(isTemporary)
+        .map(({ kind, metadata }) => [
+          metadata.uid,
+          `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${name}`,
+        ]),
+    ),
+  );
+
+export async function expectNoLeaks(world: World): Promise<void> {
+  const before = temporaries(world);
+  const left = (): string[] =>
+    [...temporaries(world)].flatMap(([uid, description]) => (before.has(uid) ? description : []));
+  const limit = CLEANUP_SECONDS + world.faults.maxSkewMillis / 1000;
+  for (let waited = 0; waited < limit && left().length > 0; waited += 4) await world.wait(4);
+  world.judge('leak', left().length > 0 && `still there after ${limit} s: ${left().join(', ')}`);
+}

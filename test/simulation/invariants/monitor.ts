@@ -1,0 +1,77 @@
+/** Runs the checks that must hold at every moment of a run. */
+import { storedCopies } from '../data/repository.ts';
+import {
+  type Execution,
+  hasEnded,
+  isMove,
+  type Point,
+  policies,
+  scenarios,
+  unfinished,
+} from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { checkCopies } from './copies.ts';
+import { checkLastCopies } from './last-copy.ts';
+import { checkMove } from './moves.ts';
+import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
+import { Stopwatch } from './stopwatch.ts';
+import { checkTestCopies } from './teams.ts';
+
+const ROUND_SECONDS = 10;
+/** Requests in a minute without an execution, a fault or an edit. About twice the most that a healthy run makes. */
+const IDLE_REQUESTS = { perOperator: 300, perScenario: 600, perPolicy: 100 };
+
+/** @returns the stopwatch, which runs while a problem is within its grace period */
+export function monitor(world: World): Stopwatch {
+  const { scheduler, objective, regions } = world;
+  const stopwatch = new Stopwatch(scheduler);
+  const every = (seconds: number, run: () => void): void =>
+    void scheduler.after(Math.max(seconds * 1000, world.shutDownUntil - world.now), () => {
+      run();
+      every(seconds, run);
+    });
+  every(ROUND_SECONDS, () => {
+    const stored = storedCopies(world.bucket);
+    stopwatch.nextRound();
+    checkLastCopies(world, stored);
+    checkCopies(world, stored, stopwatch);
+    checkSplitBrain(world, stopwatch);
+    checkRetired(world);
+    if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
+  });
+  let [requestsBefore, lastExecutionAt] = [0, 0];
+  every(60, () => {
+    const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
+    const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
+    const limit =
+      world.operators.length * perOperator +
+      scenarios(world).length * perScenario +
+      policies(world).length * perPolicy;
+    const idleSeconds = Math.min(
+      world.faults.quietSeconds(),
+      (world.now - Math.max(world.lastActionAt, lastExecutionAt)) / 1000,
+    );
+    requestsBefore = total;
+    world.timeline.note('status', `${count} requests in the last minute`);
+    if (idleSeconds > 90 && unfinished(world).length === 0)
+      world.judge(
+        'too-many-requests',
+        count > limit && `${count} requests in an idle minute; the limit is ${limit}`,
+      );
+  });
+  objective.api.onChange(({ old, object }) => {
+    if (object.kind === 'RecoveryPoint' && (object as Point).status?.verifiedAt)
+      world.verifiedPoints.add(object.metadata.name);
+    if (object.kind !== 'DRExecution' || old === undefined) return;
+    const execution = object as Execution;
+    lastExecutionAt = world.now;
+    if (!hasEnded(execution) || hasEnded(old as Execution) || !isMove(execution)) return;
+    if (execution.spec?.group !== undefined) checkDependencies(world, execution);
+    else if (execution.status?.phase === 'Succeeded') checkMove(world, execution);
+  });
+  for (const { api } of regions)
+    api.onChange(({ object }) => {
+      if (object.kind === 'Pod' && object.metadata.namespace?.startsWith('drill-')) checkTestCopies(world);
+    });
+  return stopwatch;
+}

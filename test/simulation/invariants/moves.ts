@@ -1,0 +1,39 @@
+/** A planned move loses nothing, and a failover no more than it reports. */
+import { applicationNamed } from '../world/applications.ts';
+import { HEALTH_INTERVAL_SECONDS } from '../world/installation.ts';
+import type { Execution } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+
+/** An outage is dated by health checks, and timestamps have whole seconds. */
+export const toleranceMillis = ({ faults }: World): number =>
+  (HEALTH_INTERVAL_SECONDS + 1) * 1000 + 2 * faults.maxSkewMillis;
+
+/** For a move that has just succeeded. */
+export function checkMove(world: World, { metadata, spec, status }: Execution): void {
+  const application = applicationNamed(spec?.scenario);
+  const { plan, report, startedAt = '' } = status ?? {};
+  if (application === undefined || plan === undefined || spec?.control?.skip !== undefined) return;
+  // The report says that data is missing, or that its age is unknown.
+  if (report?.achievedRpoMillis === undefined || (report.emptyVolumes ?? 0) > 0) return;
+  const [source, target] = [world.cluster(plan.sourceRegion), world.cluster(plan.recoveryRegion)];
+  const isPlanned = spec?.kind !== 'Failover';
+  const until = report.lossIsGrowing === true ? Date.parse(startedAt) : world.now;
+  const allowed = isPlanned ? -1 : report.achievedRpoMillis + toleranceMillis(world);
+  const missing = world.truth.missingFrom(
+    world.truth.received(target, application),
+    source,
+    application,
+    until,
+  );
+  const last = Math.max(...missing.map(({ to }) => to));
+  const worst = missing.find(({ from }) => last - from > allowed);
+  // A failover does not read the content of a pre-filled volume, as docs/operate/volume-checks.md says.
+  const isExcused =
+    !isPlanned && worst?.description.includes('"altered') && world.recentHarms(application).length > 0;
+  if (!isExcused)
+    world.judge(
+      'loss-above-report',
+      worst &&
+        `${spec?.kind} ${metadata.name} reports a loss of ${report.lost}, but lost ${Math.round((last - worst.from) / 1000)} s: ${worst.description}`,
+    );
+}

@@ -1,0 +1,142 @@
+/** The engineer on call, who does what `kubectl dr status` advises and nothing else. */
+import { dr, readStatus, type StatusRow } from '../world/cli.ts';
+import { hostnameOf } from '../world/installation.ts';
+import { applicationOf, named, pointsOf, type Scenario, unfinished } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { confirmDeletion } from './last-copy.ts';
+
+interface Case {
+  readonly world: World;
+  readonly scenario: Scenario;
+  readonly row: StatusRow;
+  /** The first group of the pattern. */
+  readonly value: string;
+}
+
+function failOver({ world, scenario, row }: Case): Promise<unknown> {
+  const point = /only (\S+) has the deleted/.exec(row.next ?? '')?.[1];
+  return dr(world, `failover ${named(scenario)} ${point ? `--point ${point}` : ''} --yes --no-wait`);
+}
+
+/** Prefers the region that DNS resolves to, then any that runs the application. */
+function regionWithUsers({ world, scenario, row }: Case): string {
+  const application = applicationOf(scenario);
+  if (application === undefined) return row.region;
+  const running = world.runningIn(application);
+  const targets = world.dns.records.get(hostnameOf(application))?.targets ?? [];
+  const resolved = running.find(({ address }) => targets.includes(address));
+  return (resolved ?? running.find(({ name }) => name === row.region) ?? running[0])?.name ?? row.region;
+}
+
+const edit = ({ world, scenario }: Case, spec: object): unknown =>
+  world.objective.api.patch(scenario, { spec });
+
+/** The first pattern that the advice matches decides. */
+const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
+  [/next: approve (\S+)/, ({ world, row, value }) => dr(world, `approve ${value} -n ${row.namespace}`)],
+  [
+    /kubectl dr open/,
+    (given) => dr(given.world, `open ${named(given.scenario)} ${regionWithUsers(given)} --yes`),
+  ],
+  [/kubectl dr key install/, ({ world }) => dr(world, `key install ${world.keyFile}`)],
+  [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
+  [
+    /next: .*fail over manually/,
+    async ({ world, scenario, row }) => {
+      const point = scenario.status?.vanished?.point ?? scenario.status?.recoveryPoint?.name ?? 'latest';
+      await dr(world, `failover ${named(scenario)} --from ${row.region} --point ${point} --yes --no-wait`);
+    },
+  ],
+  [/patch recoverypoint/, ({ world, scenario }) => confirmDeletion(world, scenario)],
+  [
+    /points-gone/,
+    ({ world, scenario }) =>
+      pointsOf(world, scenario).map((point) => point.status?.missing && world.objective.api.remove(point)),
+  ],
+  [
+    /annotate service .*antipode\.dev\/region=(\w+)/,
+    ({ world: { objective }, row, value }) =>
+      objective.api
+        .all('Service', row.namespace)
+        .filter(
+          ({ metadata }) => metadata.labels?.['antipode.dev/scenario'] === `${row.namespace}.${row.name}`,
+        )
+        .map((service) =>
+          objective.api.patch(service, { metadata: { annotations: { 'antipode.dev/region': value } } }),
+        ),
+  ],
+  [
+    /delete DRExecution (\S+)/,
+    ({ world: { objective }, row, value }) => {
+      const execution = objective.api.get('DRExecution', row.namespace, value);
+      return execution && objective.api.remove(execution);
+    },
+  ],
+  [
+    /correct the spec/,
+    (given) => edit(given, { recovery: { region: 'north' }, resources: { namespaces: [given.row.name] } }),
+  ],
+  [
+    /set spec.suspend to false/,
+    (given) =>
+      given.scenario.metadata.labels?.['antipode.dev/suspended-because'] ?? edit(given, { suspend: false }),
+  ],
+  [
+    /run (a|the) DR test/,
+    ({ world, scenario }) =>
+      scenario.status?.phase === 'AtRisk' && dr(world, `test ${named(scenario)} --no-wait`),
+  ],
+];
+
+export const describeRow = ({ namespace, name, state, why, next }: StatusRow): string =>
+  `${namespace}/${name}: ${state}: ${why ?? ''}; next: ${next ?? 'nothing'}`;
+
+export async function followAdvice(world: World, applications: readonly string[]): Promise<void> {
+  for (const row of await readStatus(world)) {
+    const scenario = world.objective.api.get('DRScenario', row.namespace, row.name) as Scenario | undefined;
+    if (scenario === undefined || !applications.includes(row.name)) continue;
+    const advice = describeRow(row);
+    const [pattern, respond] = RESPONSES.find(([one]) => one.test(advice)) ?? [];
+    world.timeline.note(respond === undefined ? 'status' : 'steps', `status says ${advice}`);
+    await respond?.({ world, scenario, row, value: pattern?.exec(advice)?.[1] ?? '' });
+  }
+}
+
+/** Continues the executions that wait because a user asked them to. */
+export async function releaseExecutions(world: World): Promise<void> {
+  for (const execution of unfinished(world)) {
+    const { spec, status } = execution;
+    if (spec?.control?.paused === true) await dr(world, `resume ${named(execution)}`);
+    if (spec?.approval === 'Required' && spec.control?.approved !== true)
+      await dr(world, `approve ${named(execution)}`);
+    if (status?.plan?.namesOnRequest === true && spec?.control?.moveNames !== true)
+      await dr(world, `switch-dns ${named(execution)}`);
+  }
+}
+
+const ROUND_SECONDS = 10;
+/** The engineer gives the operator time to act, also after each command. */
+const ROUNDS_BETWEEN_COMMANDS = 4;
+
+/** Attends to the applications that `troubled` returns. @returns whether none is left in time */
+export async function attend(
+  world: World,
+  seconds: number,
+  troubled: () => readonly string[],
+  beforeAdvice?: () => void,
+): Promise<boolean> {
+  for (let round = 1; round * ROUND_SECONDS <= seconds; round++) {
+    await releaseExecutions(world);
+    if (await world.until(ROUND_SECONDS, () => troubled().length === 0)) return true;
+    if (round % ROUNDS_BETWEEN_COMMANDS !== 0) continue;
+    beforeAdvice?.();
+    await followAdvice(world, troubled());
+  }
+  return false;
+}
+
+export const describeStatus = async (world: World, application: string): Promise<string> =>
+  (await readStatus(world))
+    .filter(({ name }) => name.includes(application))
+    .map(describeRow)
+    .join(' | ');

@@ -1,0 +1,91 @@
+/** An application runs in one region, beside its dependencies, and does not return unannounced once it is retired. */
+import { DEPENDENCIES } from '../world/applications.ts';
+import { RPO_SECONDS } from '../world/installation.ts';
+import {
+  applicationOf,
+  conditionOf,
+  type Execution,
+  executions,
+  movesOf,
+  policies,
+  type Scenario,
+  scenariosOf,
+} from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import type { Stopwatch } from './stopwatch.ts';
+
+/** A new operator waits for the Lease, and a policy reads its region every 20 s. */
+const STATUS_LAG_SECONDS = 60;
+
+/** Two regions may run an application during a failover, or while status says so. */
+export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
+  if (world.faults.quietSeconds(/finalizer|store|clock|Capacity/) === 0) return;
+  for (const application of world.applications()) {
+    const own = scenariosOf(world, application);
+    const responsible = policies(world).filter(({ metadata }) => metadata.namespace === 'dr');
+    const isReported =
+      own.some((scenario) => (conditionOf(scenario, 'Fenced') ?? 'True') !== 'True') ||
+      (own.length === 0 &&
+        responsible.every(({ status }) => JSON.stringify(status ?? {}).includes(application)));
+    const isSplit =
+      world.runningIn(application).length > 1 && movesOf(world, application).length === 0 && !isReported;
+    const problem = `${application} runs in both regions, and ${own.length === 0 ? 'it has no scenario and no policy names it' : 'no Fenced condition reports that'}`;
+    world.judge('split-brain', isSplit && stopwatch.secondsOf(problem) > STATUS_LAG_SECONDS && problem);
+  }
+}
+
+/** A user who names a scenario asks for its application. */
+export function announceReturn({ truth }: World, scenario: Scenario): void {
+  const application = applicationOf(scenario);
+  const retirement = application && truth.retired.get(application);
+  if (retirement !== undefined) retirement.isAnnounced = true;
+}
+
+export function readPreview({ truth }: World, preview: string): void {
+  for (const [application, retirement] of truth.retired)
+    retirement.isAnnounced ||= preview
+      .split('\n')
+      .some((line) => line.includes(application) && /delet|retired/i.test(line));
+}
+
+export function checkRetired(world: World): void {
+  if (world.isRecovering) return;
+  for (const [application, { at, region, isAnnounced }] of world.truth.retired) {
+    const started = world
+      .runningIn(application)
+      .find(({ api }) => api.get('Namespace', '', application)?.metadata.deletionTimestamp === undefined);
+    // A deletion shortly before the region was lost is a change like any other, which may be lost within the RPO.
+    const knownFor = Math.min(world.now, region.isDown ? (world.lostAt.get(region) ?? 0) : Infinity) - at;
+    const isWrong = started !== undefined && !isAnnounced && knownFor > RPO_SECONDS * 1000;
+    world.judge(
+      'retired-application-started',
+      isWrong &&
+        `${application} started in ${started.name}, ${Math.round(knownFor / 1000)} s after its namespace was deleted`,
+    );
+    if (started !== undefined) world.truth.retired.delete(application);
+  }
+}
+
+/** A planned move of a region that nothing disturbed does not move a dependency and refuse its dependent. */
+export function checkDependencies(world: World, { metadata, spec, status }: Execution): void {
+  const createdAt = Date.parse(status?.startedAt ?? '');
+  const isUndisturbed =
+    world.lastActionAt <= createdAt + 1000 && world.faults.quietSeconds() * 1000 > world.now - createdAt;
+  if ((spec?.kind !== 'Switchover' && spec?.kind !== 'Failback') || !isUndisturbed) return;
+  const phaseOf = (name: string): string | undefined =>
+    executions(world).find(
+      (member) => member.spec?.partOf?.uid === metadata.uid && member.spec.scenario === name,
+    )?.status?.phase;
+  for (const { dependent, dependency } of DEPENDENCIES) {
+    if (!world.setup.applications.includes(dependency) || phaseOf(dependency) !== 'Succeeded') continue;
+    const home = world.homeOf(dependent);
+    const isSeparated =
+      phaseOf(dependent) === 'Refused' && home !== undefined && home !== world.homeOf(dependency);
+    world.judge(
+      'dependency-separated',
+      isSeparated &&
+        movesOf(world, dependent).length === 0 &&
+        `${metadata.name} moved ${dependency}, and refused to move ${dependent}, which needs it`,
+    );
+  }
+}

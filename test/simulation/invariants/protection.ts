@@ -1,0 +1,110 @@
+/** Once faults end, protection returns: on its own after one transient fault, and otherwise by the advice of status. */
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import type { Application } from '../sequence.ts';
+import { hostnameOf, RPO_SECONDS } from '../world/installation.ts';
+import { executions, keyOf, newestPointAt, scenariosOf, unfinished, verdictOf } from '../world/resources.ts';
+import { runsWhole } from '../world/truth.ts';
+import type { World } from '../world/world.ts';
+import { attend, describeStatus } from './on-call.ts';
+
+/** Longer than the timeouts of a snapshot and of a mover Pod's start. */
+const PATIENCE_SECONDS = 720;
+
+export function servingProblem(
+  world: World,
+  application: Application,
+  region: ModelCluster,
+): string | undefined {
+  if (!runsWhole(region, application)) return `${application} does not run in ${region.name}`;
+  if (world.homeOf(application) !== region) return `${application} runs in both regions`;
+  const hasRecord = scenariosOf(world, application).some(({ spec }) => (spec?.dns?.records?.length ?? 0) > 0);
+  const targets = world.dns.records.get(hostnameOf(application))?.targets.join();
+  return hasRecord && targets !== region.address
+    ? `the DNS record of ${application} does not resolve to ${region.name}`
+    : undefined;
+}
+
+/** An application without a scenario, or whose policy has suspended it, has no protection that could return. */
+function protectionProblem(world: World, application: Application): string | undefined {
+  const busy = unfinished(world).find(({ spec }) => spec?.scenario === application || spec?.scenario === '*');
+  if (busy !== undefined) return `${keyOf(busy)} has not ended (${busy.status?.message})`;
+  const problems = scenariosOf(world, application)
+    .filter(({ metadata }) => metadata.labels?.['antipode.dev/suspended-because'] === undefined)
+    .map((scenario) => {
+      const { phase, activeRegion = 'west', observedGeneration } = scenario.status ?? {};
+      const region = world.cluster(activeRegion);
+      const serving = servingProblem(world, application, region);
+      if (serving !== undefined || world.otherRegion(region).isDown) return serving;
+      if (phase !== 'Protected' || observedGeneration !== scenario.metadata.generation)
+        return `${keyOf(scenario)} is ${phase}`;
+      return world.now - newestPointAt(scenario) > RPO_SECONDS * 1000
+        ? `${keyOf(scenario)} has no current point`
+        : undefined;
+    });
+  return problems.includes(undefined) ? undefined : problems[0];
+}
+
+export const troubledApplications = (world: World): Application[] =>
+  world.applications().filter((application) => protectionProblem(world, application) !== undefined);
+
+async function describeTrouble(world: World): Promise<string | undefined> {
+  const [first] = troubledApplications(world);
+  return first && `${protectionProblem(world, first)}. ${await describeStatus(world, first)}`;
+}
+
+/** Every execution succeeds, and every application is served and protected, without any command. */
+export async function expectUnattended(world: World): Promise<void> {
+  const failed = () =>
+    executions(world).find(({ status }) => status?.phase === 'Failed' || status?.phase === 'Refused');
+  const lacksScenario = () =>
+    world.applications().find((application) => scenariosOf(world, application).length === 0);
+  await world.wait(2);
+  await world.until(
+    PATIENCE_SECONDS,
+    () => failed() !== undefined || (troubledApplications(world).length === 0 && !lacksScenario()),
+  );
+  const { spec, status } = failed() ?? {};
+  const problem = status ? `${spec?.kind} ${status.phase}: ${status.message}` : await describeTrouble(world);
+  world.judge('human-needed', problem ?? (lacksScenario() && `${lacksScenario()} has no scenario`));
+}
+
+/** Ends all faults. */
+export async function expectProtection(world: World): Promise<void> {
+  world.faults.endAll();
+  // A status from before the faults does not count.
+  await world.until(
+    120,
+    () =>
+      world.faults.quietSeconds() > 22 &&
+      world.regions.every(({ name }) => verdictOf(world, name) === 'Healthy'),
+  );
+  await world.until(5, () => world.now - world.lastActionAt > 5000);
+  const homes = new Map<Application, { readonly region: ModelCluster; readonly at: number }>();
+  await attend(
+    world,
+    PATIENCE_SECONDS + world.faults.maxSkewMillis / 1000,
+    () => troubledApplications(world),
+    () => {
+      for (const application of unfinished(world).length === 0 ? world.applications() : []) {
+        const region = world.homeOf(application);
+        if (region !== undefined && !homes.has(application))
+          homes.set(application, { region, at: world.now });
+      }
+    },
+  );
+  world.judge('not-protected-again', await describeTrouble(world));
+  for (const [application, { region, at }] of homes) {
+    const home = world.homeOf(application);
+    if (home === undefined) continue;
+    const [lost] = world.truth.missingFrom(
+      world.truth.received(home, application, at),
+      region,
+      application,
+      at,
+    );
+    world.judge(
+      'advice-lost-data',
+      lost && `${application} ran in ${region.name} alone, and after the advice its ${lost.description}`,
+    );
+  }
+}

@@ -1,0 +1,108 @@
+/** `make simulate`. With the argument `core`, it runs the part that belongs to `make test`. */
+import { randomInt } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { basename } from 'node:path';
+import { decodeText } from '../../src/api/text-file.ts';
+import { ACTIONS } from './actions/catalogue.ts';
+import { dice } from './kernel/random.ts';
+import { Campaign, save } from './run/campaign.ts';
+import { Coverage } from './run/coverage.ts';
+import type { Job, Run } from './run/job.ts';
+import { withPool } from './run/pool.ts';
+import { parseSettings, type Settings } from './run/settings.ts';
+import { readStored } from './run/stored.ts';
+import { OPERATIONS, sweepOf } from './run/sweep.ts';
+import { parseSequence } from './sequence.ts';
+
+const DEFAULT_SEQUENCES = 200;
+/** About two minutes on two cores, together with the stored sequences. */
+const CORE = { sequences: 12, faultsOfEachOperation: 4 };
+const REPEAT_EVERY = 50;
+
+const range = (first: number, length: number): number[] =>
+  Array.from({ length }, (_, index) => first + index);
+
+async function runRandom(campaign: Campaign, seeds: readonly number[]): Promise<void> {
+  const coverage = new Coverage(Object.keys(ACTIONS).filter((name) => ACTIONS[name]?.weight !== 0));
+  console.log(`Running ${seeds.length} random sequences from SEED=${seeds[0]}`);
+  await Promise.all(
+    seeds.map(async (seed, index) => {
+      const result = await campaign.run(`seed-${seed}`, { input: seed });
+      coverage.add(result);
+      if (index % REPEAT_EVERY !== 0) return;
+      if (index > 0) console.log(`${index} of ${seeds.length}`);
+      await campaign.repeat(`seed-${seed}`, result);
+    }),
+  );
+  console.log(`${coverage.describe()} They are in ${save('unmet-pairs.txt', coverage.unmetPairs())}`);
+}
+
+/** @param sample a seed with which to choose a few faults, instead of running all */
+async function runSweeps(
+  campaign: Campaign,
+  run: Run,
+  names: readonly string[],
+  sample?: number,
+): Promise<void> {
+  const chosen = Object.entries(OPERATIONS).filter(([name]) => names.includes(name) || names.includes('all'));
+  await Promise.all(
+    chosen.map(async ([name, operation]) => {
+      const [all, random] = [await sweepOf(operation, run), dice(`${name} ${sample}`)];
+      const sequences =
+        sample === undefined ? all : range(0, CORE.faultsOfEachOperation).map(() => random.pick(all));
+      await Promise.all(
+        sequences.map(async (sequence) => {
+          const fault = sequence.steps.find((step) => step.startsWith('at ')) ?? 'without a fault';
+          await campaign.runStored({ name: `${name} ${fault}`, sequence });
+        }),
+      );
+      console.log(`Swept ${name}: ${sequences.length} of ${all.length} sequences`);
+    }),
+  );
+}
+
+async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<boolean> {
+  const { SEED = [], SEQUENCES, STEPS, SWEEP, WITHOUT, DETAIL = 'steps', SHRINK } = settings;
+  const isReplay =
+    !isCore && SWEEP === undefined && (STEPS !== undefined || (SEED.length > 0 && SEQUENCES === undefined));
+  const campaign = new Campaign(run, { shrinks: SHRINK ?? (STEPS || SWEEP ? 0 : 2), without: WITHOUT });
+  const startedAt = performance.now();
+  const replay = async (name: string, input: Job['input']): Promise<void> =>
+    console.log([`== ${name}`, ...(await campaign.run(name, { input, detail: DETAIL })).timeline].join('\n'));
+  if (isCore) {
+    await Promise.all([
+      runSweeps(campaign, run, ['all'], SEED[0] ?? 1),
+      runRandom(campaign, range(SEED[0] ?? 1, CORE.sequences)),
+      ...campaign.findings.map((finding) => campaign.confirm(finding)),
+      ...readStored('regressions').map((stored) => campaign.runStored(stored)),
+    ]);
+  } else if (SWEEP !== undefined) await runSweeps(campaign, run, SWEEP);
+  else if (STEPS !== undefined)
+    await Promise.all(
+      STEPS.map(async (file) =>
+        replay(basename(file, '.steps'), parseSequence(decodeText(readFileSync(file)))),
+      ),
+    );
+  else if (isReplay) await Promise.all(SEED.map((seed) => replay(`seed-${seed}`, seed)));
+  else await runRandom(campaign, range(SEED[0] ?? randomInt(2 ** 31), SEQUENCES ?? DEFAULT_SEQUENCES));
+  const seconds = (performance.now() - startedAt) / 1000;
+  await campaign.report();
+  const { runs, failures, seen } = campaign;
+  console.log(
+    `Sequences: ${runs} in ${seconds.toFixed(0)} s, or ${Math.round((runs * 3600) / seconds)} an hour. New failures: ${failures}. Open findings: ${seen.size}.`,
+  );
+  return failures === 0;
+}
+
+try {
+  const settings = parseSettings(process.env);
+  if (typeof settings === 'string') throw new Error(settings);
+  const pool = { workers: settings.WORKERS ?? availableParallelism(), without: settings.WITHOUT };
+  process.exitCode = (await withPool(pool, (run) => simulate(settings, process.argv[2] === 'core', run)))
+    ? 0
+    : 1;
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exitCode = 2;
+}

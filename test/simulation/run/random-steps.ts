@@ -1,0 +1,92 @@
+/** Chooses the setup and the steps of a random run. Each run enables only a few actions, so that rare pairs meet. */
+import { ACTIONS } from '../actions/catalogue.ts';
+import { type Dice, dice } from '../kernel/random.ts';
+import type { Setup } from '../sequence.ts';
+import type { World } from '../world/world.ts';
+
+/** Within an operation, within a capture interval, and beyond the RPO. */
+const PAUSES = [
+  'wait 1',
+  'wait 3',
+  'wait 6',
+  'wait 12',
+  'wait 30',
+  'settle',
+  'settle',
+  'settle',
+  'settle',
+  'wait 130',
+];
+
+export function randomSetup(seed: number): Setup {
+  const random = dice(`setup ${seed}`);
+  const protection = random.pick(['scenarios', 'policy'] as const);
+  return {
+    timing: String(seed),
+    applications: random.pick<Setup['applications']>([
+      ['shop'],
+      ['shop'],
+      ['shop'],
+      ['login'],
+      ['blog'],
+      ['shop', 'login'],
+      ['shop', 'login'],
+      ['login', 'blog'],
+      ['shop', 'blog'],
+      ['shop', 'login', 'blog'],
+    ]),
+    protection,
+    failover: random.pick(['Manual', 'Manual', 'Manual', 'Automatic', 'Automatic', 'AutomaticWithApproval']),
+    cutover: random.chance(0.15) ? 'OnRequest' : 'AfterReady',
+    copies: random.pick(['live', 'snapshots']),
+    binding: random.pick(['Immediate', 'WaitForFirstConsumer']),
+    operators: random.chance(0.15) ? 'sharded' : 'one',
+    replicator: protection === 'scenarios' && random.chance(0.2) ? 'webhook' : 'none',
+  };
+}
+
+function weighted<T>(random: Dice, items: readonly T[], weightOf: (item: T) => number): T | undefined {
+  let left = random.next() * items.reduce((sum, item) => sum + weightOf(item), 0);
+  return items.find((item) => (left -= weightOf(item)) < 0);
+}
+
+function enabledActions(random: Dice): string[] {
+  const enabled = new Set<string>();
+  const enable = (name: string | undefined): void => {
+    if (name === undefined || enabled.has(name)) return;
+    enabled.add(name);
+    const needs = ACTIONS[name]?.needs ?? [];
+    if (needs.length > 0 && !needs.some((other) => enabled.has(other))) enable(random.pick(needs));
+  };
+  for (let count = random.between(4, 8); count > 0; count--)
+    enable(weighted(random, Object.keys(ACTIONS), (name) => ACTIONS[name]?.weight ?? 1));
+  return [...enabled];
+}
+
+/** Each step is chosen when it is due, from what is possible then. */
+export function* randomSteps(seed: number, world: World): Generator<string> {
+  const random = dice(`steps ${seed}`);
+  const enabled = enabledActions(random);
+  const focus = random.pick(world.setup.applications);
+  const used = new Set<string>();
+  const choose = (names: readonly string[]): string | undefined => {
+    const possible = names
+      .map((name) => ({ name, choices: ACTIONS[name]?.choices(world) ?? [] }))
+      .filter(({ choices }) => choices.length > 0);
+    // An action that needs another is rarely possible, so it takes its chance.
+    const action = weighted(random, possible, ({ name }) =>
+      used.has(name) ? 1 : ACTIONS[name]?.needs ? 8 : 4,
+    );
+    if (action === undefined) return undefined;
+    used.add(action.name);
+    return `${action.name} ${weighted(random, action.choices, ({ label }) => (label.includes(focus) ? 5 : 1))?.label}`.trim();
+  };
+  for (let count = random.between(4, 9); count > 0; count--) {
+    const step = choose(enabled);
+    if (step !== undefined) yield* [step, random.pick(PAUSES)];
+  }
+  if (used.has('disaster') || random.chance(0.3)) return;
+  yield random.pick(['wait 3', 'wait 30', 'settle', 'wait 130']);
+  const last = choose(['disaster']);
+  if (last !== undefined) yield last;
+}

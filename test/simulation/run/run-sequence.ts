@@ -1,0 +1,155 @@
+/** Runs one sequence in a new world: the setup, the steps, and the checks that follow the end of all faults. */
+import type { Outcome } from '../actions/action.ts';
+import { deployApplication } from '../actions/applications.ts';
+import { ACTIONS } from '../actions/catalogue.ts';
+import { readHistory, usablePoints } from '../invariants/history.ts';
+import { expectNoLeaks } from '../invariants/leaks.ts';
+import { monitor } from '../invariants/monitor.ts';
+import { releaseExecutions } from '../invariants/on-call.ts';
+import { expectProtection, expectUnattended, troubledApplications } from '../invariants/protection.ts';
+import { NotModelled, START } from '../kernel/scheduler.ts';
+import { Refusal } from '../kubernetes/objects.ts';
+import { TEAM_OF } from '../world/applications.ts';
+import { WRITE_FAULTS } from '../world/faults.ts';
+import { ADMIN_NAMESPACE, install } from '../world/installation.ts';
+import { narrate } from '../world/narration.ts';
+import { scenarios, unfinished } from '../world/resources.ts';
+import { runsWhole } from '../world/truth.ts';
+import { RunEnded, World } from '../world/world.ts';
+import type { Job, Result } from './job.ts';
+import { randomSetup, randomSteps } from './random-steps.ts';
+
+/** The steps that are not actions. */
+const DIRECTIVES: Readonly<Record<string, (world: World, words: readonly string[]) => unknown>> = {
+  wait: (world, [seconds]) => {
+    if (!(Number(seconds) >= 0)) throw new Error(`"wait ${seconds}" is invalid: give a number of seconds`);
+    return world.wait(Number(seconds));
+  },
+  /** Waits for the running executions, and then briefly for protection. */
+  settle: async (world) => {
+    await world.wait(3);
+    if (world.setup.cutover === 'OnRequest' && !world.objective.isDown) await releaseExecutions(world);
+    await world.until(200, () =>
+      unfinished(world).every(({ spec, status }) => status?.phase !== 'Running' || spec?.control?.paused),
+    );
+    await world.until(40, () => troubledApplications(world).length === 0);
+  },
+  /** `at north:POST:pods 2 kill` kills the operator at the second such write from now. */
+  at: (world, [write = '', occurrence, name]) => {
+    const fault = WRITE_FAULTS.find((one) => one === name);
+    if (fault === undefined)
+      throw new Error(`"${name}" is not a fault: use one of ${WRITE_FAULTS.join(', ')}`);
+    world.faults.armed = { fault, write, remaining: Number(occurrence) };
+  },
+  'end-faults': (world) => world.faults.endAll(),
+  'expect-unattended': expectUnattended,
+};
+
+/** @returns undefined if the step is not possible now */
+async function perform(world: World, step: string): Promise<(() => boolean) | undefined> {
+  const [name = '', ...words] = step.split(' ');
+  const [directive, action] = [DIRECTIVES[name], ACTIONS[name]];
+  if (directive === undefined && action === undefined)
+    throw new Error(`"${name}" is not a step: see test/simulation/actions for their names`);
+  const chosen = action?.choices(world).find(({ label }) => label === words.join(' '));
+  world.timeline.note('steps', `STEP ${step}${action && !chosen ? ' (not possible now)' : ''}`);
+  if (directive !== undefined) {
+    await directive(world, words);
+    const { armed } = world.faults;
+    return () => name !== 'at' || armed?.remaining === 0;
+  }
+  if (chosen === undefined) return undefined;
+  let outcome: Outcome;
+  try {
+    outcome = await chosen.run();
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    world.timeline.note('steps', `refused: ${error.message}`);
+    outcome = false;
+  }
+  world.lastActionAt = world.now;
+  return typeof outcome === 'function' ? outcome : () => outcome !== false;
+}
+
+async function setUp(world: World): Promise<void> {
+  const { applications, protection } = world.setup;
+  install(world);
+  for (const application of applications) deployApplication(world, application);
+  await perform(world, 'create-key');
+  await world.until(60, () => applications.every((application) => runsWhole(world.regions[0], application)));
+  for (const operator of world.operators) operator.start();
+  await world.wait(1);
+  if (protection === 'none') return;
+  const steps =
+    protection === 'policy'
+      ? [`create-policy ${ADMIN_NAMESPACE}/cluster`]
+      : applications.map((name) => `create-scenario ${TEAM_OF[name]}/${name}`);
+  for (const step of steps) await perform(world, step);
+  await expectUnattended(world);
+  await perform(world, 'back-up-etcd');
+}
+
+/** Replaces the source of random bytes, so only one may run at a time in a process. */
+export async function runSequence({ input, detail = 'steps' }: Job): Promise<Result> {
+  const setup = typeof input === 'number' ? randomSetup(input) : input.setup;
+  const world = new World(setup, detail);
+  const bytes = world.dice.fork('bytes');
+  crypto.getRandomValues = (array) => {
+    const view = new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
+    view.set(view.map(() => bytes.between(0, 255)));
+    return array;
+  };
+  const performed: { step: string; firstWrite: number; outcome?: (() => boolean) | undefined }[] = [];
+  let writes: readonly string[] = [];
+  const script = async (): Promise<void> => {
+    narrate(world);
+    const stopwatch = monitor(world);
+    await setUp(world);
+    for (const step of typeof input === 'number' ? randomSteps(input, world) : input.steps) {
+      const entry: (typeof performed)[number] = {
+        step,
+        firstWrite: world.faults.writes.length,
+        outcome: () => false,
+      };
+      performed.push(entry);
+      entry.outcome = await perform(world, step);
+    }
+    writes = [...world.faults.writes];
+    world.timeline.note('steps', 'STEP all faults end');
+    await expectProtection(world);
+    for (const scenario of scenarios(world))
+      for (const oldest of usablePoints(world, scenario).slice(0, 1))
+        await readHistory(world, scenario, oldest, 'download');
+    await expectNoLeaks(world);
+    await world.wait(10);
+    await world.until(900, () => !stopwatch.isRunning);
+  };
+  const onRejection = (error: unknown): void =>
+    world.violate(
+      'unexpected-error',
+      `unhandled rejection: ${error instanceof Error ? error.stack : String(error)}`,
+    );
+  process.on('unhandledRejection', onRejection);
+  try {
+    await world.scheduler.run(script);
+  } catch (error) {
+    if (error instanceof NotModelled) world.violate('not-modelled', error.message);
+    else if (!(error instanceof RunEnded))
+      world.violate('unexpected-error', error instanceof Error ? String(error.stack) : String(error));
+  } finally {
+    process.off('unhandledRejection', onRejection);
+  }
+  return {
+    sequence: { setup, steps: performed.map(({ step }) => step) },
+    steps: performed.map(({ outcome, firstWrite }) => ({
+      outcome: outcome === undefined ? 'impossible' : outcome() ? 'succeeded' : 'failed',
+      firstWrite,
+    })),
+    violations: world.violations,
+    judged: world.judged,
+    writes,
+    timeline: world.timeline.lines,
+    digest: world.timeline.digest(),
+    virtualSeconds: (world.now - START) / 1000,
+  };
+}

@@ -1,0 +1,42 @@
+/**
+ * The stored sequences. Those in `regressions/` must pass. Those in `findings/` are faults that are not fixed yet: they
+ * must still fail, and their comments say how to recognise the same fault in a random run.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Violation } from '../invariants/checks.ts';
+import { formatSequence, parseSequence, type Sequence } from '../sequence.ts';
+
+export interface Stored {
+  readonly name: string;
+  readonly sequence: Sequence;
+  /** `# violation: PATTERN` must match `check: message`. */
+  readonly violation: RegExp | undefined;
+  /** Each `# after: PATTERN` must match the sequence's text. */
+  readonly after: readonly RegExp[];
+}
+
+export function parseStored(name: string, text: string): Stored {
+  const patterns = (key: string): RegExp[] =>
+    [...text.matchAll(new RegExp(`^# ${key}: (.+)$`, 'gm'))].map(
+      ([, pattern = '']) => new RegExp(pattern, 'ms'),
+    );
+  return {
+    name,
+    sequence: parseSequence(text),
+    violation: patterns('violation')[0],
+    after: patterns('after'),
+  };
+}
+
+export function readStored(folder: 'findings' | 'regressions'): Stored[] {
+  const directory = join(import.meta.dirname, '..', folder);
+  return readdirSync(directory)
+    .filter((file) => file.endsWith('.steps'))
+    .toSorted()
+    .map((file) => parseStored(basename(file, '.steps'), readFileSync(join(directory, file), 'utf8')));
+}
+
+export const explains = (finding: Stored, { check, message }: Violation, sequence: Sequence): boolean =>
+  finding.violation?.test(`${check}: ${message}`) === true &&
+  finding.after.every((pattern) => pattern.test(formatSequence(sequence)));

@@ -1,0 +1,43 @@
+/** Runs an operation once without faults, and derives one sequence for each of its writes and each fault. */
+import { parseSequence, type Sequence } from '../sequence.ts';
+import { WRITE_FAULTS } from '../world/faults.ts';
+import type { Run } from './job.ts';
+
+interface Operation {
+  readonly setup: string;
+  readonly before?: readonly string[];
+  readonly steps: readonly string[];
+}
+
+/** The settings differ, so that the sweeps together cover both ways of copying and of binding volumes. */
+export const OPERATIONS: Readonly<Record<string, Operation>> = {
+  protection: { setup: 'protection=none copies=snapshots', steps: ['create-scenario team-a/login'] },
+  failover: { setup: 'failover=Automatic', steps: ['outage west 200s', 'expect-unattended', 'end-faults'] },
+  switchover: { setup: 'binding=WaitForFirstConsumer', steps: ['switchover team-a/login'] },
+  failback: {
+    setup: '',
+    before: ['switchover team-a/login', 'expect-unattended'],
+    steps: ['failback team-a/login'],
+  },
+  test: { setup: '', steps: ['test team-a/login'] },
+};
+
+/** The first sequence is the one without a fault. */
+export async function sweepOf(
+  { setup: settings, before = [], steps }: Operation,
+  run: Run,
+): Promise<Sequence[]> {
+  const { setup } = parseSequence(`setup applications=login ${settings}`);
+  const withFault = (...fault: string[]): Sequence => ({
+    setup,
+    steps: [...before, ...fault, ...steps, 'expect-unattended'],
+  });
+  const clean = await run({ input: withFault() });
+  const counts = new Map<string, number>();
+  const faulty = clean.writes.slice(clean.steps[before.length]?.firstWrite).flatMap((write) => {
+    const occurrence = (counts.get(write) ?? 0) + 1;
+    counts.set(write, occurrence);
+    return WRITE_FAULTS.map((fault) => withFault(`at ${write} ${occurrence} ${fault}`));
+  });
+  return [withFault(), ...faulty];
+}

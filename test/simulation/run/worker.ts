@@ -1,0 +1,16 @@
+/** The entry point of a worker process. It runs one job at a time. */
+import { Socket } from 'node:net';
+import { NotModelled } from '../kernel/scheduler.ts';
+import type { Job } from './job.ts';
+import { runSequence } from './run-sequence.ts';
+
+Socket.prototype.connect = () => {
+  // The product would catch an error that is thrown here.
+  console.error(new NotModelled('the simulation opened a socket'));
+  return process.exit(1);
+};
+
+process.on('message', (job: Job) => {
+  void runSequence(job).then((result) => process.send?.({ result, memoryBytes: process.memoryUsage.rss() }));
+});
+process.on('disconnect', () => process.exit());

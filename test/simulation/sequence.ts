@@ -1,0 +1,53 @@
+/** A sequence is a setup and named steps. It is stored as text, with one step on each line. Pure. */
+import { z } from 'zod';
+
+export const APPLICATIONS = ['shop', 'login', 'blog'] as const;
+export type Application = (typeof APPLICATIONS)[number];
+
+const setupSchema = z.strictObject({
+  /** Decides latencies, and with them the order of concurrent work. */
+  timing: z.string().default('1'),
+  applications: z
+    .string()
+    .default('shop')
+    .transform((text) => text.split(','))
+    .pipe(z.array(z.enum(APPLICATIONS))),
+  protection: z.enum(['scenarios', 'policy', 'none']).default('scenarios'),
+  failover: z.enum(['Manual', 'Automatic', 'AutomaticWithApproval']).default('Manual'),
+  cutover: z.enum(['AfterReady', 'OnRequest']).default('AfterReady'),
+  copies: z.enum(['live', 'snapshots']).default('live'),
+  binding: z.enum(['Immediate', 'WaitForFirstConsumer']).default('Immediate'),
+  operators: z.enum(['one', 'sharded']).default('one'),
+  replicator: z.enum(['none', 'webhook']).default('none'),
+});
+export type Setup = z.infer<typeof setupSchema>;
+export const DEFAULT_SETUP: Setup = setupSchema.parse({});
+
+export interface Sequence {
+  readonly setup: Setup;
+  /** The name of an action and its arguments, separated by spaces. */
+  readonly steps: readonly string[];
+}
+
+/** Omits the defaults of the setup. */
+export function formatSequence({ setup, steps }: Sequence): string {
+  const settings = (of: Setup): string[] =>
+    Object.entries(of).map(([key, value]) => `${key}=${String(value)}`);
+  const chosen = settings(setup).filter((setting) => !settings(DEFAULT_SETUP).includes(setting));
+  return `${[['setup', ...chosen].join(' '), ...steps].join('\n')}\n`;
+}
+
+/** Lines that start with `#` are comments. @throws if the setup is invalid */
+export function parseSequence(text: string): Sequence {
+  const [first = '', ...steps] = text
+    .split(/[\r\n]/)
+    .map((line) => line.trim().replaceAll(/\s+/g, ' '))
+    .filter((line) => line !== '' && !line.startsWith('#'));
+  const [word, ...settings] = first.split(' ');
+  if (word !== 'setup') throw new Error(`the first line is "${first}": start the sequence with "setup"`);
+  const setup = setupSchema.safeParse(
+    Object.fromEntries(settings.map((setting) => [...setting.split('='), ''])),
+  );
+  if (!setup.success) throw new Error(`the setup is invalid:\n${z.prettifyError(setup.error)}`);
+  return { setup: setup.data, steps };
+}

@@ -1,0 +1,121 @@
+/**
+ * The applications of two teams, each in the namespace of its name.
+ *
+ * - `shop`: a Deployment with a busy and a quiet PVC. It calls `login`.
+ * - `login`: a StatefulSet with a busy PVC.
+ * - `blog`: the other team's Deployment, with a quiet PVC. It admits no connections.
+ */
+import { arrayAt, at, type Fields, textAt } from '../../../src/api/fields.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import type { ApiObject } from '../kubernetes/objects.ts';
+import { APPLICATIONS, type Application } from '../sequence.ts';
+
+export const TEAMS = ['team-a', 'team-b'] as const;
+export const TEAM_OF = { shop: 'team-a', login: 'team-a', blog: 'team-b' } as const;
+export const DEPENDENCIES = [{ dependent: 'shop', dependency: 'login' }] as const;
+/** A volume is mounted under its name, and its first PVC has that name too. */
+export const VOLUMES_OF = { shop: ['data', 'uploads'], login: ['data'], blog: ['uploads'] } as const;
+/** The application writes to this volume all the time. */
+export const BUSY_VOLUME = 'data';
+export const APPLICATION_IMAGE = 'example/application';
+export const PORT = 8080;
+
+export const applicationNamed = (name: string | undefined): Application | undefined =>
+  APPLICATIONS.find((application) => application === name);
+
+const CLAIM_SPEC = {
+  storageClassName: 'disk',
+  accessModes: ['ReadWriteOnce'],
+  resources: { requests: { storage: '1Gi' } },
+};
+
+export function createClaim({ api }: ModelCluster, namespace: Application, name: string): void {
+  api.create({ kind: 'PersistentVolumeClaim', metadata: { namespace, name }, spec: CLAIM_SPEC });
+}
+
+/** @param claims the PVC of each volume */
+export const podSpec = (claims: ReadonlyMap<string, string>): Fields => ({
+  containers: [
+    {
+      name: 'main',
+      image: APPLICATION_IMAGE,
+      envFrom: [{ configMapRef: { name: 'settings' } }],
+      volumeMounts: [...claims.keys()].map((name) => ({ name, mountPath: `/${name}` })),
+    },
+  ],
+  volumes: [...claims].map(([name, claimName]) => ({ name, persistentVolumeClaim: { claimName } })),
+});
+
+export function createWorkload(
+  region: ModelCluster,
+  namespace: Application,
+  name: string,
+  volumes: readonly string[],
+): void {
+  const [metadata, labels] = [{ namespace, name }, { app: name }];
+  const pod = podSpec(new Map(volumes.map((volume) => [volume, volume])));
+  const spec = {
+    replicas: 1,
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: pod },
+  };
+  if (namespace === 'login' && volumes.length > 0) {
+    const template = { ...spec.template, spec: { containers: pod['containers'] } };
+    const volumeClaimTemplates = volumes.map((volume) => ({ metadata: { name: volume }, spec: CLAIM_SPEC }));
+    region.api.create({
+      kind: 'StatefulSet',
+      metadata,
+      spec: { ...spec, serviceName: name, template, volumeClaimTemplates },
+    });
+    return;
+  }
+  for (const volume of volumes) createClaim(region, namespace, volume);
+  region.api.create({ kind: 'Deployment', metadata, spec: { ...spec, strategy: { type: 'Recreate' } } });
+}
+
+export function deploy(region: ModelCluster, namespace: Application, hasLogin: boolean): void {
+  const { api } = region;
+  const calls = namespace === 'shop' && hasLogin ? { LOGIN: `http://web.login.svc:${PORT}` } : {};
+  api.create({ kind: 'Namespace', metadata: { name: namespace } });
+  api.create({
+    kind: 'ConfigMap',
+    metadata: { namespace, name: 'settings' },
+    data: { VERSION: '0', ...calls },
+  });
+  api.create({
+    kind: 'Service',
+    metadata: { namespace, name: 'web' },
+    spec: { type: 'LoadBalancer', selector: { app: 'web' }, ports: [{ port: PORT }] },
+  });
+  if (namespace === 'blog')
+    api.create({
+      kind: 'NetworkPolicy',
+      metadata: { namespace, name: 'deny-all' },
+      spec: { podSelector: {}, policyTypes: ['Ingress'] },
+    });
+  createWorkload(region, namespace, 'web', VOLUMES_OF[namespace]);
+}
+
+export const workloadsOf = ({ api }: ModelCluster, namespace: Application): ApiObject[] => [
+  ...api.all('Deployment', namespace),
+  ...api.all('StatefulSet', namespace),
+];
+
+/** The PVC that each volume of the application uses now. */
+export function claimsOf(region: ModelCluster, application: Application): Map<string, string> {
+  const claims = new Map<string, string>();
+  for (const { metadata, spec } of workloadsOf(region, application)) {
+    for (const volume of arrayAt(spec, 'template', 'spec', 'volumes'))
+      claims.set(String(at(volume, 'name')), String(at(volume, 'persistentVolumeClaim', 'claimName')));
+    for (const template of arrayAt(spec, 'volumeClaimTemplates')) {
+      const name = textAt(template, 'metadata', 'name') ?? '';
+      claims.set(name, `${name}-${metadata.name}-0`);
+    }
+  }
+  return claims;
+}
+
+export const runningWorkloads = (region: ModelCluster, application: Application): string[] =>
+  region
+    .runningPods()
+    .flatMap(({ metadata }) => (metadata.namespace === application && metadata.labels?.['app']) || []);

@@ -1,0 +1,139 @@
+/** What the chart and an administrator set up, and the specs that users write. */
+import type { Fields } from '../../../src/api/fields.ts';
+import { webhookReplication } from '../data/replicator.ts';
+import { APPLICATIONS, type Application, type Setup } from '../sequence.ts';
+import { TEAM_OF, TEAMS } from './applications.ts';
+import type { World } from './world.ts';
+
+export const OPERATOR_NAMESPACE = 'antipode-system';
+export const MOVER_NAMESPACE = 'antipode-data';
+/** The administrators' scenarios and policies are here. */
+export const ADMIN_NAMESPACE = 'dr';
+export const STORE_URL = 's3://points';
+export const RECEIVER_HOST = 'pager.invalid';
+export const REPLICATOR_HOST = 'replicator.invalid';
+export const SHARD = 'regions';
+
+export const RPO_SECONDS = 120;
+export const HEALTH_INTERVAL_SECONDS = 5;
+export const CHECK_PERIOD_SECONDS = 300;
+
+export const hostnameOf = (application: Application): string => `${application}.example.com`;
+
+export const kubeconfig = (name: string): string =>
+  JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': name,
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    clusters: [{ name, cluster: { server: `https://${name}.invalid` } }],
+    users: [{ name, user: { token: 'simulated' } }],
+  });
+
+export const accessRules = (teams: readonly string[] = TEAMS): Fields[] => [
+  { scenariosIn: [ADMIN_NAMESPACE], namespaces: ['*'], into: ['*'], hooks: true, patches: true },
+  ...teams.map((team) => {
+    const own = APPLICATIONS.filter((application) => TEAM_OF[application] === team);
+    return {
+      scenariosIn: [team],
+      namespaces: own,
+      into: own,
+      hostnames: own.map(hostnameOf),
+      replicators: true,
+    };
+  }),
+];
+
+export function install({ objective, regions, laptop, setup }: World): void {
+  for (const name of [OPERATOR_NAMESPACE, ADMIN_NAMESPACE, ...TEAMS])
+    objective.api.create({ kind: 'Namespace', metadata: { name } });
+  for (const { name } of [objective, ...regions]) laptop.set(name, kubeconfig(name));
+  for (const { name, api } of regions) {
+    const account = { namespace: OPERATOR_NAMESPACE, name: 'antipode-region' };
+    const mover = { namespace: MOVER_NAMESPACE, name: 'antipode-mover' };
+    for (const metadata of [account, mover]) {
+      api.create({ kind: 'Namespace', metadata: { name: metadata.namespace } });
+      api.create({ kind: 'ServiceAccount', metadata });
+    }
+    api.create({ kind: 'ConfigMap', metadata: mover, data: { image: 'mover' } });
+    api.create({
+      kind: 'Secret',
+      type: 'kubernetes.io/service-account-token',
+      metadata: { ...account, annotations: { 'kubernetes.io/service-account.name': account.name } },
+      stringData: { token: 'renewed' },
+    });
+    objective.api.create({
+      kind: 'Secret',
+      metadata: { namespace: OPERATOR_NAMESPACE, name },
+      stringData: { kubeconfig: kubeconfig(name) },
+    });
+    objective.api.create({
+      kind: 'RegionHealth',
+      metadata: { name, ...(setup.operators === 'sharded' && { labels: { 'antipode.dev/shard': SHARD } }) },
+      spec: {
+        region: name,
+        clusterRef: { secretName: name },
+        interval: `${HEALTH_INTERVAL_SECONDS}s`,
+        failure: { for: '20s', recoverAfter: '20s' },
+        probes: [{ name: 'edge', http: { url: `https://${name}.invalid/` } }],
+        access: accessRules(),
+      },
+    });
+  }
+}
+
+const REGIONS = { source: { region: 'west' }, recovery: { region: 'north' } };
+export const OBJECTIVES = { rpo: `${RPO_SECONDS}s`, rto: '20m' };
+
+const template = (
+  setup: Setup,
+  applications: readonly Application[],
+): Record<'replication' | 'failover', Fields> => ({
+  replication: {
+    store: { s3: { bucket: 'points', region: 'elsewhere' } },
+    keep: 2,
+    volumes: {
+      strategy: 'Mover',
+      mover: {
+        allowLiveCopy: applications.map((application) => `${application}/*`),
+        checkPeriod: `${CHECK_PERIOD_SECONDS}s`,
+        pruneInterval: '5m',
+      },
+    },
+  },
+  failover: { mode: setup.failover, maxDataLoss: '1h', stepTimeout: '90s' },
+});
+
+export function scenarioSpec(setup: Setup, application: Application): Fields {
+  const { replication, failover } = template(setup, [application]);
+  const service = { namespace: application, name: 'web' };
+  const replicators = webhookReplication(`https://${REPLICATOR_HOST}/`);
+  return {
+    ...REGIONS,
+    objectives: OBJECTIVES,
+    resources: { namespaces: [application] },
+    replication: {
+      ...replication,
+      ...(setup.replicator === 'webhook' && application === 'shop' && replicators),
+    },
+    failover,
+    dns: {
+      moment: setup.cutover,
+      records: [{ hostname: hostnameOf(application), source: { service }, recovery: { service } }],
+    },
+  };
+}
+
+/** For the ConfigMaps of an application only. */
+export const partialScenarioSpec = (setup: Setup, application: Application): Fields => ({
+  ...REGIONS,
+  ...template(setup, [application]),
+  objectives: OBJECTIVES,
+  resources: { namespaces: [application], includeKinds: ['ConfigMap'] },
+});
+
+export const policySpec = (setup: Setup): Fields => ({
+  ...REGIONS,
+  tiers: [{ name: 'all', objectives: OBJECTIVES }],
+  template: template(setup, APPLICATIONS),
+});

@@ -1,0 +1,124 @@
+/** The modelled outside world of one operator or CLI process. */
+import { createPrivateKey, createPublicKey } from 'node:crypto';
+import { PassThrough } from 'node:stream';
+import { millis } from '../../../src/domain/time.ts';
+import { InspectError } from '../../../src/inspect/error.ts';
+import type { Outside } from '../../../src/outside.ts';
+import { retrying } from '../../../src/store/retry.ts';
+import { StoreError } from '../../../src/store/store.ts';
+import { bucketStore, type Send } from '../data/bucket.ts';
+import { readSnapshot } from '../data/repository.ts';
+import { connectionPool } from './api-connection.ts';
+import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
+import { RECEIVER_HOST, REPLICATOR_HOST } from './installation.ts';
+import type { World } from './world.ts';
+
+export function modelledOutside(world: World, client: Client): Outside {
+  const { scheduler, listeners } = world;
+  const send = storeConnection(world, client);
+  return {
+    openPool: ({ host }) => connectionPool(world, client, world.cluster(host.split('.')[0])),
+    openStore: ({ s3, filesystem }) => {
+      if (s3 !== undefined) return bucketStore(world.bucket, s3, send);
+      if (filesystem === undefined) return world.notModelled('Azure and Google stores');
+      return bucketStore(
+        world.operatorVolume,
+        { bucket: 'volume', region: 'objective', forcePathStyle: false },
+        send,
+      );
+    },
+    openBucket: () => world.notModelled("an application's bucket"),
+    awsCredentials: async () => world.notModelled('AWS profiles'),
+    network: network(world, client),
+    authority: world.dns,
+    resolveHost: async (host) => world.notModelled(`resolving ${host}`),
+    addressesOf: async () => world.notModelled('Alertmanager'),
+    listen: async (_address, handle) => {
+      const port = listeners.push({ handle, process: client.process });
+      return { host: '127.0.0.1', port, close: async () => void (listeners[port - 1] = undefined) };
+    },
+    getLocal: async (port, path, signal) => {
+      await client.clock.sleep(millis(latency(client)), signal);
+      const listener = listeners[port - 1];
+      if (listener === undefined || listener.process.isKilled || listener.process.frozenUntil > scheduler.now)
+        throw socketError('ECONNREFUSED');
+      const response = { status: 0, body: new PassThrough() };
+      listener.handle(path, (status) => Object.assign(response, { status }).body);
+      return response;
+    },
+    async *readSnapshot({ command, connection, snapshot, path }) {
+      const files = world.bucket.isDown ? undefined : readSnapshot(world.bucket, connection, snapshot);
+      if (files === undefined) throw new InspectError('restic failed: the snapshot cannot be read');
+      if (command === 'dump') {
+        const file = files.get(path.slice(1));
+        if (file === undefined) throw new InspectError(`restic failed: ${path} is not in the snapshot`);
+        yield Buffer.from(file.content);
+        return;
+      }
+      for (const [name, { bytes, modifiedAt }] of files) {
+        const entry = { name, path: `/${name}`, type: 'file', size: bytes, mtime: new Date(modifiedAt) };
+        yield Buffer.from(`${JSON.stringify(entry)}\n`);
+      }
+    },
+    makeKeyPair: () => {
+      const d = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString('base64url');
+      const key = createPrivateKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', d, x: d } });
+      return {
+        privateKey: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+        publicKey: createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString(),
+      };
+    },
+  };
+}
+
+/** A fault at a chosen write outlasts the store's own retries, so that its caller has to handle it. */
+function storeConnection({ faults, timeline }: World, client: Client): Send {
+  const { clock, dice } = client;
+  const isTransient = (error: unknown): boolean =>
+    error instanceof StoreError && error.code === 'StoreUnavailable';
+  const broken = (): Error => new StoreError('StoreUnavailable', 'the store closed the connection');
+  return async ({ verb, key, isWrite }, work, signal) => {
+    const write = isWrite ? `store:${verb}:${key.split('/')[1]}` : undefined;
+    client.onSend?.(write);
+    await clock.sleep(millis(5 + latency(client)), signal);
+    const lasting = write === undefined ? undefined : client.onArrival?.(write);
+    const attempt = async (): Promise<ReturnType<typeof work>> => {
+      const fault = lasting ?? (faults.has('flaky store') ? flakyFault(client) : undefined);
+      if (isWrite) timeline.trace(key);
+      timeline.note(
+        isWrite ? 'writes' : 'requests',
+        `${client.process.name}: store ${verb} ${key} ${fault ?? ''}`,
+      );
+      if (fault === 'reject') throw broken();
+      const result = work();
+      await clock.sleep(millis(latency(client)), signal);
+      if (fault === 'lose-response') throw broken();
+      return result;
+    };
+    return retrying(attempt, isTransient, { clock, random: dice.next }, signal);
+  };
+}
+
+/** A region's probe passes while it has power, even if its API server is cut off. */
+function network(world: World, client: Client): Outside['network'] {
+  const travel = (signal: AbortSignal): Promise<void> => client.clock.sleep(millis(latency(client)), signal);
+  const answer = ({ hostname }: URL, body: string): { status: number; body: string } => {
+    if (hostname === REPLICATOR_HOST) return world.replicator.handle(body);
+    if (hostname !== RECEIVER_HOST && world.cluster(hostname.split('.')[0]).isDown)
+      throw socketError('ECONNREFUSED');
+    return { status: 200, body: '' };
+  };
+  return {
+    request: async ({ url, body = '' }, signal, read) => {
+      await travel(signal);
+      const response = answer(url, body);
+      return read({ statusCode: response.status, headers: {}, body: new TextBody(response.body) });
+    },
+    connect: async ({ host }, signal) => {
+      await travel(signal);
+      const region =
+        world.regions.find(({ address }) => address === host) ?? world.notModelled(`the address ${host}`);
+      if (region.isDown) throw socketError('ECONNREFUSED');
+    },
+  };
+}

@@ -1,0 +1,194 @@
+/** Everything in one run: three clusters, a bucket, DNS, the operators, and what users have done to them. */
+import type { RequestHandler } from '../../../src/server/listen.ts';
+import { Bucket } from '../data/bucket.ts';
+import { moverProgram } from '../data/mover.ts';
+import { ModelReplicator } from '../data/replicator.ts';
+import { type Check, NON_FATAL, type Violation } from '../invariants/checks.ts';
+import { type Dice, dice } from '../kernel/random.ts';
+import { NotModelled, type Process, Scheduler } from '../kernel/scheduler.ts';
+import { type Detail, Timeline } from '../kernel/timeline.ts';
+import { ModelCluster } from '../kubernetes/cluster.ts';
+import type { Container } from '../kubernetes/program.ts';
+import type { Application, Setup } from '../sequence.ts';
+import { APPLICATION_IMAGE, applicationNamed, runningWorkloads } from './applications.ts';
+import { type Dns, modelDns } from './dns.ts';
+import { Faults } from './faults.ts';
+import { SHARD } from './installation.ts';
+import { Operator } from './operator.ts';
+import { Truth } from './truth.ts';
+
+/** Ends a run after a violation. */
+export class RunEnded extends Error {
+  override readonly name = 'RunEnded';
+}
+
+/** Damage to an application's copies, which Antipode finds only when it reads them. */
+export interface Harm {
+  readonly application: Application;
+  readonly to: 'packs' | 'prefill' | 'points';
+  readonly at: number;
+  /** The manual promises that it is found within this time. */
+  readonly seconds: number;
+}
+
+export class World {
+  readonly setup: Setup;
+  readonly scheduler = new Scheduler();
+  readonly dice: Dice;
+  readonly timeline: Timeline;
+  readonly faults: Faults;
+  readonly truth = new Truth(this.scheduler);
+  readonly objective: ModelCluster;
+  readonly regions: readonly [west: ModelCluster, north: ModelCluster];
+  readonly bucket = new Bucket(() => this.scheduler.now);
+  /** The operator's default store. */
+  readonly operatorVolume = new Bucket(() => this.scheduler.now);
+  readonly replicator = new ModelReplicator();
+  readonly dns: Dns;
+  readonly operators: readonly Operator[];
+  /** Indexed by port, from 1. */
+  readonly listeners: ({ readonly handle: RequestHandler; readonly process: Process } | undefined)[] = [];
+  /** The user's files. */
+  readonly laptop = new Map<string, string>();
+  keyFile = 'recovery.key';
+  etcdBackup: ReturnType<ModelCluster['api']['backup']> | undefined;
+  /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
+  repeatPrune: (() => void) | undefined;
+  readonly harms: Harm[] = [];
+  /** The names of all points that were ever shown as verified. */
+  readonly verifiedPoints = new Set<string>();
+  /** When a user last did anything. */
+  lastActionAt = 0;
+  /** `recover` is running, and its preview has not been read yet. */
+  isRecovering = false;
+  /** When each cluster last lost power. */
+  readonly lostAt = new Map<ModelCluster, number>();
+  /** Nothing has power until then. */
+  shutDownUntil = 0;
+  readonly violations: Violation[] = [];
+  /** How often each check had something to judge. */
+  readonly judged: Partial<Record<Check, number>> = {};
+
+  constructor(setup: Setup, detail: Detail) {
+    this.setup = setup;
+    this.dice = dice(setup.timing);
+    this.timeline = new Timeline(this.scheduler, detail);
+    this.faults = new Faults(this.scheduler, this.timeline);
+    this.objective = this.#createCluster('objective', '192.0.2.3');
+    this.regions = [this.#createCluster('west', '192.0.2.1'), this.#createCluster('north', '192.0.2.2')];
+    this.dns = modelDns(this.scheduler, this.objective);
+    const shards = `--shards=${SHARD}`;
+    this.operators =
+      setup.operators === 'one'
+        ? [new Operator(this, 'operator', [])]
+        : [
+            new Operator(this, 'operator', [shards]),
+            new Operator(this, 'shard', [shards, `--shard=${SHARD}`]),
+          ];
+  }
+
+  get now(): number {
+    return this.scheduler.now;
+  }
+
+  cluster(name: string | undefined): ModelCluster {
+    return (
+      [this.objective, ...this.regions].find((one) => one.name === name) ??
+      this.notModelled(`the host ${name}`)
+    );
+  }
+
+  otherRegion(region: ModelCluster): ModelCluster {
+    return this.regions[region === this.regions[0] ? 1 : 0];
+  }
+
+  runningIn(application: Application): ModelCluster[] {
+    return this.regions.filter((region) => runningWorkloads(region, application).length > 0);
+  }
+
+  /** The only region in which it runs, if there is one. */
+  homeOf(application: Application): ModelCluster | undefined {
+    const running = this.runningIn(application);
+    return running.length === 1 ? running[0] : undefined;
+  }
+
+  /** Those that were deployed and are not retired. */
+  applications(): Application[] {
+    return [...this.truth.deployedAt.keys()].filter((application) => !this.truth.retired.has(application));
+  }
+
+  /** The damage that no check was due to find yet. Checks pause during faults, so that time does not count. */
+  recentHarms(application: Application): Harm[] {
+    const quiet = this.faults.quietSeconds();
+    return this.harms.filter(
+      (harm) =>
+        harm.application === application && Math.min(quiet, (this.now - harm.at) / 1000) < harm.seconds,
+    );
+  }
+
+  wait(seconds: number): Promise<void> {
+    return this.scheduler.pause(seconds * 1000);
+  }
+
+  /** @returns whether the condition held in time */
+  async until(seconds: number, condition: () => boolean): Promise<boolean> {
+    for (let left = seconds; left > 0 && !condition(); left--) await this.wait(1);
+    return condition();
+  }
+
+  /** Records that a check was made, and its violation if there is a problem. */
+  judge(check: Check, problem: string | false | undefined): void {
+    this.judged[check] = (this.judged[check] ?? 0) + 1;
+    if (problem) this.violate(check, problem);
+  }
+
+  /** The run ends from an event of its own, because the product would catch an error that is thrown here. */
+  violate(check: Check, message: string): void {
+    if (this.violations.some((earlier) => earlier.check === check || !NON_FATAL.has(earlier.check))) return;
+    this.violations.push({ check, message });
+    this.timeline.note('steps', `VIOLATION ${check}: ${message}`);
+    if (!NON_FATAL.has(check))
+      this.scheduler.after(0, () => {
+        throw new RunEnded(message);
+      });
+  }
+
+  notModelled(what: string): never {
+    this.violate('not-modelled', what);
+    throw new NotModelled(what);
+  }
+
+  #createCluster(name: string, address: string): ModelCluster {
+    const { scheduler, bucket, setup, timeline, truth } = this;
+    const note = (text: string): void => timeline.note('status', `${name}: ${text}`);
+    const mover = moverProgram({ bucket, scheduler, dice: this.dice.fork(`mover ${name}`), note });
+    const program = (container: Container): void => {
+      if ([...container.files.values()].some((task) => task.includes('"Forget"')))
+        this.repeatPrune = () =>
+          mover({
+            ...container,
+            after: (delay, run) => void scheduler.after(delay, run),
+            exit: () => undefined,
+          });
+      if (container.image === 'mover') return mover(container);
+      if (container.image !== APPLICATION_IMAGE) throw new NotModelled(`the image ${container.image}`);
+      timeline.note('steps', `${name}: Pod ${container.namespace}/${container.podName} starts`);
+      truth.run(cluster, container);
+    };
+    const cluster = new ModelCluster({
+      name,
+      address,
+      scheduler,
+      program,
+      dice: this.dice.fork(name),
+      hasAntipodeCrds: name === 'objective',
+      hasSnapshots: setup.copies === 'snapshots',
+      bindingMode: setup.binding,
+    });
+    cluster.api.onChange(({ object }) => {
+      const application = applicationNamed(object.metadata.namespace);
+      if (application !== undefined) truth.observe(cluster, application);
+    });
+    return cluster;
+  }
+}
