@@ -51,25 +51,26 @@ async function runSweeps(
       const [all, random] = [await sweepOf(operation, run), dice(`${name} ${sample}`)];
       const sequences =
         sample === undefined ? all : range(0, CORE.faultsOfEachOperation).map(() => random.pick(all));
+      console.log(`Sweeping ${name}: ${sequences.length} of ${all.length} sequences`);
       await Promise.all(
         sequences.map(async (sequence) => {
           const fault = sequence.steps.find((step) => step.startsWith('at ')) ?? 'without a fault';
           await campaign.runStored({ name: `${name} ${fault}`, sequence });
         }),
       );
-      console.log(`Swept ${name}: ${sequences.length} of ${all.length} sequences`);
+      console.log(`Swept ${name}`);
     }),
   );
 }
 
 async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<boolean> {
-  const { SEED = [], SEQUENCES, STEPS, SWEEP, WITHOUT, DETAIL = 'steps', SHRINK } = settings;
+  const { SEED = [], SEQUENCES, STEPS, SWEEP, WITHOUT, SHRINK } = settings;
   const isReplay =
     !isCore && SWEEP === undefined && (STEPS !== undefined || (SEED.length > 0 && SEQUENCES === undefined));
   const campaign = new Campaign(run, { shrinks: SHRINK ?? (STEPS || SWEEP ? 0 : 2), without: WITHOUT });
   const startedAt = performance.now();
   const replay = async (name: string, input: Job['input']): Promise<void> =>
-    console.log([`== ${name}`, ...(await campaign.run(name, { input, detail: DETAIL })).timeline].join('\n'));
+    console.log([`== ${name}`, ...(await campaign.run(name, { input })).timeline].join('\n'));
   if (isCore) {
     await Promise.all([
       runSweeps(campaign, run, ['all'], SEED[0] ?? 1),
@@ -99,7 +100,11 @@ try {
   const settings = parseSettings(process.env);
   if (typeof settings === 'string') throw new Error(settings);
   const pool = { workers: settings.WORKERS ?? availableParallelism(), without: settings.WITHOUT };
-  process.exitCode = (await withPool(pool, (run) => simulate(settings, process.argv[2] === 'core', run)))
+  process.exitCode = (await withPool(pool, (run) =>
+    simulate(settings, process.argv[2] === 'core', (job) =>
+      run({ ...job, detail: settings.DETAIL ?? 'steps' }),
+    ),
+  ))
     ? 0
     : 1;
 } catch (error) {

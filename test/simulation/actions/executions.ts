@@ -29,16 +29,18 @@ const LONG_RUNNING = [...MOVES, 'test', 'region-test', 'restore-in-place'];
 
 const isAway = ({ status }: Scenario): boolean => status?.activeRegion === 'north';
 
-/** Offers the newest and the oldest point. */
+/** Offers the newest and the oldest point. An in-place restore has to name its point. */
 function withPoint(world: World, scenario: Scenario, label: string, command: string): Choice[] {
-  const [oldest, second] = usablePoints(world, scenario);
+  const points = usablePoints(world, scenario).map(({ metadata }) => `--point ${metadata.name}`);
+  const [oldest, second] = points;
+  const newest = command.includes('--in-place') ? points.at(-1) : '';
   const run = (flag: string) => () => {
     announceReturn(world, scenario);
     return start(world, `${command} ${flag}`);
   };
   return [
-    ...choice(label, run('')),
-    ...(oldest && second ? choice(`${label} oldest`.trim(), run(`--point ${oldest.metadata.name}`)) : []),
+    ...(newest === undefined ? [] : choice(label, run(newest))),
+    ...(oldest && second ? choice(`${label} oldest`.trim(), run(oldest)) : []),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** Clusters, links, the store, operators and clocks fail for a while. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { ANY_WRITE, WRITE_FAULTS } from '../world/faults.ts';
+import type { Execution } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, inObjective } from './action.ts';
 import { forEachVolume } from './applications.ts';
@@ -57,6 +58,27 @@ export const OUTAGE_ACTIONS: Actions = {
       operators.flatMap((operator) =>
         operator.isStopped ? [] : lasting(operator.name, (seconds) => operator.kill(seconds)),
       ),
+  },
+  'kill-at-each-step': {
+    needs: [...MOVES, 'test', 'restore-in-place'],
+    weight: 0.5,
+    choices: ({ objective, operators, faults, scheduler }) =>
+      choice('', () => {
+        const started = new Set<string>();
+        faults.begin('kills at each step', 300);
+        objective.api.onChange(({ object }) => {
+          if (object.kind !== 'DRExecution' || !faults.has('kills at each step')) return;
+          const { size } = started;
+          for (const { id, phase } of (object as Execution).status?.steps ?? [])
+            if (phase === 'Running') started.add(`${object.metadata.uid} ${id}`);
+          // The step's first requests are on their way by then.
+          if (started.size > size)
+            scheduler.after(40, () => {
+              for (const operator of operators) if (!operator.isStopped) operator.kill(1);
+            });
+        });
+        return () => started.size > 0;
+      }),
   },
   freeze: {
     choices: ({ operators }) =>

@@ -19,6 +19,7 @@ export const CHECKS = {
   'advice-lost-data': 'Protection returns',
   leak: 'Nothing leaks',
   'too-many-requests': 'Nothing leaks',
+  'effect-repeated': 'The programs are sound',
   'former-leader-wrote': 'The programs are sound',
   'unexpected-error': 'The programs are sound',
   'not-modelled': 'The simulation is sound',

@@ -11,6 +11,7 @@ import {
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { checkCopies } from './copies.ts';
+import { watchEffects } from './effects.ts';
 import { checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
 import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
@@ -73,5 +74,6 @@ export function monitor(world: World): Stopwatch {
     api.onChange(({ object }) => {
       if (object.kind === 'Pod' && object.metadata.namespace?.startsWith('drill-')) checkTestCopies(world);
     });
+  watchEffects(world);
   return stopwatch;
 }

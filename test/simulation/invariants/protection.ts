@@ -17,7 +17,9 @@ export function servingProblem(
 ): string | undefined {
   if (!runsWhole(region, application)) return `${application} does not run in ${region.name}`;
   if (world.homeOf(application) !== region) return `${application} runs in both regions`;
-  const hasRecord = scenariosOf(world, application).some(({ spec }) => (spec?.dns?.records?.length ?? 0) > 0);
+  const hasRecord = scenariosOf(world, application).some(
+    ({ spec, status }) => (spec?.dns?.records?.length ?? 0) > 0 && status?.activeRegion === region.name,
+  );
   const targets = world.dns.records.get(hostnameOf(application))?.targets.join();
   return hasRecord && targets !== region.address
     ? `the DNS record of ${application} does not resolve to ${region.name}`

@@ -40,16 +40,22 @@ export const gunzipBase64 = async (base64: string, limit: number): Promise<strin
 const BASE_POINT = Uint8Array.from({ length: 32 }, (_, index) => (index === 0 ? 9 : 0));
 const encoded = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
 
+/** A point is read many times. */
+const products = new Map<string, Buffer>();
+
 /** X25519, for the age library. */
 export async function scalarMult(scalar: Uint8Array, point: Uint8Array): Promise<Uint8Array> {
   const key = { kty: 'OKP', crv: 'X25519', x: encoded(point) };
-  return new Uint8Array(
+  const id = key.x + encoded(scalar);
+  const product =
+    products.get(id) ??
     diffieHellman({
       // Node.js requires `x` in a private key, but does not use it.
       privateKey: createPrivateKey({ format: 'jwk', key: { ...key, d: encoded(scalar) } }),
       publicKey: createPublicKey({ format: 'jwk', key }),
-    }),
-  );
+    });
+  products.set(id, product);
+  return new Uint8Array(product);
 }
 
 export const scalarMultBase = (scalar: Uint8Array): Promise<Uint8Array> => scalarMult(scalar, BASE_POINT);

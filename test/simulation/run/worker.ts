@@ -11,6 +11,8 @@ Socket.prototype.connect = () => {
 };
 
 process.on('message', (job: Job) => {
+  // Recording stacks takes time, and only a reader of the details needs them.
+  Error.stackTraceLimit = job.detail === 'requests' ? 10 : 1;
   void runSequence(job).then((result) => process.send?.({ result, memoryBytes: process.memoryUsage.rss() }));
 });
 process.on('disconnect', () => process.exit());

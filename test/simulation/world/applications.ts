@@ -96,10 +96,11 @@ export function deploy(region: ModelCluster, namespace: Application, hasLogin: b
   createWorkload(region, namespace, 'web', VOLUMES_OF[namespace]);
 }
 
-export const workloadsOf = ({ api }: ModelCluster, namespace: Application): ApiObject[] => [
-  ...api.all('Deployment', namespace),
-  ...api.all('StatefulSet', namespace),
-];
+/** A move scales the workloads that its point lacks to zero. They no longer count. */
+export const workloadsOf = ({ api }: ModelCluster, namespace: Application): ApiObject[] =>
+  [...api.all('Deployment', namespace), ...api.all('StatefulSet', namespace)].filter(
+    ({ spec }) => spec.replicas !== 0,
+  );
 
 /** The PVC that each volume of the application uses now. */
 export function claimsOf(region: ModelCluster, application: Application): Map<string, string> {

@@ -69,6 +69,7 @@ export class Operator {
       `--identity=${process.name}`,
       `--allowed-stores=${STORE_URL}`,
       `--notify=${JSON.stringify([{ name: 'pager', webhook: { url: `https://${RECEIVER_HOST}/` } }])}`,
+      '--lease-retry-period=4s',
       ...this.#flags,
     ]);
     const objective = parseKubeconfig(kubeconfig('objective'), { kind: 'secret' }, client.clock.now());

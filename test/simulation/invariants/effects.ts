@@ -1,0 +1,39 @@
+/** An execution that resumes after a fault does nothing twice. */
+import { applicationNamed } from '../world/applications.ts';
+import { type Execution, isMove } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+
+export function watchEffects(world: World): void {
+  const pods: { readonly workload: string; readonly at: number }[] = [];
+  const startedAt = new Map<string, number>();
+  for (const { name, api } of world.regions)
+    api.onChange(({ old, object: { kind, metadata } }) => {
+      if (kind === 'Pod' && old === undefined && applicationNamed(metadata.namespace))
+        pods.push({ workload: `${name}/${metadata.namespace}/${metadata.labels?.['app']}`, at: world.now });
+    });
+  world.objective.api.onChange(({ old, object }) => {
+    // The objective cluster is down while its etcd is restored.
+    if (object.kind !== 'DRExecution' || world.objective.isDown) return;
+    const [before, { metadata, spec, status }] = [
+      (old as Execution | undefined)?.status,
+      object as Execution,
+    ];
+    if (old === undefined) startedAt.set(metadata.uid, world.now);
+    if (spec?.control?.retry !== undefined) return;
+    const repeated = before?.steps?.find(
+      ({ id, phase }) =>
+        phase === 'Succeeded' && status?.steps?.some((step) => step.id === id && step.phase === 'Running'),
+    );
+    world.judge(
+      'effect-repeated',
+      repeated && `${metadata.name} runs its finished step ${repeated.id} again`,
+    );
+    const since = startedAt.get(metadata.uid) ?? 0;
+    const hasMoved =
+      isMove(object as Execution) && status?.phase === 'Succeeded' && before?.phase !== 'Succeeded';
+    if (!hasMoved || world.lastActionAt > since + 1000) return;
+    const web = `${status.plan?.recoveryRegion}/${spec?.scenario}/web`;
+    const { length } = pods.filter(({ workload, at }) => workload === web && at > since);
+    world.judge('effect-repeated', length > 1 && `${metadata.name} created ${length} Pods for ${web}`);
+  });
+}
