@@ -47,12 +47,9 @@ export async function readHistory(
     world.judge('history-not-restorable', !isOk && `${command} of ${name}: ${output.trim()}`);
   if (!isOk || command !== 'download') return isOk;
   const from = Date.parse(point.status?.capturedAt ?? '') - world.faults.maxSkewMillis;
-  const contents = world.truth.contents(
-    world.cluster(point.status?.sourceRegion),
-    application,
-    from,
-    world.now,
-  );
+  const contents = world.regions
+    .filter((region) => region.name === (point.status?.sourceRegion ?? region.name))
+    .flatMap((region) => world.truth.contents(region, application, from, world.now));
   const row = world.laptop.get(file);
   const isRight = contents.some((content) => content.startsWith(`${row},`));
   world.judge(

@@ -22,6 +22,9 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   test: { setup: '', steps: ['test team-a/login'] },
 };
 
+/** Nothing reads what these leave behind, so the other faults would repeat a rejection or those of the write before. */
+const HAS_NO_EFFECT = /:DRYRUN:|:events$/;
+
 /** The first sequence is the one without a fault. */
 export async function sweepOf(
   { setup: settings, before = [], steps }: Operation,
@@ -37,7 +40,9 @@ export async function sweepOf(
   const faulty = clean.writes.slice(clean.steps[before.length]?.firstWrite).flatMap((write) => {
     const occurrence = (counts.get(write) ?? 0) + 1;
     counts.set(write, occurrence);
-    return WRITE_FAULTS.map((fault) => withFault(`at ${write} ${occurrence} ${fault}`));
+    return (HAS_NO_EFFECT.test(write) ? ['reject'] : WRITE_FAULTS).map((fault) =>
+      withFault(`at ${write} ${occurrence} ${fault}`),
+    );
   });
   return [withFault(), ...faulty];
 }
