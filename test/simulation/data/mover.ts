@@ -38,7 +38,7 @@ const RETRY = { firstMillis: 1_000, longestMillis: minutes(1), limitMillis: minu
 
 export function moverProgram(deps: MoverDeps): Program {
   const { bucket, scheduler, dice, note } = deps;
-  return (container: Container & { onTerminate?(run: () => void): void }) => {
+  return (container) => {
     const input = parseJson(container.files.get(`${WORK_DIRECTORY}/${PATHS.task}/${TASK_FILE}`) ?? '');
     const { data: task } = moverTask.safeParse(input);
     const exit = (result: MoverResult): void => {
@@ -57,7 +57,7 @@ export function moverProgram(deps: MoverDeps): Program {
       if (!bucket.isDown) restic.unlock();
       exit(result);
     };
-    container.onTerminate?.(() => end(failure('Interrupted', 'the Pod was stopped')));
+    container.onTerminate(() => end(failure('Interrupted', 'the Pod was stopped')));
     runStages(stagesOf(task, container, restic), timeoutOf(task), container, deps, end);
   };
 }
