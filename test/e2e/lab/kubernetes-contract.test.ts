@@ -7,7 +7,7 @@ import { Pool } from 'undici';
 import { beforeAll, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi } from '../../../hack/harness/csi.ts';
-import { CSI_DRIVER, SNAPSHOT_CLASS, STORAGE_CLASS } from '../../../hack/harness/csi-objects.ts';
+import { CSI_DRIVER, STORAGE_CLASS } from '../../../hack/harness/csi-objects.ts';
 import { expectClause, type Subject } from '../../simulation/kubernetes/contract/client.ts';
 import { CONTRACT } from '../../simulation/kubernetes/contract/contract.ts';
 import { applyCrds } from '../api/kubectl.ts';
@@ -35,7 +35,7 @@ beforeAll(async () => {
 }, ADD_ON_TIMEOUT_MS);
 
 const cluster: Subject = {
-  storage: { driver: CSI_DRIVER, storageClassName: STORAGE_CLASS, volumeSnapshotClassName: SNAPSHOT_CLASS },
+  storage: { driver: CSI_DRIVER, storageClassName: STORAGE_CLASS },
   pause,
   send: async (request) => {
     const { statusCode, headers, body } = await pool.request({ ...request, body: request.body ?? null });

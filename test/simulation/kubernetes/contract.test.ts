@@ -22,7 +22,7 @@ function modelOn(scheduler: Scheduler, seed: string): Subject {
   api.dropWatches();
   const client = newProcess('client');
   return {
-    storage: { driver: CSI_DRIVER, storageClassName: 'disk', volumeSnapshotClassName: 'disk' },
+    storage: { driver: CSI_DRIVER, storageClassName: 'disk' },
     pause: (millis) => scheduler.pause(millis),
     send: (request) =>
       new Promise((resolve) => {

@@ -9,11 +9,10 @@ export interface Subject {
   /** For a watch, it resolves with all events once the server ends it. */
   send(request: Omit<HttpRequest, 'user'>): Promise<{ status: number; body: string }>;
   pause(millis: number): Promise<void>;
-  /** The names of a CSI driver and its classes. Volumes bind immediately, and both classes delete their data. */
+  /** A CSI driver, and a class of it that binds immediately and deletes released volumes. */
   readonly storage: {
     readonly driver: string;
     readonly storageClassName: string;
-    readonly volumeSnapshotClassName: string;
   };
 }
 

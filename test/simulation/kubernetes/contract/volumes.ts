@@ -28,7 +28,11 @@ async function boundClaim(client: Client, name: string, spec: object = {}): Prom
 }
 
 async function readySnapshot(client: Client): Promise<ApiObject> {
-  const { volumeSnapshotClassName } = client.subject.storage;
+  const volumeSnapshotClassName = client.namespace;
+  const { driver } = client.subject.storage;
+  await client.create(
+    named('VolumeSnapshotClass', volumeSnapshotClassName, { driver, deletionPolicy: 'Delete' }),
+  );
   await boundClaim(client, 'data');
   return client.until(await client.create(snapshot('copy', 'data', { volumeSnapshotClassName })), READY);
 }

@@ -35,6 +35,17 @@ const rollsOut =
   };
 
 export const WORKLOADS: Clauses = {
+  // First, so that it does not queue behind the deleted namespaces of other clauses.
+  'a deleted namespace takes no new objects, and waits for finalizers': async (client) => {
+    const held = await client.create(configMap('held', {}, HELD));
+    const namespace = await client.remove(named('Namespace', client.namespace));
+    await client.until(held, TERMINATING);
+    await expectRefusal(client.create(configMap('a')), 403, saying('because it is being terminated'));
+    await client.stays(namespace, { status: { phase: 'Terminating' } });
+    await client.patch(held, RELEASE);
+    await client.untilGone(namespace);
+  },
+
   'a Deployment rolls its Pods, and they are deleted with it': rollsOut('RollingUpdate'),
 
   'a Deployment recreates its Pods, and they are deleted with it': rollsOut('Recreate'),
@@ -151,16 +162,6 @@ export const WORKLOADS: Clauses = {
   'an object whose owner has another UID is collected': async (client) => {
     const reference = { ...referenceTo(await client.create(configMap('owner'))), uid: client.namespace };
     await client.untilGone(await client.create(configMap('a', {}, { ownerReferences: [reference] })));
-  },
-
-  'a deleted namespace takes no new objects, and waits for finalizers': async (client) => {
-    const held = await client.create(configMap('held', {}, HELD));
-    const namespace = await client.remove(named('Namespace', client.namespace));
-    await client.until(held, TERMINATING);
-    await expectRefusal(client.create(configMap('a')), 403, saying('because it is being terminated'));
-    await client.stays(namespace, { status: { phase: 'Terminating' } });
-    await client.patch(held, RELEASE);
-    await client.untilGone(namespace);
   },
 
   "a bound admission policy denies a controller's Pods until it is removed": async (client) => {
