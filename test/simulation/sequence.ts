@@ -12,7 +12,8 @@ const setupSchema = z.strictObject({
     .default('shop')
     .transform((text) => text.split(','))
     .pipe(z.array(z.enum(APPLICATIONS))),
-  protection: z.enum(['scenarios', 'policy', 'none']).default('scenarios'),
+  /** With `both`, the first application has a handwritten scenario, and a policy protects the others. */
+  protection: z.enum(['scenarios', 'policy', 'both', 'none']).default('scenarios'),
   failover: z.enum(['Manual', 'Automatic', 'AutomaticWithApproval']).default('Manual'),
   cutover: z.enum(['AfterReady', 'OnRequest']).default('AfterReady'),
   copies: z.enum(['live', 'snapshots']).default('live'),

@@ -1,6 +1,6 @@
 /** An action is one kind of thing that a user or a fault does. It offers the choices that make sense at the moment. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
-import type { Application } from '../sequence.ts';
+import type { Application, Setup } from '../sequence.ts';
 import { dr } from '../world/cli.ts';
 import { type Execution, executions, keyOf, movesOf, type Scenario, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -20,10 +20,10 @@ export interface Action {
   readonly command?: string;
   /** The kind of execution that it starts. */
   readonly kind?: NonNullable<Execution['spec']>['kind'];
-  /** It has no choices without one of these actions, so a run that enables it enables one of them too. */
+  /** It has no choices, or no effect, without one of these actions, so a run that enables it enables one of them too. */
   readonly needs?: readonly string[];
   /** How often runs enable it, relative to the others. Default: 1. */
-  readonly weight?: number;
+  readonly weight?: number | ((setup: Setup) => number);
 }
 
 export type Actions = Readonly<Record<string, Action>>;

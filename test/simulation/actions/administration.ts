@@ -136,7 +136,7 @@ export const ADMINISTRATION_ACTIONS: Actions = {
     }),
   },
   'promote-replica': {
-    weight: 2,
+    weight: ({ replicator }) => (replicator === 'none' ? 0 : 8),
     choices: forEachScenario(
       (world, scenario) =>
         scenario.status?.replicators?.[0]?.state === 'Replicating' &&

@@ -22,7 +22,9 @@ export const ACTIONS: Actions = {
         .filter(
           (region) =>
             !region.isDown &&
-            world.applications().some((name) => world.homeOf(name) !== world.otherRegion(region)),
+            [...world.truth.deployedAt.keys()].some(
+              (name) => world.homeOf(name) !== world.otherRegion(region),
+            ),
         )
         .flatMap((region) => [
           ...choice(region.name, () => disaster(world, region, false)),

@@ -80,7 +80,7 @@ function regionOperation(kind: 'Test' | 'Failover' | 'Switchover' | 'Failback', 
   return {
     command,
     kind,
-    weight: 2,
+    weight: ({ applications }) => (applications.length > 1 ? 5 : 0.5),
     choices: inObjective((world) =>
       regionsFor(scenarios(world)).flatMap((region) =>
         choice(region, () =>
@@ -224,7 +224,10 @@ export const EXECUTION_ACTIONS: Actions = {
   cancel: control('cancel', LONG_RUNNING),
   retry: control('retry', LONG_RUNNING),
   approve: control('approve', ['request-failover'], ({ spec }) => spec?.approval === 'Required'),
-  'switch-dns': control('switch-dns', MOVES, ({ status }) => status?.plan?.namesOnRequest === true),
+  'switch-dns': {
+    ...control('switch-dns', MOVES, ({ status }) => status?.plan?.namesOnRequest === true),
+    weight: ({ cutover, protection }) => (cutover === 'OnRequest' && protection !== 'policy' ? 8 : 0),
+  },
   skip: {
     command: 'skip',
     needs: MOVES,

@@ -53,7 +53,7 @@ export const OUTAGE_ACTIONS: Actions = {
   'store-outage': { choices: (world) => lasting('', (seconds) => failStore(world, 'isDown', seconds)) },
   'store-full': { choices: (world) => lasting('', (seconds) => failStore(world, 'isFull', seconds)) },
   kill: {
-    weight: 3,
+    weight: ({ operators }) => (operators === 'sharded' ? 12 : 2),
     choices: ({ operators }) =>
       operators.flatMap((operator) =>
         operator.isStopped ? [] : lasting(operator.name, (seconds) => operator.kill(seconds)),
@@ -112,6 +112,7 @@ export const OUTAGE_ACTIONS: Actions = {
       ),
   },
   'foreign-finalizer': {
+    needs: ['restore-in-place', 'failback'],
     weight: 2,
     choices: forEachVolume(({ faults }, { application, home: { api, name }, claim }) => {
       const set = (...added: string[]): void => {

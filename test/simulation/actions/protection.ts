@@ -36,28 +36,19 @@ const SCENARIO_EDITS: Readonly<Record<string, Fields>> = {
   'unknown-region': { recovery: { region: 'south' } },
 };
 
-/** What a team can write in its own namespace about an application of the other team. */
-function trespasses(
-  world: World,
-  team: string,
-  victim: Application,
-): Record<string, (() => unknown) | undefined> {
+/** A team writes, in its own namespace, everything that could affect an application of the other team. */
+function trespass(world: World, team: string, victim: Application): void {
   const { api } = world.objective;
+  const create = (kind: string, spec: Fields): unknown =>
+    api.create({ kind, metadata: { namespace: team, generateName: 'trespass-' }, spec });
   const own = scenarios(world).find(
     (one) => one.metadata.namespace === team && applicationOf(one) !== undefined,
   );
-  const execute = (spec: Fields) => () =>
-    api.create({ kind: 'DRExecution', metadata: { namespace: team, generateName: 'trespass-' }, spec });
-  return {
-    protect: creating(world, 'DRScenario', team, `their-${victim}`, scenarioSpec(world.setup, victim))[0]
-      ?.run,
-    'add-namespace':
-      own && (() => api.patch(own, { spec: { resources: { namespaces: [own.metadata.name, victim] } } })),
-    restore:
-      own &&
-      execute({ scenario: own.metadata.name, kind: 'Restore', objects: [`ConfigMap/${victim}/settings`] }),
-    'fail-over': execute({ scenario: '*', kind: 'Failover', group: { region: 'west', allNamespaces: true } }),
-  };
+  create('DRExecution', { scenario: '*', kind: 'Failover', group: { region: 'west', allNamespaces: true } });
+  if (own === undefined) return void create('DRScenario', scenarioSpec(world.setup, victim));
+  const { name } = own.metadata;
+  create('DRExecution', { scenario: name, kind: 'Restore', objects: [`ConfigMap/${victim}/settings`] });
+  api.patch(own, { spec: { resources: { namespaces: [name, victim] } } });
 }
 
 export const PROTECTION_ACTIONS: Actions = {
@@ -72,7 +63,6 @@ export const PROTECTION_ACTIONS: Actions = {
     ),
   },
   'create-partial-scenario': {
-    weight: 0.5,
     choices: inObjective((world) =>
       world
         .applications()
@@ -158,13 +148,12 @@ export const PROTECTION_ACTIONS: Actions = {
     ),
   },
   trespass: {
+    weight: ({ applications }) => (new Set(applications.map((name) => TEAM_OF[name])).size > 1 ? 10 : 0.5),
     choices: inObjective((world) =>
       world.applications().flatMap((victim) => {
         const team = TEAM_OF[victim] === 'team-a' ? 'team-b' : 'team-a';
-        return Object.entries(trespasses(world, team, victim)).flatMap(([label, act]) =>
-          act === undefined
-            ? []
-            : choice(`${team} ${label} ${victim}`, () => asTeam(world, team, victim, act)),
+        return choice(`${team} ${victim}`, () =>
+          asTeam(world, team, victim, () => trespass(world, team, victim)),
         );
       }),
     ),

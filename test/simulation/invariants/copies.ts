@@ -21,7 +21,8 @@ export const stagingDisks = (region: ModelCluster): Disk[] =>
     );
 
 export function checkCopies(world: World, stored: readonly StoredCopy[], stopwatch: Stopwatch): void {
-  if (world.faults.quietSeconds() === 0 || unfinished(world).length > 0) return;
+  if (world.faults.quietSeconds() === 0 || unfinished(world).some(({ spec }) => spec?.kind !== 'Inspect'))
+    return;
   for (const scenario of scenarios(world)) {
     const { phase, volumes = [], activeRegion } = scenario.status ?? {};
     if (phase !== 'Protected') continue;

@@ -6,6 +6,7 @@ import { dr } from '../world/cli.ts';
 import { RPO_SECONDS } from '../world/installation.ts';
 import {
   conditionOf,
+  executions,
   movesOf,
   newestPointAt,
   scenariosOf,
@@ -24,7 +25,7 @@ const RECOVERY_SECONDS = 400;
 /**
  * All other faults end, and the region stays down until the end of the run or the next disaster.
  * @param mayLoseStore the store is lost too, if status says that no failover needs it
- * @returns false if nothing was green
+ * @returns false if nothing was green or retired
  */
 export async function disaster(world: World, region: ModelCluster, mayLoseStore: boolean): Promise<boolean> {
   // Status needs a moment to show what a user has just done.
@@ -33,8 +34,11 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   const promises = (await readPromises(world, region)).filter(
     ({ application }) => world.recentHarms(application).length < 2,
   );
-  if (promises.length === 0 || region.isDown) return false;
-  const losesStore = mayLoseStore && promises.every(({ application }) => needsNoStore(world, application));
+  if (promises.length + world.truth.retired.size === 0 || region.isDown) return false;
+  const losesStore =
+    mayLoseStore &&
+    promises.length > 0 &&
+    promises.every(({ application }) => needsNoStore(world, application));
   for (const { application, by, lossMillis } of promises)
     world.timeline.note('steps', `${by} promises that ${application} loses at most ${lossMillis} ms`);
   const [lostAt, target] = [world.now, world.otherRegion(region)];
@@ -51,12 +55,14 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   const binding = unharmed.filter(({ application }) =>
     scenariosOf(world, application).every(({ status }) => status?.vanished?.point === undefined),
   );
-  if (world.setup.failover === 'Manual')
-    readPreview(world, (await dr(world, `region failover ${region.name} -A --yes --no-wait`)).output);
-  const isBack = ({ application }: Promised): boolean =>
+  if (world.setup.failover === 'Manual' || promises.length === 0)
+    await failOverRegion(world, region, promises);
+  const isBack = ({ application }: Pick<Promised, 'application'>): boolean =>
     servingProblem(world, application, target) === undefined &&
     movesOf(world, application).every(({ spec }) => spec?.scenario === '*');
-  await attend(world, RECOVERY_SECONDS, () => (promises.every(isBack) ? [] : world.applications()));
+  await attend(world, RECOVERY_SECONDS, () =>
+    promises.every(isBack) ? [] : world.applications().filter((application) => !isBack({ application })),
+  );
   for (const { application, by } of promises) {
     const problem = servingProblem(world, application, target);
     const lost = losesStore ? `${region.name} and the store were` : `${region.name} was`;
@@ -76,6 +82,30 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   return true;
 }
 
+/** If this succeeds, the user believes that everything is back, and looks no further. */
+async function failOverRegion(
+  world: World,
+  region: ModelCluster,
+  promises: readonly Promised[],
+): Promise<void> {
+  const { output } = await dr(world, `region failover ${region.name} -A --yes --no-wait`);
+  readPreview(world, output);
+  const phase = (): string | undefined =>
+    executions(world).find(({ metadata, spec }) => spec?.scenario === '*' && output.includes(metadata.name))
+      ?.status?.phase;
+  await world.until(30, () => phase() === 'Succeeded' || phase() === 'Failed');
+  if (phase() !== 'Succeeded') return;
+  for (const { application, by } of promises) {
+    const problem =
+      movesOf(world, application).length === 0 &&
+      servingProblem(world, application, world.otherRegion(region));
+    world.judge(
+      'not-recovered',
+      problem && `${by} was green, and the failover of ${region.name} succeeded, but ${problem}`,
+    );
+  }
+}
+
 /** The condition does not promise that a refresh in progress can finish. */
 const needsNoStore = (world: World, application: Application): boolean =>
   world.faults.quietSeconds() > RPO_SECONDS &&
@@ -86,7 +116,9 @@ const needsNoStore = (world: World, application: Application): boolean =>
   ) &&
   scenariosOf(world, application).every(
     (scenario) =>
-      conditionOf(scenario, 'RegionalCopyReady') === 'True' && world.now - newestPointAt(scenario) > 25_000,
+      scenario.status?.phase === 'Protected' &&
+      conditionOf(scenario, 'RegionalCopyReady') === 'True' &&
+      world.now - newestPointAt(scenario) > 25_000,
   );
 
 function checkLoss(

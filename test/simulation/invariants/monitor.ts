@@ -19,7 +19,7 @@ import { Stopwatch } from './stopwatch.ts';
 import { checkTestCopies } from './teams.ts';
 
 const ROUND_SECONDS = 10;
-/** Requests in a minute without an execution, a fault or an edit. About twice the most that a healthy run makes. */
+/** Requests in a minute without an execution, a fault or an edit. A minute with a capture has about 600. */
 const IDLE_REQUESTS = { perOperator: 300, perScenario: 600, perPolicy: 100 };
 
 /** @returns the stopwatch, which runs while a problem is within its grace period */

@@ -1,7 +1,15 @@
 /** The engineer on call, who does what `kubectl dr status` advises and nothing else. */
 import { dr, readStatus, type StatusRow } from '../world/cli.ts';
 import { hostnameOf } from '../world/installation.ts';
-import { applicationOf, named, pointsOf, type Scenario, unfinished } from '../world/resources.ts';
+import {
+  applicationOf,
+  type Execution,
+  executions,
+  named,
+  pointsOf,
+  type Scenario,
+  unfinished,
+} from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { confirmDeletion } from './last-copy.ts';
 
@@ -114,6 +122,12 @@ export async function releaseExecutions(world: World): Promise<void> {
   }
 }
 
+const failuresOf = (world: World, application: string): Execution[] =>
+  executions(world).filter(
+    ({ spec, status }) =>
+      spec?.scenario === application && (status?.phase === 'Failed' || status?.phase === 'Refused'),
+  );
+
 const ROUND_SECONDS = 10;
 /** The engineer gives the operator time to act, also after each command. */
 const ROUNDS_BETWEEN_COMMANDS = 4;
@@ -125,10 +139,16 @@ export async function attend(
   troubled: () => readonly string[],
   beforeAdvice?: () => void,
 ): Promise<boolean> {
+  const earlier = new Set(executions(world).map(({ metadata }) => metadata.uid));
+  const hasFailedTwice = (application: string): boolean =>
+    failuresOf(world, application).filter(
+      ({ metadata, status }) => !earlier.has(metadata.uid) && status?.phase === 'Failed',
+    ).length > 1;
   for (let round = 1; round * ROUND_SECONDS <= seconds; round++) {
     await releaseExecutions(world);
     if (await world.until(ROUND_SECONDS, () => troubled().length === 0)) return true;
     if (round % ROUNDS_BETWEEN_COMMANDS !== 0) continue;
+    if (troubled().every(hasFailedTwice)) return false;
     beforeAdvice?.();
     await followAdvice(world, troubled());
   }
@@ -139,4 +159,9 @@ export const describeStatus = async (world: World, application: string): Promise
   (await readStatus(world))
     .filter(({ name }) => name.includes(application))
     .map(describeRow)
+    .concat(
+      failuresOf(world, application)
+        .slice(-1)
+        .map(({ spec, status }) => `${spec?.kind}: ${status?.message}`),
+    )
     .join(' | ');

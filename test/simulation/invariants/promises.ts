@@ -66,7 +66,10 @@ function isCovered(world: World, region: ModelCluster, application: Application)
         policy.metadata.namespace === ADMIN_NAMESPACE &&
         policy.spec.source.region === region.name &&
         conditionOf(policy, 'Covered') !== 'Unknown' &&
-        policy.status?.coverage?.entries.every(({ name }) => name.split('/')[0] !== application),
+        policy.status?.coverage?.entries.every(
+          ({ name, state }) =>
+            name !== application && (state === 'Ignored' || !name.startsWith(`${application}/`)),
+        ),
     )
   );
 }

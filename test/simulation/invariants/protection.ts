@@ -39,7 +39,7 @@ function protectionProblem(world: World, application: Application): string | und
       if (serving !== undefined || world.otherRegion(region).isDown) return serving;
       if (phase !== 'Protected' || observedGeneration !== scenario.metadata.generation)
         return `${keyOf(scenario)} is ${phase}`;
-      return world.now - newestPointAt(scenario) > RPO_SECONDS * 1000
+      return newestPointAt(scenario) < Math.max(world.now - RPO_SECONDS * 1000, world.lastEditAt)
         ? `${keyOf(scenario)} has no current point`
         : undefined;
     });

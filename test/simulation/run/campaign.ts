@@ -47,7 +47,7 @@ export class Campaign {
     for (const violation of result.violations) {
       const finding = this.#findingOf(violation, result);
       if (finding === undefined) this.#fail(name, result, violation);
-      else this.seen.set(finding.name, [...(this.seen.get(finding.name) ?? []), name]);
+      else this.#meet(finding, name, result);
     }
     return result;
   }
@@ -99,6 +99,15 @@ export class Campaign {
       console.log('Open findings (test/simulation/findings), and the runs that met them:');
     for (const [name, runs] of [...this.seen].toSorted(([, a], [, b]) => b.length - a.length))
       console.log(`  ${name}: ${runs.length}, such as ${runs.slice(0, 3).join(', ')}`);
+  }
+
+  #meet(finding: Stored, name: string, result: Result): void {
+    const earlier = this.seen.get(finding.name) ?? [];
+    this.seen.set(finding.name, [...earlier, name]);
+    if (earlier.length === 0 && name !== finding.name)
+      console.log(
+        `${name} met the open finding ${finding.name}: ${save(`${finding.name}.log`, result.timeline)}`,
+      );
   }
 
   #findingOf(violation: Violation, { sequence }: Result): Stored | undefined {

@@ -24,7 +24,6 @@ export interface Result {
   readonly timeline: readonly string[];
   /** Of all writes and their times. */
   readonly digest: string;
-  readonly virtualSeconds: number;
 }
 
 export type Run = (job: Job) => Promise<Result>;

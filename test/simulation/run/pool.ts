@@ -11,7 +11,13 @@ import type { Job, Result, Run } from './job.ts';
 const MEMORY_LIMIT_BYTES = 1.5 * 2 ** 30;
 /** In real time. Only a loop that never lets virtual time pass takes this long. */
 const JOB_TIMEOUT_MILLIS = 600_000;
-const NODE_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'];
+/** Fewer garbage collections, and none on the core of another worker. */
+const NODE_FLAGS = [
+  '--min-semi-space-size=128',
+  '--max-semi-space-size=128',
+  '--initial-old-space-size=512',
+  '--single-threaded-gc',
+];
 
 interface Reply {
   readonly result: Result;

@@ -20,14 +20,17 @@ const PAUSES = [
 
 export function randomSetup(seed: number): Setup {
   const random = dice(`setup ${seed}`);
-  const protection = random.pick(['scenarios', 'policy'] as const);
+  const protection = random.pick(['scenarios', 'both', 'policy', 'policy'] as const);
   return {
     timing: String(seed),
     applications: random.pick<Setup['applications']>([
       ['shop'],
       ['shop'],
       ['shop'],
+      ['shop'],
       ['login'],
+      ['login'],
+      ['blog'],
       ['blog'],
       ['shop', 'login'],
       ['shop', 'login'],
@@ -41,7 +44,7 @@ export function randomSetup(seed: number): Setup {
     copies: random.pick(['live', 'snapshots']),
     binding: random.pick(['Immediate', 'WaitForFirstConsumer']),
     operators: random.chance(0.15) ? 'sharded' : 'one',
-    replicator: protection === 'scenarios' && random.chance(0.2) ? 'webhook' : 'none',
+    replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
   };
 }
 
@@ -50,7 +53,12 @@ function weighted<T>(random: Dice, items: readonly T[], weightOf: (item: T) => n
   return items.find((item) => (left -= weightOf(item)) < 0);
 }
 
-function enabledActions(random: Dice): string[] {
+/** Omits the actions that the setup rules out. */
+function enabledActions(random: Dice, setup: Setup): string[] {
+  const weightOf = (name: string): number => {
+    const weight = ACTIONS[name]?.weight ?? 1;
+    return typeof weight === 'number' ? weight : weight(setup);
+  };
   const enabled = new Set<string>();
   const enable = (name: string | undefined): void => {
     if (name === undefined || enabled.has(name)) return;
@@ -59,14 +67,14 @@ function enabledActions(random: Dice): string[] {
     if (needs.length > 0 && !needs.some((other) => enabled.has(other))) enable(random.pick(needs));
   };
   for (let count = random.between(4, 8); count > 0; count--)
-    enable(weighted(random, Object.keys(ACTIONS), (name) => ACTIONS[name]?.weight ?? 1));
+    enable(weighted(random, Object.keys(ACTIONS), weightOf));
   return [...enabled];
 }
 
 /** Each step is chosen when it is due, from what is possible then. */
 export function* randomSteps(seed: number, world: World): Generator<string> {
   const random = dice(`steps ${seed}`);
-  const enabled = enabledActions(random);
+  const enabled = enabledActions(random, world.setup);
   const focus = random.pick(world.setup.applications);
   const used = new Set<string>();
   const choose = (names: readonly string[]): string | undefined => {

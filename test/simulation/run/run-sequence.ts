@@ -1,13 +1,13 @@
 /** Runs one sequence in a new world: the setup, the steps, and the checks that follow the end of all faults. */
 import type { Outcome } from '../actions/action.ts';
-import { deployApplication } from '../actions/applications.ts';
+import { APPLICATION_ACTIONS, deployApplication } from '../actions/applications.ts';
 import { ACTIONS } from '../actions/catalogue.ts';
 import { readHistory, usablePoints } from '../invariants/history.ts';
 import { expectNoLeaks } from '../invariants/leaks.ts';
 import { monitor } from '../invariants/monitor.ts';
 import { releaseExecutions } from '../invariants/on-call.ts';
 import { expectProtection, expectUnattended, troubledApplications } from '../invariants/protection.ts';
-import { NotModelled, START } from '../kernel/scheduler.ts';
+import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
 import { TEAM_OF } from '../world/applications.ts';
 import { WRITE_FAULTS } from '../world/faults.ts';
@@ -68,6 +68,7 @@ async function perform(world: World, step: string): Promise<(() => boolean) | un
     outcome = false;
   }
   world.lastActionAt = world.now;
+  if (name in APPLICATION_ACTIONS) world.lastEditAt = world.now;
   return typeof outcome === 'function' ? outcome : () => outcome !== false;
 }
 
@@ -80,11 +81,9 @@ async function setUp(world: World): Promise<void> {
   for (const operator of world.operators) operator.start();
   await world.wait(1);
   if (protection === 'none') return;
-  const steps =
-    protection === 'policy'
-      ? [`create-policy ${ADMIN_NAMESPACE}/cluster`]
-      : applications.map((name) => `create-scenario ${TEAM_OF[name]}/${name}`);
-  for (const step of steps) await perform(world, step);
+  const handwritten = { scenarios: applications, both: applications.slice(0, 1), policy: [] }[protection];
+  for (const name of handwritten) await perform(world, `create-scenario ${TEAM_OF[name]}/${name}`);
+  if (protection !== 'scenarios') await perform(world, `create-policy ${ADMIN_NAMESPACE}/cluster`);
   await expectUnattended(world);
   await perform(world, 'back-up-etcd');
 }
@@ -150,6 +149,5 @@ export async function runSequence({ input, detail = 'steps' }: Job): Promise<Res
     writes,
     timeline: world.timeline.lines,
     digest: world.timeline.digest(),
-    virtualSeconds: (world.now - START) / 1000,
   };
 }

@@ -59,6 +59,8 @@ export class World {
   readonly verifiedPoints = new Set<string>();
   /** When a user last did anything. */
   lastActionAt = 0;
+  /** When a user last changed an application. */
+  lastEditAt = 0;
   /** `recover` is running, and its preview has not been read yet. */
   isRecovering = false;
   /** When each cluster last lost power. */
