@@ -10,6 +10,7 @@ import { Campaign, save } from './run/campaign.ts';
 import { Coverage } from './run/coverage.ts';
 import type { Job, Run } from './run/job.ts';
 import { withPool } from './run/pool.ts';
+import { seedsWith } from './run/random-steps.ts';
 import { parseSettings, type Settings } from './run/settings.ts';
 import { readStored } from './run/stored.ts';
 import { OPERATIONS, sweepOf } from './run/sweep.ts';
@@ -38,6 +39,10 @@ async function runRandom(campaign: Campaign, seeds: readonly number[]): Promise<
   console.log(`${coverage.describe()} They are in ${save('unmet-pairs.txt', coverage.unmetPairs())}`);
 }
 
+async function runUntilFailure(campaign: Campaign, seeds: readonly number[]): Promise<void> {
+  for (const seed of seeds) if (campaign.failures === 0) await campaign.run(`seed-${seed}`, { input: seed });
+}
+
 /** @param sample a seed with which to choose a few faults, instead of running all */
 async function runSweeps(
   campaign: Campaign,
@@ -64,7 +69,7 @@ async function runSweeps(
 }
 
 async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<boolean> {
-  const { SEED = [], SEQUENCES, STEPS, SWEEP, WITHOUT, SHRINK } = settings;
+  const { SEED = [], SEQUENCES, STEPS, SWEEP, WITH = [], WITHOUT, SHRINK } = settings;
   const isReplay =
     !isCore && SWEEP === undefined && (STEPS !== undefined || (SEED.length > 0 && SEQUENCES === undefined));
   const campaign = new Campaign(run, { shrinks: SHRINK ?? (STEPS || SWEEP ? 0 : 2), without: WITHOUT });
@@ -86,7 +91,10 @@ async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<
       ),
     );
   else if (isReplay) await Promise.all(SEED.map((seed) => replay(`seed-${seed}`, seed)));
-  else await runRandom(campaign, range(SEED[0] ?? randomInt(2 ** 31), SEQUENCES ?? DEFAULT_SEQUENCES));
+  else {
+    const seeds = seedsWith(WITH, SEED[0] ?? randomInt(2 ** 31), SEQUENCES ?? DEFAULT_SEQUENCES);
+    await (WITHOUT === undefined ? runRandom(campaign, seeds) : runUntilFailure(campaign, seeds));
+  }
   const seconds = (performance.now() - startedAt) / 1000;
   await campaign.report();
   const { runs, failures, seen } = campaign;

@@ -30,11 +30,12 @@ export interface Sequence {
   readonly steps: readonly string[];
 }
 
+export const settingsOf = (setup: Setup): string[] =>
+  Object.entries(setup).map(([key, value]) => `${key}=${String(value)}`);
+
 /** Omits the defaults of the setup. */
 export function formatSequence({ setup, steps }: Sequence): string {
-  const settings = (of: Setup): string[] =>
-    Object.entries(of).map(([key, value]) => `${key}=${String(value)}`);
-  const chosen = settings(setup).filter((setting) => !settings(DEFAULT_SETUP).includes(setting));
+  const chosen = settingsOf(setup).filter((setting) => !settingsOf(DEFAULT_SETUP).includes(setting));
   return `${[['setup', ...chosen].join(' '), ...steps].join('\n')}\n`;
 }
 

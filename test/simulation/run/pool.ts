@@ -13,8 +13,8 @@ const MEMORY_LIMIT_BYTES = 1.5 * 2 ** 30;
 const JOB_TIMEOUT_MILLIS = 600_000;
 /** Fewer garbage collections, and none on the core of another worker. */
 const NODE_FLAGS = [
-  '--min-semi-space-size=128',
-  '--max-semi-space-size=128',
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
   '--initial-old-space-size=512',
   '--single-threaded-gc',
 ];

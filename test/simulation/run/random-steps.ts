@@ -1,7 +1,7 @@
 /** Chooses the setup and the steps of a random run. Each run enables only a few actions, so that rare pairs meet. */
 import { ACTIONS } from '../actions/catalogue.ts';
 import { type Dice, dice } from '../kernel/random.ts';
-import type { Setup } from '../sequence.ts';
+import { type Setup, settingsOf } from '../sequence.ts';
 import type { World } from '../world/world.ts';
 
 /** Within an operation, within a capture interval, and beyond the RPO. */
@@ -17,6 +17,8 @@ const PAUSES = [
   'settle',
   'wait 130',
 ];
+
+const SEARCH_LIMIT = 50_000;
 
 export function randomSetup(seed: number): Setup {
   const random = dice(`setup ${seed}`);
@@ -66,9 +68,22 @@ function enabledActions(random: Dice, setup: Setup): string[] {
     const needs = ACTIONS[name]?.needs ?? [];
     if (needs.length > 0 && !needs.some((other) => enabled.has(other))) enable(random.pick(needs));
   };
-  for (let count = random.between(4, 8); count > 0; count--)
+  for (let count = random.between(3, 7); count > 0; count--)
     enable(weighted(random, Object.keys(ACTIONS), weightOf));
   return [...enabled];
+}
+
+/** The next seeds whose runs enable all of the wanted actions and settings, such as `undo` and `copies=live`. */
+export function seedsWith(wanted: readonly string[], first: number, count: number): number[] {
+  const seeds: number[] = [];
+  for (let seed = first; seeds.length < count; seed++) {
+    if (seed - (seeds.at(-1) ?? first) > SEARCH_LIMIT)
+      throw new Error(`WITH: no run has all of ${wanted.join(', ')}. Check the names, or give fewer`);
+    const setup = randomSetup(seed);
+    const has = [...enabledActions(dice(`steps ${seed}`), setup), ...settingsOf(setup)];
+    if (wanted.every((one) => has.includes(one))) seeds.push(seed);
+  }
+  return seeds;
 }
 
 /** Each step is chosen when it is due, from what is possible then. */
@@ -89,12 +104,12 @@ export function* randomSteps(seed: number, world: World): Generator<string> {
     used.add(action.name);
     return `${action.name} ${weighted(random, action.choices, ({ label }) => (label.includes(focus) ? 5 : 1))?.label}`.trim();
   };
-  for (let count = random.between(4, 9); count > 0; count--) {
+  for (let count = random.between(3, 7); count > 0; count--) {
     const step = choose(enabled);
     if (step !== undefined) yield* [step, random.pick(PAUSES)];
   }
-  if (used.has('disaster') || random.chance(0.3)) return;
-  yield random.pick(['wait 3', 'wait 30', 'settle', 'wait 130']);
+  if (used.has('disaster') || random.chance(0.4)) return;
+  yield random.pick(['wait 3', 'wait 30', 'wait 60', 'wait 150']);
   const last = choose(['disaster']);
   if (last !== undefined) yield last;
 }

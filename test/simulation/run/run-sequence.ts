@@ -32,7 +32,7 @@ const DIRECTIVES: Readonly<Record<string, (world: World, words: readonly string[
     await world.until(200, () =>
       unfinished(world).every(({ spec, status }) => status?.phase !== 'Running' || spec?.control?.paused),
     );
-    await world.until(40, () => troubledApplications(world).length === 0);
+    await world.until(25, () => troubledApplications(world).length === 0);
   },
   /** `at north:POST:pods 2 kill` kills the operator at the second such write from now. */
   at: (world, [write = '', occurrence, name]) => {

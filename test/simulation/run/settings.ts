@@ -19,6 +19,7 @@ const schema = z.object({
     )
     .optional(),
   SEQUENCES: count(1),
+  WITH: list.optional(),
   STEPS: list.optional(),
   SWEEP: list.pipe(z.array(z.enum(['all', ...Object.keys(OPERATIONS)]))).optional(),
   WITHOUT: z.enum(Object.keys(SAFEGUARDS)).optional(),

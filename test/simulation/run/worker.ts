@@ -1,8 +1,11 @@
 /** The entry point of a worker process. It runs one job at a time. */
 import { Socket } from 'node:net';
+import { LIGHT_ABORT } from '../kernel/abort.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import type { Job } from './job.ts';
 import { runSequence } from './run-sequence.ts';
+
+Object.assign(globalThis, LIGHT_ABORT);
 
 Socket.prototype.connect = () => {
   // The product would catch an error that is thrown here.

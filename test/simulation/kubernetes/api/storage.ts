@@ -26,6 +26,12 @@ const HISTORY_LENGTH = 100;
 
 export const revisionOf = ({ metadata }: ApiObject): number => Number(metadata.resourceVersion);
 
+/** They are still enforced, but not sent: no client reads them, and parsing them slows the simulation down. */
+function withoutStatusOwners(object: ApiObject): object {
+  const managedFields = object.metadata.managedFields?.filter(({ subresource }) => subresource !== 'status');
+  return { ...object, metadata: { ...object.metadata, managedFields } };
+}
+
 export class Storage {
   revision = 1;
   /** Unlike the revision, this never goes back. */
@@ -74,7 +80,9 @@ export class Storage {
   text(object: ApiObject): string {
     const known = this.#texts.get(object);
     if (known !== undefined) return known;
-    const text = JSON.stringify(object);
+    const text = JSON.stringify(
+      object.apiVersion.startsWith('antipode.dev/') ? withoutStatusOwners(object) : object,
+    );
     this.#texts.set(object, text);
     return text;
   }
