@@ -41,7 +41,8 @@ const DIRECTIVES: Readonly<Record<string, (world: World, words: readonly string[
       throw new Error(`"${name}" is not a fault: use one of ${WRITE_FAULTS.join(', ')}`);
     world.faults.armed = { fault, write, remaining: Number(occurrence) };
   },
-  'end-faults': (world) => world.faults.endAll(),
+  /** A fault that still waits for its write stays, so that a sweep reaches the writes after an outage. */
+  'end-faults': (world) => world.faults.endActive(),
   'expect-unattended': expectUnattended,
 };
 

@@ -47,6 +47,10 @@ export class Faults {
 
   endAll(): void {
     this.armed = undefined;
+    this.endActive();
+  }
+
+  endActive(): void {
     for (const end of this.#active.values()) end();
   }
 
