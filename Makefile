@@ -35,7 +35,7 @@ lab: node_modules/.installed ## Start the lab with Antipode installed: make lab 
 lab-down: node_modules/.installed ## Stop the lab and remove its files
 	@npx tsx hack/lab/cli.ts down
 
-test: node_modules/.installed ## Static checks, unit and console tests, and the core end-to-end tests (under 15 minutes)
+test: node_modules/.installed ## Static checks, unit and console tests, a short simulation, and the core end-to-end tests (under 15 minutes)
 	@npx tsx hack/test/run.ts core
 
 test-e2e: node_modules/.installed ## All end-to-end tests of some areas (AREA=volumes,moves)

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, test-faults, test-kind]
+        target: [simulate, test-all, test-faults, test-kind]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -62,6 +62,7 @@ const WITHOUT_CLUSTERS: readonly Stage[] = [
   tool('generated CRDs', 'tsx', 'hack/generate-crds.ts', '--check'),
   tool('generated docs', 'tsx', 'hack/generate-docs.ts', '--check'),
   tests('unit'),
+  { ...tool('simulation', 'tsx', 'test/simulation/main.ts', 'core'), expensive: true },
 ];
 
 /** A test builds the add-ons that it needs and that are not cached yet. */

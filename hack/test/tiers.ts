@@ -9,7 +9,6 @@ export const CORE_FILES: readonly string[] = [
   'dr-test/dr-test',
   'engine/capture-restore',
   'engine/released-point',
-  'failover/operator-killed',
   'failover/region-loss',
   'mover/cycle',
   'moves/released-fence',
@@ -77,6 +76,8 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
   [/^README\.md$/, ['chart']],
   [/^test\/simulation\/kubernetes\//, ['lab']],
+  [/^test\/simulation\/data\//, ['mover', 'store']],
+  [/^test\/simulation\//, []],
   [/^hack\/kind\/.*(down|confine|lib)\.sh$/, ['lab']],
   [/^(test\/(bench|faults|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
   // These areas execute commands and manifests from the docs.

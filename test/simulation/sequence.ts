@@ -1,7 +1,7 @@
 /** A sequence is a setup and named steps. It is stored as text, with one step on each line. Pure. */
 import { z } from 'zod';
 
-export const APPLICATIONS = ['shop', 'login', 'blog'] as const;
+export const APPLICATIONS = ['shop', 'login', 'blog', 'site'] as const;
 export type Application = (typeof APPLICATIONS)[number];
 
 const setupSchema = z.strictObject({

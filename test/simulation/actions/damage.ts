@@ -89,8 +89,14 @@ export const DAMAGE_ACTIONS: Actions = {
     }),
   },
   'late-prune': {
-    weight: 2,
-    needs: ['capture'],
-    choices: ({ repeatPrune }) => (repeatPrune === undefined ? [] : choice('', repeatPrune)),
+    weight: 0.5,
+    choices: (world) =>
+      choice('', async () => {
+        await world.until(360, () => world.repeatPrune !== undefined);
+        const [{ repeatPrune }, { size }] = [world, world.verifiedPoints];
+        if (repeatPrune === undefined) return false;
+        await world.until(RPO_SECONDS, () => world.verifiedPoints.size > size);
+        return repeatPrune();
+      }),
   },
 };

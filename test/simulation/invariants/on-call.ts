@@ -57,7 +57,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   ],
   [/patch recoverypoint/, ({ world, scenario }) => confirmDeletion(world, scenario)],
   [
-    /points-gone/,
+    /delete recoverypoint/,
     ({ world, scenario }) =>
       pointsOf(world, scenario).map((point) => point.status?.missing && world.objective.api.remove(point)),
   ],

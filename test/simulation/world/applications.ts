@@ -4,6 +4,7 @@
  * - `shop`: a Deployment with a busy and a quiet PVC. It calls `login`.
  * - `login`: a StatefulSet with a busy PVC.
  * - `blog`: the other team's Deployment, with a quiet PVC. It admits no connections.
+ * - `site`: that team's Deployment without a PVC.
  */
 import { arrayAt, at, type Fields, textAt } from '../../../src/api/fields.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
@@ -11,10 +12,15 @@ import type { ApiObject } from '../kubernetes/objects.ts';
 import { APPLICATIONS, type Application } from '../sequence.ts';
 
 export const TEAMS = ['team-a', 'team-b'] as const;
-export const TEAM_OF = { shop: 'team-a', login: 'team-a', blog: 'team-b' } as const;
+export const TEAM_OF = { shop: 'team-a', login: 'team-a', blog: 'team-b', site: 'team-b' } as const;
 export const DEPENDENCIES = [{ dependent: 'shop', dependency: 'login' }] as const;
 /** A volume is mounted under its name, and its first PVC has that name too. */
-export const VOLUMES_OF = { shop: ['data', 'uploads'], login: ['data'], blog: ['uploads'] } as const;
+export const VOLUMES_OF = {
+  shop: ['data', 'uploads'],
+  login: ['data'],
+  blog: ['uploads'],
+  site: [],
+} as const;
 /** The application writes to this volume all the time. */
 export const BUSY_VOLUME = 'data';
 export const APPLICATION_IMAGE = 'example/application';
