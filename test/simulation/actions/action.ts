@@ -20,8 +20,10 @@ export interface Action {
   readonly command?: string;
   /** The kind of execution that it starts. */
   readonly kind?: NonNullable<Execution['spec']>['kind'];
-  /** It has no choices, or no effect, without one of these actions, so a run that enables it enables one of them too. */
+  /** It has no choices, or no effect, before one of these actions, so a run that enables it enables one of them too. */
   readonly needs?: readonly string[];
+  /** The same for an action that affects only what comes after it. */
+  readonly precedes?: readonly string[];
   /** How often runs enable it, relative to the others. Default: 1. */
   readonly weight?: number | ((setup: Setup) => number);
 }

@@ -43,5 +43,9 @@ it('has an action for every command that writes', () => {
 });
 
 it('names only existing actions as prerequisites', () => {
-  expect(actions.flatMap(({ needs = [] }) => needs).filter((name) => !(name in ACTIONS))).toEqual([]);
+  expect(
+    actions
+      .flatMap(({ needs = [], precedes = [] }) => [...needs, ...precedes])
+      .filter((name) => !(name in ACTIONS)),
+  ).toEqual([]);
 });

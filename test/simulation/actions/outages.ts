@@ -11,8 +11,8 @@ import { MOVES } from './executions.ts';
 const DURATIONS = [3, 15, 70, 200];
 const FINALIZER = 'example.com/backup';
 
-const lasting = (label: string, begin: (seconds: number) => void): Choice[] =>
-  DURATIONS.flatMap((seconds) => choice(`${label} ${seconds}s`.trim(), () => begin(seconds)));
+const lasting = (label: string, begin: (seconds: number) => void, durations = DURATIONS): Choice[] =>
+  durations.flatMap((seconds) => choice(`${label} ${seconds}s`.trim(), () => begin(seconds)));
 
 /** The operators run in the objective cluster, and stop with it. */
 export function cutPower(world: World, cluster: ModelCluster, seconds: number): void {
@@ -60,7 +60,7 @@ export const OUTAGE_ACTIONS: Actions = {
       ),
   },
   'kill-at-each-step': {
-    needs: [...MOVES, 'test', 'restore-in-place'],
+    precedes: [...MOVES, 'test', 'restore-in-place'],
     weight: 0.5,
     choices: ({ objective, operators, faults, scheduler }) =>
       choice('', () => {
@@ -100,19 +100,24 @@ export const OUTAGE_ACTIONS: Actions = {
       ),
   },
   'limit-capacity': {
+    precedes: [...MOVES, 'test', 'restore-in-place'],
     weight: 2,
     choices: ({ regions, faults }) =>
       regions.flatMap((region) =>
         (['podCapacity', 'diskCapacity'] as const).flatMap((limit) =>
-          lasting(`${region.name} ${limit}`, (seconds) => {
-            region[limit] = 0;
-            faults.begin(`no ${limit} in ${region.name}`, seconds, () => (region[limit] = Infinity));
-          }),
+          lasting(
+            `${region.name} ${limit}`,
+            (seconds) => {
+              region[limit] = 0;
+              faults.begin(`no ${limit} in ${region.name}`, seconds, () => (region[limit] = Infinity));
+            },
+            [15, 200],
+          ),
         ),
       ),
   },
   'foreign-finalizer': {
-    needs: ['restore-in-place', 'failback'],
+    precedes: ['restore-in-place', 'failback'],
     weight: 2,
     choices: forEachVolume(({ faults }, { application, home: { api, name }, claim }) => {
       const set = (...added: string[]): void => {
@@ -140,7 +145,7 @@ export const OUTAGE_ACTIONS: Actions = {
   },
   'back-up-etcd': {
     weight: 0.5,
-    needs: ['restore-etcd'],
+    precedes: ['restore-etcd'],
     choices: inObjective((world) =>
       choice('', () => {
         world.etcdBackup = world.objective.api.backup();

@@ -8,6 +8,7 @@ export const CHECKS = {
   'last-copy-destroyed': 'Good data is kept',
   'deletion-not-shown': 'Good data is kept',
   'history-not-restorable': 'Good data is kept',
+  'listed-snapshot-deleted': 'Good data is kept',
   'primary-overwritten': 'Good data is kept',
   'split-brain': 'One region runs an application',
   'retired-application-started': 'One region runs an application',

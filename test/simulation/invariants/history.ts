@@ -1,5 +1,5 @@
 /** A point that is listed without a warning can be read, and has what the application had at its time. */
-import { storedCopies } from '../data/repository.ts';
+import { type StoredCopy, storedCopies } from '../data/repository.ts';
 import { dr } from '../world/cli.ts';
 import { LEDGER } from '../world/content.ts';
 import {
@@ -9,6 +9,7 @@ import {
   type Point,
   pointsOf,
   type Scenario,
+  scenarios,
   unfinished,
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -19,6 +20,29 @@ export const usablePoints = (world: World, scenario: Scenario): Point[] =>
     ({ metadata, status }) =>
       world.verifiedPoints.has(metadata.name) && status?.damage === undefined && status?.missing !== true,
   );
+
+export function notePoint({ verifiedPoints, bucket }: World, { metadata: { name }, status }: Point): void {
+  if (status?.verifiedAt === undefined || verifiedPoints.has(name)) return;
+  verifiedPoints.set(
+    name,
+    storedCopies(bucket).flatMap(({ point, snapshot }) => (point === name ? snapshot : [])),
+  );
+}
+
+/** Only a repair may replace the snapshots of a point that is listed and in the store. */
+export function checkListedSnapshots(world: World, stored: readonly StoredCopy[]): void {
+  const existing = new Set(stored.map(({ snapshot }) => snapshot));
+  for (const scenario of scenarios(world)) {
+    if (world.harms.some(({ application, to }) => application === applicationOf(scenario) && to === 'packs'))
+      continue;
+    const emptied = pointsOf(world, scenario).find(
+      ({ metadata: { name } }) =>
+        world.bucket.objects.has(`antipode/points/${name}.json`) &&
+        world.verifiedPoints.get(name)?.some((snapshot) => !existing.has(snapshot)),
+    );
+    world.judge('listed-snapshot-deleted', emptied && `a snapshot of ${emptied.metadata.name} was deleted`);
+  }
+}
 
 /** @returns whether the command succeeded */
 export async function readHistory(

@@ -12,6 +12,7 @@ import {
 import type { World } from '../world/world.ts';
 import { checkCopies } from './copies.ts';
 import { watchEffects } from './effects.ts';
+import { checkListedSnapshots, notePoint } from './history.ts';
 import { checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
 import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
@@ -38,6 +39,7 @@ export function monitor(world: World): Stopwatch {
     checkCopies(world, stored, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkRetired(world);
+    checkListedSnapshots(world, stored);
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });
   let [requestsBefore, lastExecutionAt] = [0, 0];
@@ -61,14 +63,19 @@ export function monitor(world: World): Stopwatch {
       );
   });
   objective.api.onChange(({ old, object }) => {
-    if (object.kind === 'RecoveryPoint' && (object as Point).status?.verifiedAt)
-      world.verifiedPoints.add(object.metadata.name);
+    if (object.kind === 'RecoveryPoint') notePoint(world, object as Point);
     if (object.kind !== 'DRExecution' || old === undefined) return;
     const execution = object as Execution;
     lastExecutionAt = world.now;
     if (!hasEnded(execution) || hasEnded(old as Execution) || !isMove(execution)) return;
-    if (execution.spec?.group !== undefined) checkDependencies(world, execution);
-    else if (execution.status?.phase === 'Succeeded') checkMove(world, execution);
+    const { metadata, spec, status } = execution;
+    const isWhole = status?.steps?.every(({ phase }) => phase === 'Succeeded');
+    world.cutovers.set(
+      `${metadata.namespace}/${spec?.scenario}`,
+      isWhole ? status?.plan?.recoveryRegion : undefined,
+    );
+    if (spec?.group !== undefined) checkDependencies(world, execution);
+    else if (status?.phase === 'Succeeded') checkMove(world, execution);
   });
   for (const { api } of regions)
     api.onChange(({ object }) => {

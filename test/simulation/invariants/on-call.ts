@@ -36,6 +36,16 @@ function regionWithUsers({ world, scenario, row }: Case): string {
   return (resolved ?? running.find(({ name }) => name === row.region) ?? running[0])?.name ?? row.region;
 }
 
+function switchRecords({ world, row: { namespace, name }, value: region }: Case): void {
+  const { api } = world.objective;
+  const isUndone = world.cutovers.get(`${namespace}/${name}`) === region;
+  world.judge('human-needed', isUndone && `the completed DNS cutover of ${name} has to be repeated manually`);
+  world.cutovers.delete(`${namespace}/${name}`);
+  for (const service of api.all('Service', namespace))
+    if (service.metadata.labels?.['antipode.dev/scenario'] === `${namespace}.${name}`)
+      api.patch(service, { metadata: { annotations: { 'antipode.dev/region': region } } });
+}
+
 const edit = ({ world, scenario }: Case, spec: object): unknown =>
   world.objective.api.patch(scenario, { spec });
 
@@ -61,18 +71,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     ({ world, scenario }) =>
       pointsOf(world, scenario).map((point) => point.status?.missing && world.objective.api.remove(point)),
   ],
-  [
-    /annotate service .*antipode\.dev\/region=(\w+)/,
-    ({ world: { objective }, row, value }) =>
-      objective.api
-        .all('Service', row.namespace)
-        .filter(
-          ({ metadata }) => metadata.labels?.['antipode.dev/scenario'] === `${row.namespace}.${row.name}`,
-        )
-        .map((service) =>
-          objective.api.patch(service, { metadata: { annotations: { 'antipode.dev/region': value } } }),
-        ),
-  ],
+  [/annotate service .*antipode\.dev\/region=(\w+)/, switchRecords],
   [
     /delete DRExecution (\S+)/,
     ({ world: { objective }, row, value }) => {
@@ -103,7 +102,10 @@ export async function followAdvice(world: World, applications: readonly string[]
   for (const row of await readStatus(world)) {
     const scenario = world.objective.api.get('DRScenario', row.namespace, row.name) as Scenario | undefined;
     if (scenario === undefined || !applications.includes(row.name)) continue;
-    const advice = describeRow(row);
+    const referenced = scenario.status?.conditions?.find(({ type }) =>
+      row.why?.includes(`the ${type} condition`),
+    );
+    const advice = `${describeRow(row)} ${referenced?.message ?? ''}`;
     const [pattern, respond] = RESPONSES.find(([one]) => one.test(advice)) ?? [];
     world.timeline.note(respond === undefined ? 'status' : 'steps', `status says ${advice}`);
     await respond?.({ world, scenario, row, value: pattern?.exec(advice)?.[1] ?? '' });

@@ -67,7 +67,7 @@ function enabledActions(random: Dice, setup: Setup): string[] {
   const enable = (name: string | undefined): void => {
     if (name === undefined || enabled.has(name)) return;
     enabled.add(name);
-    const needs = ACTIONS[name]?.needs ?? [];
+    const needs = ACTIONS[name]?.needs ?? ACTIONS[name]?.precedes ?? [];
     if (needs.length > 0 && !needs.some((other) => enabled.has(other))) enable(random.pick(needs));
   };
   for (let count = random.between(3, 7); count > 0; count--)
@@ -88,6 +88,13 @@ export function seedsWith(wanted: readonly string[], first: number, count: numbe
   return seeds;
 }
 
+/** Any order can occur, but new actions are preferred, in the order in which they affect each other. */
+function urgency(name: string, used: ReadonlySet<string>): number {
+  const { needs, precedes } = ACTIONS[name] ?? {};
+  if (used.has(name) || needs?.every((other) => !used.has(other))) return 1;
+  return (needs ?? precedes) === undefined ? 5 : 12;
+}
+
 /** Each step is chosen when it is due, from what is possible then. */
 export function* randomSteps(seed: number, world: World): Generator<string> {
   const random = dice(`steps ${seed}`);
@@ -98,10 +105,8 @@ export function* randomSteps(seed: number, world: World): Generator<string> {
     const possible = names
       .map((name) => ({ name, choices: ACTIONS[name]?.choices(world) ?? [] }))
       .filter(({ choices }) => choices.length > 0);
-    // An action that needs another is rarely possible, so it takes its chance.
-    const action = weighted(random, possible, ({ name }) =>
-      used.has(name) ? 1 : ACTIONS[name]?.needs ? 8 : 4,
-    );
+
+    const action = weighted(random, possible, ({ name }) => urgency(name, used));
     if (action === undefined) return undefined;
     used.add(action.name);
     return `${action.name} ${weighted(random, action.choices, ({ label }) => (label.includes(focus) ? 5 : 1))?.label}`.trim();

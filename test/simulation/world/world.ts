@@ -55,8 +55,10 @@ export class World {
   /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
   repeatPrune: (() => void) | undefined;
   readonly harms: Harm[] = [];
-  /** The names of all points that were ever shown as verified. */
-  readonly verifiedPoints = new Set<string>();
+  /** All points that were ever shown as verified, and the snapshots that each had then. */
+  readonly verifiedPoints = new Map<string, readonly string[]>();
+  /** For each scenario whose last move succeeded with all of its steps, the region to which that switched DNS. */
+  readonly cutovers = new Map<string, string | undefined>();
   /** When a user last did anything. */
   lastActionAt = 0;
   /** When a user last changed an application. */
