@@ -54,7 +54,7 @@ export async function readHistory(
   const [application, { name }] = [applicationOf(scenario), point.metadata];
   const copy = storedCopies(world.bucket).find((one) => one.point === name && one.files.has(LEDGER));
   if (application === undefined || (copy === undefined && command !== 'diff')) return false;
-  const pvc = `${application}/${copy?.repository.split(`${application}.`).at(-1)?.split('.')[0]}`;
+  const pvc = `${application}/${copy?.repository.split(`${application}.`).at(-1)?.split('--')[0]}`;
   const file = `ledger-${world.now}`;
   const target = { diff: '', files: pvc, download: `${pvc} ${LEDGER} --to ${file}` }[command];
   const mustWork = (): boolean =>
