@@ -98,7 +98,7 @@ export const APPLICATION_ACTIONS: Actions = {
     weight: 0.5,
     choices: forEachApplication((_world, application, { api }) => {
       const worker = api.get('Deployment', application, 'worker');
-      return worker !== undefined && choice('', () => void api.remove(worker));
+      return worker !== undefined && choice('', () => api.remove(worker));
     }),
   },
   'restart-pods': {

@@ -248,7 +248,7 @@ export const EXECUTION_ACTIONS: Actions = {
     needs: LONG_RUNNING,
     choices: inObjective((world) =>
       executions(world).flatMap((execution) =>
-        choice(labelOf(execution), () => void world.objective.api.remove(execution)),
+        choice(labelOf(execution), () => world.objective.api.remove(execution)),
       ),
     ),
   },

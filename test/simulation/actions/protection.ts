@@ -96,9 +96,7 @@ export const PROTECTION_ACTIONS: Actions = {
   },
   'delete-scenario': {
     weight: 2,
-    choices: forEachScenario((world, scenario) =>
-      choice('', () => void world.objective.api.remove(scenario)),
-    ),
+    choices: forEachScenario((world, scenario) => choice('', () => world.objective.api.remove(scenario))),
   },
   'create-policy': {
     choices: inObjective((world) =>
@@ -123,9 +121,7 @@ export const PROTECTION_ACTIONS: Actions = {
   'delete-policy': {
     weight: 0.5,
     choices: inObjective((world) =>
-      policies(world).flatMap((policy) =>
-        choice(keyOf(policy), () => void world.objective.api.remove(policy)),
-      ),
+      policies(world).flatMap((policy) => choice(keyOf(policy), () => world.objective.api.remove(policy))),
     ),
   },
   'delete-point': {
