@@ -1,12 +1,13 @@
 /** Users create, change and delete namespaces, workloads, PVCs and files. */
 import type { Disk } from '../data/disk.ts';
-import { byUser, giveUp } from '../invariants/last-copy.ts';
+import { storedCopies } from '../data/repository.ts';
+import { byUser, giveUp, setsIn } from '../invariants/last-copy.ts';
 import { START } from '../kernel/scheduler.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { APPLICATIONS, type Application } from '../sequence.ts';
 import { claimsOf, createClaim, createWorkload, deploy, podSpec, VOLUMES_OF } from '../world/applications.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
-import { movesOf } from '../world/resources.ts';
+import { movesOf, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, forEachApplication } from './action.ts';
 
@@ -156,7 +157,8 @@ export const APPLICATION_ACTIONS: Actions = {
   'destroy-files': {
     weight: 3,
     choices: forEachVolume((world, { application, home, claim, disk }) => {
-      const wanted = world.truth.wanted.get(documentSetOf(disk.files) ?? '');
+      const set = documentSetOf(disk.files) ?? '';
+      const wanted = world.truth.wanted.get(set);
       if (wanted === undefined) return false;
       const encrypted = mapFiles(disk.files, ({ content }) => ({
         content: `encrypted ${content}`,
@@ -164,7 +166,10 @@ export const APPLICATION_ACTIONS: Actions = {
       }));
       return Object.entries({ deleted: new Map(), encrypted }).flatMap(([label, files]) =>
         choice(label, () => {
-          wanted.destroyed = { at: world.now, claim: `${application}/${claim}` };
+          const copiedBy = scenarios(world)
+            .filter((scenario) => setsIn(scenario, storedCopies(world.bucket)).includes(set))
+            .map(({ metadata }) => metadata.uid);
+          wanted.destroyed = { copiedBy, claim: `${application}/${claim}` };
           byUser(world, () => world.truth.write(home, application, disk, files));
         }),
       );

@@ -111,7 +111,7 @@ export const OUTAGE_ACTIONS: Actions = {
               region[limit] = 0;
               faults.begin(`no ${limit} in ${region.name}`, seconds, () => (region[limit] = Infinity));
             },
-            [15, 200],
+            [120],
           ),
         ),
       ),

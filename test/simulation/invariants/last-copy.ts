@@ -1,8 +1,9 @@
 /** Documents that were stored once always exist somewhere, until a user gives them up or destroys the last copy. */
 import { type StoredCopy, storedCopies } from '../data/repository.ts';
 import { documentSetOf } from '../world/content.ts';
-import { conditionOf, newestPointAt, type Scenario } from '../world/resources.ts';
+import { keyOf, type Scenario, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
+import type { Stopwatch } from './stopwatch.ts';
 
 function lostSets(world: World, stored: readonly StoredCopy[]): string[] {
   const inStore = new Set(stored.map(({ files, isIntact }) => isIntact && documentSetOf(files)));
@@ -41,30 +42,38 @@ export function giveUp({ truth: { wanted } }: World, prefix: string, only?: 'if 
 /** Confirms a mass deletion. That gives up only what the status has named, so any other one must then be reported. */
 export function confirmDeletion(world: World, scenario: Scenario): void {
   const { api } = world.objective;
-  const { namespace = '', name } = scenario.metadata;
+  const { namespace = '' } = scenario.metadata;
   const { point = '', message = '' } = scenario.status?.vanished ?? {};
   const kept = api.get('RecoveryPoint', namespace, point);
   if (kept === undefined) return;
   world.timeline.note('steps', `confirming: ${message}`);
   api.patch(kept, { spec: { keep: null } });
-  const region = world.cluster(scenario.status?.activeRegion);
-  for (const [set, wanted] of world.truth.wanted) {
-    const { at = Infinity, claim = '' } = wanted.destroyed ?? {};
-    const isStillDestroyed = (): boolean =>
-      documentSetOf(region.diskOf(name, claim.split('/')[1] ?? '')?.files ?? new Map()) !== set;
-    if (!set.startsWith(`${name}/`) || at > newestPointAt(scenario) || !isStillDestroyed()) continue;
-    if (message.includes(claim) || !wanted.wasStored) world.truth.wanted.delete(set);
-    else
-      world.scheduler.after(10_000, () => {
-        const later = api.get('DRScenario', namespace, name) as Scenario | undefined;
-        const isAccepted =
-          later !== undefined && conditionOf(later, 'SourceIntact') === 'True' && isStillDestroyed();
-        world.judge(
-          'deletion-not-shown',
-          isAccepted &&
-            `the files of ${claim} were destroyed and captured, and a confirmation that did not name them made SourceIntact True`,
-        );
-        if (isAccepted) world.truth.wanted.delete(set);
-      });
-  }
+  for (const [set, { destroyed }] of world.truth.wanted)
+    if (destroyed !== undefined && message.includes(destroyed.claim)) world.truth.wanted.delete(set);
+}
+
+/** The sets of documents in the newest point of a scenario. */
+export const setsIn = ({ status }: Scenario, stored: readonly StoredCopy[]): string[] =>
+  stored.flatMap(
+    ({ snapshot, files }) =>
+      (status?.volumes?.some((volume) => volume.snapshot === snapshot) && documentSetOf(files)) || [],
+  );
+
+/** A scenario that has copied a volume before and after its destruction is not green until a user has been told. */
+export function checkDestructions(world: World, stored: readonly StoredCopy[], stopwatch: Stopwatch): void {
+  for (const [set, { destroyed }] of world.truth.wanted)
+    for (const scenario of scenarios(world)) {
+      if (!destroyed?.copiedBy.includes(scenario.metadata.uid) || world.faults.quietSeconds() === 0) continue;
+      const { phase, volumes = [] } = scenario.status ?? {};
+      const { snapshot } = volumes.find(({ claim }) => claim?.endsWith(`/${destroyed.claim}`)) ?? {};
+      const copy = stored.find((one) => one.snapshot === snapshot);
+      const problem = `${keyOf(scenario)} is Protected with the destroyed files of ${destroyed.claim}, which no confirmation named`;
+      const isHidden =
+        phase === 'Protected' &&
+        copy !== undefined &&
+        documentSetOf(copy.files) !== set &&
+        stopwatch.secondsOf(problem) > 0;
+      world.judge('deletion-not-shown', isHidden && problem);
+      if (isHidden) world.truth.wanted.delete(set);
+    }
 }

@@ -13,7 +13,7 @@ import type { World } from '../world/world.ts';
 import { checkCopies } from './copies.ts';
 import { watchEffects } from './effects.ts';
 import { checkListedSnapshots, notePoint } from './history.ts';
-import { checkLastCopies } from './last-copy.ts';
+import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
 import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
 import { Stopwatch } from './stopwatch.ts';
@@ -39,6 +39,7 @@ export function monitor(world: World): Stopwatch {
     checkCopies(world, stored, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkRetired(world);
+    checkDestructions(world, stored, stopwatch);
     checkListedSnapshots(world, stored);
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });

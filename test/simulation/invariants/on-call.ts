@@ -5,9 +5,11 @@ import {
   applicationOf,
   type Execution,
   executions,
+  isSuspendedByPolicy,
   named,
   pointsOf,
   type Scenario,
+  scenarios,
   unfinished,
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -85,8 +87,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   ],
   [
     /set spec.suspend to false/,
-    (given) =>
-      given.scenario.metadata.labels?.['antipode.dev/suspended-because'] ?? edit(given, { suspend: false }),
+    (given) => isSuspendedByPolicy(given.scenario) || edit(given, { suspend: false }),
   ],
   [
     /run (a|the) DR test/,
@@ -102,6 +103,12 @@ export async function followAdvice(world: World, applications: readonly string[]
   for (const row of await readStatus(world)) {
     const scenario = world.objective.api.get('DRScenario', row.namespace, row.name) as Scenario | undefined;
     if (scenario === undefined || !applications.includes(row.name)) continue;
+    // The engineer attends to the scenario that has taken over, not to the one that a policy has suspended for it.
+    if (
+      isSuspendedByPolicy(scenario) &&
+      scenarios(world).some((other) => other !== scenario && other.metadata.name === row.name)
+    )
+      continue;
     const referenced = scenario.status?.conditions?.find(({ type }) =>
       row.why?.includes(`the ${type} condition`),
     );

@@ -1,4 +1,6 @@
 /** An application runs in one region, beside its dependencies, and does not return unannounced once it is retired. */
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import type { Application } from '../sequence.ts';
 import { DEPENDENCIES } from '../world/applications.ts';
 import { RPO_SECONDS } from '../world/installation.ts';
 import {
@@ -14,8 +16,14 @@ import {
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
-/** A new operator waits for the Lease, and a policy reads its region every 20 s. */
-const STATUS_LAG_SECONDS = 60;
+/** A new operator waits for the Lease, and then reads the fences. */
+const STATUS_LAG_SECONDS = 40;
+/** A policy also waits until its region counts as healthy, and reads it every 20 s. */
+const POLICY_LAG_SECONDS = 70;
+
+/** A Pending Pod starts as soon as there is room. */
+const hasPods = ({ api }: ModelCluster, application: Application): boolean =>
+  api.all('Pod', application).length > 0;
 
 /** Two regions may run an application during a failover, or while status says so. */
 export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
@@ -26,11 +34,18 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
     const isReported =
       own.some((scenario) => (conditionOf(scenario, 'Fenced') ?? 'True') !== 'True') ||
       (own.length === 0 &&
-        responsible.every(({ status }) => JSON.stringify(status ?? {}).includes(application)));
+        responsible.every(({ status }) => JSON.stringify(status?.conditions ?? []).includes(application)));
     const isSplit =
-      world.runningIn(application).length > 1 && movesOf(world, application).length === 0 && !isReported;
-    const problem = `${application} runs in both regions, and ${own.length === 0 ? 'it has no scenario and no policy names it' : 'no Fenced condition reports that'}`;
-    world.judge('split-brain', isSplit && stopwatch.secondsOf(problem) > STATUS_LAG_SECONDS && problem);
+      world.regions.every((region) => hasPods(region, application)) &&
+      movesOf(world, application).length === 0 &&
+      !isReported;
+    const problem = `${application} has Pods in both regions, and ${own.length === 0 ? 'it has no scenario and no policy names it' : 'no Fenced condition reports that'}`;
+    world.judge(
+      'split-brain',
+      isSplit &&
+        stopwatch.secondsOf(problem) >= (own.length === 0 ? POLICY_LAG_SECONDS : STATUS_LAG_SECONDS) &&
+        problem,
+    );
   }
 }
 

@@ -2,7 +2,15 @@
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { hostnameOf, RPO_SECONDS } from '../world/installation.ts';
-import { executions, keyOf, newestPointAt, scenariosOf, unfinished, verdictOf } from '../world/resources.ts';
+import {
+  executions,
+  isSuspendedByPolicy,
+  keyOf,
+  newestPointAt,
+  scenariosOf,
+  unfinished,
+  verdictOf,
+} from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
 import { attend, describeStatus } from './on-call.ts';
@@ -31,7 +39,7 @@ function protectionProblem(world: World, application: Application): string | und
   const busy = unfinished(world).find(({ spec }) => spec?.scenario === application || spec?.scenario === '*');
   if (busy !== undefined) return `${keyOf(busy)} has not ended (${busy.status?.message})`;
   const problems = scenariosOf(world, application)
-    .filter(({ metadata }) => metadata.labels?.['antipode.dev/suspended-because'] === undefined)
+    .filter((scenario) => !isSuspendedByPolicy(scenario))
     .map((scenario) => {
       const { phase, activeRegion = 'west', observedGeneration } = scenario.status ?? {};
       const region = world.cluster(activeRegion);

@@ -49,6 +49,9 @@ export const scenariosOf = (world: World, application: Application): Scenario[] 
 export const isGenerated = ({ metadata }: Scenario): boolean =>
   metadata.labels?.['antipode.dev/policy'] !== undefined;
 
+export const isSuspendedByPolicy = ({ metadata }: Scenario): boolean =>
+  metadata.labels?.['antipode.dev/suspended-because'] !== undefined;
+
 export const hasEnded = ({ status }: Execution): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed' || status?.phase === 'Refused';
 

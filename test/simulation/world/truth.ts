@@ -22,6 +22,13 @@ interface Change {
   readonly value: string;
 }
 
+interface Destruction {
+  /** As `namespace/name`. */
+  readonly claim: string;
+  /** The UIDs of the scenarios whose newest point had the documents. */
+  readonly copiedBy: readonly string[];
+}
+
 export class Truth {
   /** When a user deleted the namespace, and whether anything has announced its return since. */
   readonly retired = new Map<
@@ -32,10 +39,7 @@ export class Truth {
   /** Volumes, as `shop/data`, that get their documents when they are first mounted. */
   readonly newVolumes = new Set<string>();
   /** The sets of documents that no user has given up, and whether the store has had them. */
-  readonly wanted = new Map<
-    string,
-    { wasStored: boolean; destroyed?: { readonly at: number; readonly claim: string } }
-  >();
+  readonly wanted = new Map<string, { wasStored: boolean; destroyed?: Destruction }>();
   readonly #scheduler: Scheduler;
   readonly #changes = new Map<string, Map<string, Change[]>>();
   readonly #lastWritten = new WeakMap<Disk, Files>();
