@@ -74,8 +74,12 @@ async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<
     !isCore && SWEEP === undefined && (STEPS !== undefined || (SEED.length > 0 && SEQUENCES === undefined));
   const campaign = new Campaign(run, { shrinks: SHRINK ?? (STEPS || SWEEP ? 0 : 2), without: WITHOUT });
   const startedAt = performance.now();
-  const replay = async (name: string, input: Job['input']): Promise<void> =>
-    console.log([`== ${name}`, ...(await campaign.run(name, { input })).timeline].join('\n'));
+  const replay = async (name: string, input: Job['input']): Promise<void> => {
+    const { timeline } = await (typeof input === 'number'
+      ? campaign.run(name, { input })
+      : campaign.runStored({ name, sequence: input }));
+    console.log([`== ${name}`, ...timeline].join('\n'));
+  };
   if (isCore) {
     await Promise.all([
       runSweeps(campaign, run, ['all'], SEED[0] ?? 1),

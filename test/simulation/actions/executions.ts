@@ -112,7 +112,9 @@ const inspection = (command: 'diff' | 'files' | 'download'): Action => ({
   choices: forEachScenario((world, scenario) =>
     Object.entries({ oldest: 0, newest: -1 }).flatMap(([label, index]) => {
       const point = usablePoints(world, scenario).at(index);
-      return point === undefined ? [] : choice(label, () => readHistory(world, scenario, point, command));
+      return point === undefined || (command !== 'diff' && !point.status?.claimsWithData)
+        ? []
+        : choice(label, () => readHistory(world, scenario, point, command));
     }),
   ),
 });
