@@ -82,7 +82,7 @@ export async function patchOne(
 /** The maximum number of concurrent requests. */
 export const MAX_PARALLEL_REQUESTS = 8;
 
-/** Lists all objects in these namespaces, whoever owns them. @throws KubeError */
+/** Lists all objects in these namespaces, regardless of their owner. @throws KubeError */
 export async function listIn(
   cluster: Cluster,
   type: ResourceType,

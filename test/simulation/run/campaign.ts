@@ -28,7 +28,7 @@ export class Campaign {
   readonly seen = new Map<string, string[]>();
   readonly #failures: { readonly name: string; readonly result: Result; readonly violation: Violation }[] =
     [];
-  readonly #stale: string[] = [];
+  #stale = 0;
   readonly #run: Run;
   readonly #options: CampaignOptions;
 
@@ -38,7 +38,7 @@ export class Campaign {
   }
 
   get failures(): number {
-    return this.#failures.length + this.#stale.length;
+    return this.#failures.length + this.#stale;
   }
 
   async run(name: string, job: Job): Promise<Result> {
@@ -59,14 +59,14 @@ export class Campaign {
       (step, index) => result.steps[index]?.outcome === (step.startsWith('at ') ? 'failed' : 'impossible'),
     );
     if (missed !== undefined)
-      this.#stale.push(`${name}: the step "${missed}" did not happen. Adapt its steps.`);
+      this.#failAsStale(`${name}: the step "${missed}" did not happen. Adapt its steps.`);
     return result;
   }
 
   async confirm(finding: Stored): Promise<void> {
     const { violations, sequence } = await this.runStored(finding);
     if (!violations.some((violation) => explains(finding, violation, sequence)))
-      this.#stale.push(
+      this.#failAsStale(
         `${finding.name}: this open finding did not occur. If it is fixed, move its file to regressions/.`,
       );
   }
@@ -94,7 +94,7 @@ export class Campaign {
       );
     });
     await Promise.all(shrunk);
-    for (const line of this.#stale) console.log(`FAILED ${line}`);
+
     if (this.seen.size > 0)
       console.log('Open findings (test/simulation/findings), and the runs that met them:');
     for (const [name, runs] of [...this.seen].toSorted(([, a], [, b]) => b.length - a.length))
@@ -112,6 +112,11 @@ export class Campaign {
 
   #findingOf(violation: Violation, { sequence }: Result): Stored | undefined {
     return this.findings.find((finding) => explains(finding, violation, sequence));
+  }
+
+  #failAsStale(message: string): void {
+    this.#stale += 1;
+    console.log(`FAILED ${message}`);
   }
 
   #fail(name: string, result: Result, violation: Violation): void {
