@@ -43,19 +43,19 @@ async function runUntilFailure(campaign: Campaign, seeds: readonly number[]): Pr
   for (const seed of seeds) if (campaign.failures === 0) await campaign.run(`seed-${seed}`, { input: seed });
 }
 
-/** @param sample a seed with which to choose a few faults, instead of running all */
+/** @param sample how many faults of each operation to choose, instead of running all */
 async function runSweeps(
   campaign: Campaign,
   run: Run,
   names: readonly string[],
-  sample?: number,
+  sample?: { readonly size: number; readonly seed: number },
 ): Promise<void> {
   const chosen = Object.entries(OPERATIONS).filter(([name]) => names.includes(name) || names.includes('all'));
   await Promise.all(
     chosen.map(async ([name, operation]) => {
-      const [all, random] = [await sweepOf(operation, run), dice(`${name} ${sample}`)];
+      const [all, random] = [await sweepOf(operation, run), dice(`${name} ${sample?.seed}`)];
       const sequences =
-        sample === undefined ? all : range(0, CORE.faultsOfEachOperation).map(() => random.pick(all));
+        sample === undefined ? all : [...new Set(range(0, sample.size).map(() => random.pick(all)))];
       console.log(`Sweeping ${name}: ${sequences.length} of ${all.length} sequences`);
       await Promise.all(
         sequences.map(async (sequence) => {
@@ -82,12 +82,18 @@ async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<
   };
   if (isCore) {
     await Promise.all([
-      runSweeps(campaign, run, ['all'], SEED[0] ?? 1),
+      runSweeps(campaign, run, ['all'], { size: CORE.faultsOfEachOperation, seed: SEED[0] ?? 1 }),
       runRandom(campaign, range(SEED[0] ?? 1, CORE.sequences)),
       ...campaign.findings.map((finding) => campaign.confirm(finding)),
       ...readStored('regressions').map((stored) => campaign.runStored(stored)),
     ]);
-  } else if (SWEEP !== undefined) await runSweeps(campaign, run, SWEEP);
+  } else if (SWEEP !== undefined)
+    await runSweeps(
+      campaign,
+      run,
+      SWEEP,
+      SEQUENCES === undefined ? undefined : { size: SEQUENCES, seed: SEED[0] ?? 1 },
+    );
   else if (STEPS !== undefined)
     await Promise.all(
       STEPS.map(async (file) =>

@@ -2,7 +2,7 @@
  * The stored sequences. Those in `regressions/` must pass. Those in `findings/` are faults that are not fixed yet: they
  * must still fail, and their comments say how to recognise the same fault in a random run.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Violation } from '../invariants/checks.ts';
 import { formatSequence, parseSequence, type Sequence } from '../sequence.ts';
@@ -31,6 +31,8 @@ export function parseStored(name: string, text: string): Stored {
 
 export function readStored(folder: 'findings' | 'regressions'): Stored[] {
   const directory = join(import.meta.dirname, '..', folder);
+  // Git keeps no empty folder.
+  if (folder === 'findings' && !existsSync(directory)) return [];
   return readdirSync(directory)
     .filter((file) => file.endsWith('.steps'))
     .toSorted()
