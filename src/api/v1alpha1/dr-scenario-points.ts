@@ -71,7 +71,20 @@ export const missingStatus = z
   .max(MAX_MISSING_POINTS)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });
 
+export const MAX_VOLUME_FINDINGS = 200;
+
+const volumeFinding = z.object({
+  claim: z.string().max(600).describe('The PVC, as `PersistentVolumeClaim/namespace/name`.'),
+  point: objectName.describe('The retained recovery point with its last good data.'),
+  message: z.string().max(256).describe('What happened to its data.'),
+});
+
 export const massDeletionStatus = z.object({
+  volumes: z
+    .array(volumeFinding)
+    .max(MAX_VOLUME_FINDINGS)
+    .optional()
+    .describe('The PVCs whose data was destroyed. Their earlier copies are kept until that is confirmed.'),
   point: objectName
     .optional()
     .describe(
