@@ -6541,6 +6541,32 @@ spec:
                   description: 'Internal: a mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.'
                   type: object
                   properties:
+                    volumes:
+                      description: The PVCs whose data was destroyed. Their earlier copies are kept until that is confirmed.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          claim:
+                            description: The PVC, as `PersistentVolumeClaim/namespace/name`.
+                            type: string
+                            maxLength: 600
+                          point:
+                            description: The retained recovery point with its last good data.
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          message:
+                            description: What happened to its data.
+                            type: string
+                            maxLength: 256
+                        required:
+                          - claim
+                          - point
+                          - message
+                      maxItems: 200
+                      x-kubernetes-list-type: atomic
                     point:
                       description: The retained recovery point that has the deleted objects. Absent when no confirmation is pending.
                       type: string

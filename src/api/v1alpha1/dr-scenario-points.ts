@@ -83,6 +83,7 @@ export const massDeletionStatus = z.object({
   volumes: z
     .array(volumeFinding)
     .max(MAX_VOLUME_FINDINGS)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .optional()
     .describe('The PVCs whose data was destroyed. Their earlier copies are kept until that is confirmed.'),
   point: objectName
