@@ -3,11 +3,10 @@
  * scenario and the objective cluster, so a manifest that stays in Git does not change production a second time.
  */
 
-import { parseJson } from '../../api/fields.ts';
 import { type AdmissionFacts, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import { reportKey } from '../../replication/points/layout.ts';
-import { openEnvelope } from '../../report/envelope.ts';
-import { type ExecutionRecord, executionReport } from '../../report/report.ts';
+import { readRecord } from '../../replication/points/record-file.ts';
+import { RECORDS } from '../../replication/points/records.ts';
 import type { Store } from '../../store/store.ts';
 import type { Execution } from './gather.ts';
 
@@ -26,7 +25,12 @@ export async function checkNotRunBefore(
     /^[^-]+\.json$/.test(key.slice(prefix.length)),
   );
   for (const key of keys) {
-    const report = reportIn(await store.get(key, signal));
+    const report = await readRecord(store, RECORDS.report, key, signal);
+    if (report === 'may-have-run')
+      return refuse(
+        'AlreadyRun',
+        `an execution named ${name} may have run already: its report ${key} is unreadable. If it is in Git, remove it there. To run it, use a new name`,
+      );
     if (report?.startedAt === undefined || report.execution.name !== name || report.execution.kind === 'Test')
       continue;
     return refuse(
@@ -44,11 +48,6 @@ export async function hasReportedRun(
   signal: AbortSignal,
 ): Promise<boolean> {
   const key = reportKey({ namespace, name: spec.scenario }, { name, uid: object.metadata.uid ?? '' });
-  return reportIn(await store.get(`${key}.json`, signal))?.startedAt !== undefined;
-}
-
-/** The signature is not checked: a new objective cluster has another key, and a forged report can only refuse a name. */
-function reportIn(file: Uint8Array | undefined): ExecutionRecord | undefined {
-  const payload = file && openEnvelope(Buffer.from(file).toString())?.payload;
-  return payload && executionReport.safeParse(parseJson(Buffer.from(payload).toString())).data;
+  const report = await readRecord(store, RECORDS.report, `${key}.json`, signal);
+  return report === 'may-have-run' || report?.startedAt !== undefined;
 }

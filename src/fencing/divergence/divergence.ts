@@ -10,6 +10,8 @@ import type { OpenPoint } from '../../replication/engine.ts';
 import { differingFields } from '../../replication/objects/compare.ts';
 import { withoutKeys } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
+import { recordPrefix } from '../../replication/points/layout.ts';
+import { RECORDS } from '../../replication/points/records.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { encrypt } from '../../store/age.ts';
 import { currentKey, type Store } from '../../store/store.ts';
@@ -68,7 +70,7 @@ const withoutVeleroNote = ({ metadata, ...body }: KubeObject) => ({
 export const describeChange = ({ key, change, fields }: Change): string =>
   `${change} ${key}${fields === undefined ? '' : `: ${firstFew(fields, 5)}`}`;
 
-const folderOf = ({ namespace, name }: ScenarioName): string => `antipode/divergence/${namespace}/${name}/`;
+const folderOf = (scenario: ScenarioName): string => recordPrefix(RECORDS.divergence, scenario);
 
 /**
  * Builds a divergence file, which is encrypted if there is a recovery key. The name includes the expiry date, so that

@@ -5,40 +5,33 @@
 
 import type { ObjectRef } from '../../api/object.ts';
 import { boundedName, prefixBeforeHash } from '../../api/ownership.ts';
-import { ALL_SCENARIOS } from '../../api/v1alpha1/dr-execution-group.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
+import { RECORDS, type RecordKind, recordKey } from './records.ts';
 
 export const VELERO_FORMAT_VERSION = '1.1.0';
 
-export const MANIFESTS = 'antipode/points/';
-/** Ownership markers. A marker is written first and removed last, so a point's leftovers can always be found. */
-export const OWNERSHIP_MARKERS = 'antipode/claims/';
-/** Holds, each with the reason why a point is exempt from retention. */
-export const HOLDS = 'antipode/holds/';
+export const MANIFESTS = RECORDS.manifest.folder;
+export const OWNERSHIP_MARKERS = RECORDS.ownershipMarker.folder;
+export const HOLDS = RECORDS.hold.folder;
 
-/** Signed reports of executions. Nothing ever removes them. */
-const REPORTS = 'antipode/reports/';
+/** What the keys of a scenario's records begin with. For records of points, see {@link nameStem}. */
+export const recordPrefix = ({ folder, scope }: RecordKind, scenario: ScenarioName): string =>
+  folder + (scope === 'point' ? nameStem(scenario) : scope(scenario));
 
 /** The key of a temporary file that tests whether the store is writable. */
 export const writeCheckKey = (scenario: ScenarioIdentity): string =>
-  `antipode/trials/${boundedName(textOf(scenario), MAX_NAME_LENGTH)}-trial`;
-export const manifestKey = (name: string): string => `${MANIFESTS}${name}.json`;
-export const ownershipMarkerKey = (name: string): string => `${OWNERSHIP_MARKERS}${name}.json`;
-export const holdKey = (name: string): string => `${HOLDS}${name}.json`;
+  `${RECORDS.writeCheck.folder}${boundedName(textOf(scenario), MAX_NAME_LENGTH)}-trial`;
+export const manifestKey = (name: string): string => recordKey(RECORDS.manifest, name);
+export const ownershipMarkerKey = (name: string): string => recordKey(RECORDS.ownershipMarker, name);
+export const holdKey = (name: string): string => recordKey(RECORDS.hold, name);
 /** The key of an execution's report, without the extension. It includes the uid because names can be reused. */
 export function reportKey(
   scenario: Pick<ScenarioIdentity, 'namespace' | 'name'>,
   execution: { readonly name: string; readonly uid: string },
 ): string {
-  const folder = boundedName(
-    scenario.name === ALL_SCENARIOS ? scenario.namespace : `${scenario.namespace}.${scenario.name}`,
-    MAX_NAME_LENGTH,
-  );
-  return `${REPORTS}${folder}/${boundedName(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
+  return `${recordPrefix(RECORDS.report, scenario)}${boundedName(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
 }
-export const moveRecordFolder = ({ namespace, name }: ScenarioName): string =>
-  `antipode/moves/${boundedName(`${namespace}.${name}`, MAX_NAME_LENGTH)}/`;
 
 export const BACKUPS = 'velero/backups/';
 export const backupFolder = (name: string): string => `${BACKUPS}${name}/`;

@@ -13,8 +13,8 @@ import { encrypt } from '../../store/age.ts';
 import type { Store } from '../../store/store.ts';
 import { nativeEngine } from '../native.ts';
 import { encryptedArchiveKey, manifestKey } from './layout.ts';
-import { jsonFile } from './manifest-file.ts';
 import { ARCHIVE_PART_BYTES, openPoint } from './points.ts';
+import { jsonFile } from './record-file.ts';
 
 const { signal } = new AbortController();
 const [key, otherKey] = [await aKey(), await aKey()];

@@ -3,22 +3,20 @@
  * and signed in a DSSE envelope. The manifest has the point's name and the digest of its archive, so the signature
  * covers the whole point. A point's digest is always that of the plain manifest.
  */
-import { createPrivateKey, createPublicKey, hkdfSync } from 'node:crypto';
+
+import { createPublicKey } from 'node:crypto';
 import type { z } from 'zod';
 import { type PointManifest, pointManifest } from '../../domain/protection/point.ts';
 import { describeMissingKey, findKey, type Keyring, type RecoveryKey } from '../../domain/recovery-key.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../report/envelope.ts';
-import type { SigningKey } from '../../report/keys.ts';
 import { DecryptionError, decrypt, encrypt } from '../../store/age.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
 import { manifestKey } from './layout.ts';
-import { parseJson } from './ownership-marker.ts';
+import { jsonFile, parseJson, signingKeyOf } from './record-file.ts';
 
 const PAYLOAD_TYPE = 'application/vnd.antipode.recovery-point+age';
-/** The PKCS #8 encoding of an Ed25519 key is this prefix and its 32-byte seed (RFC 8410). */
-const ED25519_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 /** The unencrypted fields of a signed file. They are not signed, and only tell whose point it claims to be. */
 const label = pointManifest.pick({ scenario: true, objective: true, capturedAt: true });
@@ -33,17 +31,6 @@ export type ManifestFile =
 export type DecryptedManifest = Exclude<ManifestFile, { kind: 'other-key' }>;
 
 const UNREADABLE: ManifestFile = { kind: 'damaged', problem: 'its manifest cannot be read' };
-
-/** Stored signatures rely on this derivation. */
-export function signingKeyOf({ secret, id }: RecoveryKey): SigningKey {
-  const seed = Buffer.from(hkdfSync('sha256', secret, '', 'antipode.dev/recovery-point-signature/v1', 32));
-  return {
-    id,
-    key: createPrivateKey({ key: Buffer.concat([ED25519_PREFIX, seed]), format: 'der', type: 'pkcs8' }),
-  };
-}
-
-export const jsonFile = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
 
 /** `sha256:<hex>` of the bytes of a plain manifest. */
 export const pointDigest = (manifest: Uint8Array): string => `sha256:${sha256(manifest)}`;

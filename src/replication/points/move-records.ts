@@ -2,23 +2,17 @@
  * Reads and writes the records of a scenario's moves. Each DRScenario object has one file that the operator writes and
  * one that `antipode recover` writes, so writers do not overwrite each other. With a recovery key, they are signed.
  */
-import { createPublicKey } from 'node:crypto';
-import { type MoveRecord, moveRecord } from '../../api/move-record.ts';
-import { inParallel } from '../../kube/parallel.ts';
-import { envelopeOf, isSignedBy, signedEnvelope } from '../../report/envelope.ts';
-import { currentKey, isSegment, type Store } from '../../store/store.ts';
+import { type MoveRecord } from '../../api/move-record.ts';
+import { type Store } from '../../store/store.ts';
 import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
-import { moveRecordFolder } from './layout.ts';
-import { jsonFile, signingKeyOf } from './manifest-file.ts';
-import { parseJson } from './ownership-marker.ts';
-
-const PAYLOAD_TYPE = 'application/vnd.antipode.move+json';
-const PARALLEL_READS = 8;
+import { recordPrefix } from './layout.ts';
+import { ensureRecord, listRecords, readRecord } from './record-file.ts';
+import { RECORDS } from './records.ts';
 
 export type RecordWriter = 'operator' | 'recover';
 
 const keyOf = (scenario: ScenarioIdentity, writer: RecordWriter): string =>
-  `${moveRecordFolder(scenario)}${scenario.uid}-${writer}.json`;
+  `${recordPrefix(RECORDS.move, scenario)}${scenario.uid}-${writer}.json`;
 
 export interface StoredMoves {
   readonly records: readonly MoveRecord[];
@@ -32,52 +26,34 @@ export async function listMoveRecords(
   scenario: ScenarioName,
   signal: AbortSignal,
 ): Promise<StoredMoves> {
-  const keys = (await store.list(moveRecordFolder(scenario), signal)).filter((key) =>
-    key.split('/').every(isSegment),
-  );
-  const records = await inParallel(keys, PARALLEL_READS, (key) => readRecord(store, key, scenario, signal));
-  return {
-    records: records.filter((record) => record !== undefined),
-    unusable: keys.filter((_, index) => records[index] === undefined),
-  };
+  const records: MoveRecord[] = [];
+  const unusable: string[] = [];
+  for (const file of await listRecords(store, RECORDS.move, recordPrefix(RECORDS.move, scenario), signal)) {
+    if (file.state === 'valid' && isOf(file.value, scenario)) records.push(file.value);
+    else unusable.push(file.key);
+  }
+  return { records, unusable };
 }
 
 /** @returns undefined if the file is missing or unusable. @throws StoreError, KubeError */
-export const readMoveRecord = (
+export async function readMoveRecord(
   store: Store,
   scenario: ScenarioIdentity,
   writer: RecordWriter,
   signal: AbortSignal,
-): Promise<MoveRecord | undefined> => readRecord(store, keyOf(scenario, writer), scenario, signal);
+): Promise<MoveRecord | undefined> {
+  const record = await readRecord(store, RECORDS.move, keyOf(scenario, writer), signal);
+  return record !== undefined && isOf(record, scenario) ? record : undefined;
+}
 
 /** Also replaces a file that is damaged or signed with an earlier key. @throws StoreError, KubeError */
-export async function writeMoveRecord(
+export const writeMoveRecord = (
   store: Store,
   record: MoveRecord,
   writer: RecordWriter,
   signal: AbortSignal,
-): Promise<void> {
-  const path = keyOf(record.scenario, writer);
-  const [key, stored] = await Promise.all([currentKey(store, signal), store.get(path, signal)]);
-  const plain = jsonFile(moveRecord.parse(record));
-  const file = key === undefined ? plain : jsonFile(signedEnvelope(PAYLOAD_TYPE, plain, signingKeyOf(key)));
-  if (stored === undefined || Buffer.compare(stored, file) !== 0) await store.put(path, file, signal);
-}
+): Promise<void> => ensureRecord(store, RECORDS.move, keyOf(record.scenario, writer), record, signal);
 
-async function readRecord(
-  store: Store,
-  path: string,
-  { namespace, name }: ScenarioName,
-  signal: AbortSignal,
-): Promise<MoveRecord | undefined> {
-  const file = await store.get(path, signal);
-  if (file === undefined) return undefined;
-  const keyring = await store.keyring?.(signal);
-  const envelope = envelopeOf(parseJson(file));
-  const isTrusted =
-    keyring === undefined ||
-    (envelope?.payloadType === PAYLOAD_TYPE &&
-      keyring.keys.some((key) => isSignedBy(envelope, createPublicKey(signingKeyOf(key).key))));
-  const record = isTrusted ? moveRecord.safeParse(parseJson(envelope?.payload ?? file)).data : undefined;
-  return record?.scenario.namespace === namespace && record.scenario.name === name ? record : undefined;
-}
+/** A signature does not cover the key, so a file may have been copied from another scenario's folder. */
+const isOf = ({ scenario }: MoveRecord, { namespace, name }: ScenarioName): boolean =>
+  scenario.namespace === namespace && scenario.name === name;

@@ -3,8 +3,9 @@
  * delete marker or a newer one. So a point is protected by locking the versions that were current when it was
  * published, and it is brought back by making those versions current again. Both use `versionsAt`.
  */
+
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { REPOSITORIES, REPOSITORY_MARKERS, repositoryPrefix } from '../../domain/mover/repository.ts';
+import { REPOSITORIES, repositoryPrefix } from '../../domain/mover/repository.ts';
 import { type Instant, laterBy, millis, parseDuration } from '../../domain/time.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { StoreError, type Version, type Versions } from '../../store/store.ts';
@@ -13,13 +14,13 @@ import {
   BACKUPS,
   ENCRYPTED_ARCHIVES,
   encryptedArchiveKey,
-  HOLDS,
-  holdKey,
-  MANIFESTS,
   manifestKey,
   nameOfFile,
+  nameOfKey,
   nameStem,
+  recordPrefix,
 } from './layout.ts';
+import { kindOfKey, RECORD_KINDS } from './records.ts';
 
 export const CONCURRENT_REQUESTS = 16;
 
@@ -48,6 +49,8 @@ export interface ScenarioVersions {
   /** They include the files of other scenarios whose point names start alike. */
   readonly points: readonly Version[];
   readonly volumes: readonly Version[];
+  /** The JSON records, which also change between two points. */
+  readonly records: readonly Version[];
 }
 
 /** @throws StoreError */
@@ -56,14 +59,18 @@ export async function listVersions(
   scenario: ScenarioName,
   signal: AbortSignal,
 ): Promise<ScenarioVersions> {
-  const list = async (folders: readonly string[], prefix: string) =>
-    (await Promise.all(folders.map((folder) => versions.list(folder + prefix, signal)))).flat();
-  const [points, volumes] = await Promise.all([
-    list([MANIFESTS, ENCRYPTED_ARCHIVES, BACKUPS, HOLDS], nameStem(scenario)),
-    list([REPOSITORIES, REPOSITORY_MARKERS], repositoryPrefix(scenario)),
+  const list = async (group: keyof ScenarioVersions, ...data: readonly string[]) => {
+    const kinds = RECORD_KINDS.filter((kind) => ('schema' in kind ? 'records' : kind.keptWith) === group);
+    const prefixes = [...kinds.map((kind) => recordPrefix(kind, scenario)), ...data];
+    return (await Promise.all(prefixes.map((prefix) => versions.list(prefix, signal)))).flat();
+  };
+  const [points, volumes, records] = await Promise.all([
+    list('points', ENCRYPTED_ARCHIVES + nameStem(scenario), BACKUPS + nameStem(scenario)),
+    list('volumes', REPOSITORIES + repositoryPrefix(scenario)),
+    list('records'),
   ]);
   // restic's own lock files hold no data.
-  return { points, volumes: volumes.filter(({ key }) => !key.includes('/locks/')) };
+  return { points, records, volumes: volumes.filter(({ key }) => !key.includes('/locks/')) };
 }
 
 export interface LockRequest {
@@ -100,12 +107,16 @@ export async function lockPoints(
   );
   if (published === undefined)
     throw new StoreError('StoreUnavailable', `recovery point ${newest} is not in the bucket`);
-  const ownKeys = new Set(
-    points.flatMap((name) => [manifestKey(name), encryptedArchiveKey(name), holdKey(name)]),
-  );
-  const isOwn = ({ key }: Version): boolean =>
-    key.startsWith(BACKUPS) ? points.includes(nameOfFile(key)) : ownKeys.has(key);
-  const needed = [...versionsAt([...listed.points.filter(isOwn), ...listed.volumes], published.at).values()];
+  const [names, archives] = [new Set(points), new Set(points.map(encryptedArchiveKey))];
+  const isOwn = ({ key }: Version): boolean => {
+    const kind = kindOfKey(key);
+    if (kind !== undefined) return kind.scope !== 'point' || names.has(nameOfKey(key));
+    return key.startsWith(BACKUPS) ? names.has(nameOfFile(key)) : archives.has(key);
+  };
+  const needed = [
+    ...versionsAt([...listed.points.filter(isOwn), ...listed.volumes], published.at).values(),
+    ...listed.records.filter((version) => version.isLatest && !version.isDeleteMarker && isOwn(version)),
+  ];
   const idOf = ({ key, id }: Version): string => `${settings.mode} ${key} ${id}`;
   const ids = new Set(needed.map(idOf));
   for (const id of known.keys()) if (!ids.has(id)) known.delete(id);

@@ -3,11 +3,13 @@
  * An ownership marker (stored under `claims/`) is written before any other file of a point, and only the owner may
  * remove the point.
  */
-import { z } from 'zod';
-import { fromRfc3339, type Instant } from '../../domain/time.ts';
+
+import type { z } from 'zod';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { manifestKey, ownershipMarkerKey } from './layout.ts';
+import { parseJson, readRecord, writeRecord } from './record-file.ts';
+import { ownership, RECORDS, type verification } from './records.ts';
 
 /** Identifies a writer to a store. */
 export interface Owner extends ScenarioIdentity {
@@ -15,20 +17,8 @@ export interface Owner extends ScenarioIdentity {
   readonly objective?: string | undefined;
 }
 
-const record = z.object({
-  scenario: z.object({ namespace: z.string(), name: z.string(), uid: z.string().optional() }),
-  objective: z.string().optional(),
-});
-type OwnedRecord = z.infer<typeof record>;
-
-const verification = z.object({
-  at: z.iso.datetime(),
-  digest: z.string(),
-  sourceCluster: z.string().optional(),
-});
+type OwnedRecord = z.infer<typeof ownership>;
 export type Verification = z.infer<typeof verification>;
-
-const marker = record.extend({ startedAt: z.string(), verified: verification.optional().catch(undefined) });
 
 /**
  * Whether a marker or manifest belongs to this owner: the same scenario, even if it was deleted and recreated, in the
@@ -79,12 +69,6 @@ export async function confirmOwnership(
   );
 }
 
-/** Returns the capture's start time from a marker; undefined if the marker is unreadable or has another owner. */
-export function markerStartTime(body: Uint8Array, owner: Owner): Instant | undefined {
-  const parsed = marker.safeParse(parseJson(body));
-  return parsed.success && isOwn(parsed.data, owner) ? fromRfc3339(parsed.data.startedAt) : undefined;
-}
-
 /** Records in the store that a point was verified, for an objective cluster that loses its status. @throws StoreError */
 export async function recordVerification(
   store: Store,
@@ -92,25 +76,20 @@ export async function recordVerification(
   verified: Verification,
   signal: AbortSignal,
 ): Promise<void> {
-  const body = await store.get(ownershipMarkerKey(name), signal);
-  const before = body && marker.loose().safeParse(parseJson(body)).data;
+  const before = await readMarker(store, name, signal);
   if (before !== undefined)
-    await store.put(
+    await writeRecord(
+      store,
+      RECORDS.ownershipMarker,
       ownershipMarkerKey(name),
-      Buffer.from(`${JSON.stringify({ ...before, verified })}\n`),
+      { ...before, verified },
       signal,
     );
 }
 
 /** @returns undefined if the marker is missing or damaged. @throws StoreError */
-export async function readMarker(
-  store: Store,
-  name: string,
-  signal: AbortSignal,
-): Promise<z.infer<typeof marker> | undefined> {
-  const body = await store.get(ownershipMarkerKey(name), signal);
-  return body && marker.safeParse(parseJson(body)).data;
-}
+export const readMarker = (store: Store, name: string, signal: AbortSignal) =>
+  readRecord(store, RECORDS.ownershipMarker, ownershipMarkerKey(name), signal);
 
 /** Whether this owner may remove a point or the leftovers of an interrupted capture. @throws StoreError */
 export async function mayRemove(
@@ -121,16 +100,6 @@ export async function mayRemove(
 ): Promise<boolean> {
   const body =
     (await store.get(manifestKey(name), signal)) ?? (await store.get(ownershipMarkerKey(name), signal));
-  const ownership = body === undefined ? undefined : record.safeParse(parseJson(body)).data;
-  return body === undefined || (ownership !== undefined && isOwn(ownership, owner));
-}
-
-/** @returns undefined for invalid JSON; the caller reports the error with its own context */
-export function parseJson(body: Uint8Array): unknown {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(body).toString('utf8'));
-    return value;
-  } catch {
-    return undefined;
-  }
+  const writer = body && ownership.safeParse(parseJson(body)).data;
+  return body === undefined || (writer !== undefined && isOwn(writer, owner));
 }

@@ -11,17 +11,10 @@ import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engin
 import { objectDigest } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { eachObject } from './archive.ts';
-import {
-  MANIFESTS,
-  nameOfKey,
-  nameStem,
-  OWNERSHIP_MARKERS,
-  ownershipMarkerKey,
-  storedArchiveKey,
-} from './layout.ts';
+import { MANIFESTS, nameOfKey, nameStem, OWNERSHIP_MARKERS, storedArchiveKey } from './layout.ts';
 import { listPoints, type ManifestCache } from './list.ts';
 import { decryptManifest } from './manifest-file.ts';
-import { markerStartTime, type Owner } from './ownership-marker.ts';
+import { isOwn, type Owner, readMarker } from './ownership-marker.ts';
 import { erasePoint } from './publish.ts';
 import { storeProblem } from './store-problem.ts';
 
@@ -269,8 +262,9 @@ export async function collectHalfWritten(
   const problems: string[] = [];
   for (const name of withMarker) {
     if (published.has(name) || isNeeded(name)) continue;
-    const body = await store.get(ownershipMarkerKey(name), signal);
-    const startedAt = body === undefined ? undefined : markerStartTime(body, owner);
+    const marker = await readMarker(store, name, signal);
+    const startedAt =
+      marker !== undefined && isOwn(marker, owner) ? fromRfc3339(marker.startedAt) : undefined;
     if (startedAt === undefined || elapsed(startedAt, now) <= HALF_WRITTEN_AGE) continue;
     const problem = await storeProblem(name, () => erasePoint(store, name, signal), signal);
     if (problem === undefined) removed.push(name);

@@ -25,7 +25,8 @@ import {
   ownershipMarkerKey,
 } from './layout.ts';
 import { writeManifest } from './manifest-file.ts';
-import { confirmOwnership, ownershipMarkerBody, parseJson, reservePointName } from './ownership-marker.ts';
+import { confirmOwnership, ownershipMarkerBody, reservePointName } from './ownership-marker.ts';
+import { parseJson } from './record-file.ts';
 import { uploadArchive } from './upload-archive.ts';
 import { isOurBackup, veleroFiles } from './velero-files.ts';
 

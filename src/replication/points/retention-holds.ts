@@ -2,13 +2,15 @@
  * Holds, which exempt recovery points from retention. Each hold is a file in the store that contains the reason, so
  * every operator that prunes the store sees it, even after the objective cluster has been lost.
  */
+
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PointSummary } from '../kept-points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { HOLDS, holdKey, nameOfKey, nameStem } from './layout.ts';
 import { listPoints, type ManifestCache, type PointListing } from './list.ts';
-import { parseJson } from './ownership-marker.ts';
+import { readRecord, writeRecord } from './record-file.ts';
+import { RECORDS } from './records.ts';
 
 /** @param reason undefined releases the hold. @throws StoreError */
 export async function holdPoint(
@@ -18,7 +20,7 @@ export async function holdPoint(
   signal: AbortSignal,
 ): Promise<void> {
   if (reason === undefined) await store.remove(holdKey(name), signal);
-  else await store.put(holdKey(name), Buffer.from(`${JSON.stringify({ reason })}\n`), signal);
+  else await writeRecord(store, RECORDS.hold, holdKey(name), { reason }, signal);
 }
 
 /** Lists the points like {@link listPoints}, and adds their hold reasons. @throws StoreError */
@@ -57,13 +59,5 @@ export async function holdReason(
   name: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const body = await store.get(holdKey(name), signal);
-  return body && reasonOf(body);
-}
-
-/** An unreadable hold file still holds its point. */
-function reasonOf(body: Uint8Array): string {
-  const record = parseJson(body);
-  const reason = typeof record === 'object' && record !== null && 'reason' in record ? record.reason : '';
-  return typeof reason === 'string' && reason !== '' ? reason : 'no reason given';
+  return (await readRecord(store, RECORDS.hold, holdKey(name), signal))?.reason;
 }

@@ -1,5 +1,7 @@
 /** Rolls a scenario's files in a versioned bucket back to the moment when one of its points was published. */
+
 import { textAt } from '../../api/fields.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import type { Instant } from '../../domain/time.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { Store, Version, Versions } from '../../store/store.ts';
@@ -8,7 +10,8 @@ import type { ScenarioName } from '../scenario.ts';
 import { MANIFESTS, nameOfKey } from './layout.ts';
 import { parseManifestFile } from './manifest-file.ts';
 import { CONCURRENT_REQUESTS, listVersions, versionsAt } from './object-lock.ts';
-import { parseJson } from './ownership-marker.ts';
+import { parseJson, parseRecord } from './record-file.ts';
+import { kindOfKey } from './records.ts';
 
 export type VersionedStore = Store & { readonly versions: Versions };
 
@@ -36,7 +39,7 @@ export async function planRollback(
   wantedPoint: string | Instant | undefined,
   signal: AbortSignal,
 ): Promise<Rollback | undefined> {
-  const { points, volumes } = await listVersions(store.versions, scenario, signal);
+  const { points, volumes, records } = await listVersions(store.versions, scenario, signal);
   const manifests = points.filter((version) => isManifest(version) && !version.isDeleteMarker);
   const found = await findPoint(
     store,
@@ -58,9 +61,39 @@ export async function planRollback(
   );
   return {
     point: found.point,
-    restore: [...wanted.values()].filter(({ isLatest }) => !isLatest),
+    restore: [...wanted.values(), ...(await newestReadable(store, records, found.version.at, signal))].filter(
+      ({ isLatest }) => !isLatest,
+    ),
     hide: [...laterPoints.flat(), ...volumes.filter(isLater)].map(({ key }) => key),
   };
+}
+
+/** Returns the version to keep of each record that existed at the moment, or was written later. */
+async function newestReadable(
+  store: VersionedStore,
+  records: readonly Version[],
+  moment: Instant,
+  signal: AbortSignal,
+): Promise<readonly Version[]> {
+  const keyring = await store.keyring?.(signal);
+  const existing = versionsAt(records, moment);
+  const histories = [
+    ...groupBy(
+      records.filter(({ isDeleteMarker }) => !isDeleteMarker),
+      ({ key }) => key,
+    ),
+  ].filter(([key, versions]) => existing.has(key) || versions.some(({ at }) => at > moment));
+  const found = await inParallel(histories, CONCURRENT_REQUESTS, async ([key, versions]) => {
+    const kind = kindOfKey(key);
+    if (kind === undefined || !('schema' in kind) || !key.endsWith('.json')) return versions[0];
+    for (const version of versions) {
+      const file = parseRecord(kind, await store.versions.get(version, signal), keyring);
+      if (file.state === 'valid' && (version.at <= moment || kind.isUndoneByUndelete?.(file.value) !== true))
+        return version;
+    }
+    return existing.get(key);
+  });
+  return found.filter((version) => version !== undefined);
 }
 
 /** Only the first version of a manifest counts. A later copy of it would claim a later state of the volume data. */

@@ -9,7 +9,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { backupKey, extraKey, VELERO_FORMAT_VERSION } from './layout.ts';
-import { jsonFile } from './manifest-file.ts';
+import { jsonFile } from './record-file.ts';
 
 /** Velero deletes expired backups, but retention is Antipode's decision. Ten years outlasts any recovery point. */
 const LIFETIME_HOURS = 10 * 365 * 24;

@@ -2,6 +2,7 @@
  * The background job that reads a scenario's move records from the store, and keeps its own up to date. It is apart
  * from the fence reconciler, because it also runs during a move, and a slow store must not delay fencing.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -16,6 +17,7 @@ import {
   readMoveRecord,
   writeMoveRecord,
 } from '../../../replication/points/move-records.ts';
+import { renewSignatures } from '../../../replication/points/record-file.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Store } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -95,9 +97,11 @@ async function synchronize(
   const limit = before === undefined ? FIRST_TIMEOUT : TIMEOUT;
   // The first run only reads, so that the scenario starts sooner.
   const written =
-    wanted &&
     before &&
-    (await answerWithin(deps.clock, limit, signal, (bounded) => save(wanted, store, deps, bounded)));
+    (await answerWithin(deps.clock, limit, signal, async (bounded) => {
+      if (wanted !== undefined) await save(wanted, store, deps, bounded);
+      await renewSignatures(store, scenario, bounded);
+    }));
   const read = await answerWithin(deps.clock, limit, signal, (bounded) =>
     listMoveRecords(store, scenario, bounded),
   );

@@ -12,7 +12,7 @@ import type { Store } from '../../../store/store.ts';
 import { type CaptureResult, type Imported, PointDamagedError } from '../../engine.ts';
 import { archiveKey, backupKey } from '../../points/layout.ts';
 import { type DecryptedManifest, decryptManifest, writeManifest } from '../../points/manifest-file.ts';
-import { parseJson } from '../../points/ownership-marker.ts';
+import { parseJson } from '../../points/record-file.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { logKey, readBackupFile } from '../results/backup-files.ts';
 import { pvcOperations } from '../results/operations.ts';

@@ -1,36 +1,23 @@
 /**
  * What is known about a repository's data. The record is in the store, so that it survives the operator and applies
- * in both directions. If it is lost or unreadable, the checks start again and find any damage again, except omissions.
+ * in both directions. If it is lost, the checks start again and find any damage again, except omissions.
  */
-import { z } from 'zod';
-import { mayLackBlocks, omission } from '../../../domain/mover/block-copy.ts';
+
+import { mayLackBlocks } from '../../../domain/mover/block-copy.ts';
 import { REPOSITORIES, snapshotKey } from '../../../domain/mover/repository.ts';
-import { afterSlice, firstRotation, rotation, WHOLE } from '../../../domain/mover/rotation.ts';
+import type { RepositoryHealth } from '../../../domain/mover/repository-health.ts';
+import { afterSlice, firstRotation, WHOLE } from '../../../domain/mover/rotation.ts';
 import { type FailureReason, failure, type MoverFailure, snapshotId } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { type Instant, seconds } from '../../../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { sha256 } from '../../objects/digest.ts';
-import { parseJson } from '../../points/ownership-marker.ts';
+import { readRecord, writeRecord } from '../../points/record-file.ts';
+import { RECORDS, recordKey } from '../../points/records.ts';
 import type { Mover } from './access.ts';
 
-const repositoryHealth = z.object({
-  rotation: rotation.optional(),
-  /** The error that showed damage which has not been repaired. */
-  damage: z.string().optional(),
-  /** It cannot be opened, so copies go to its replacement. */
-  isLost: z.boolean().optional(),
-  /** Epoch milliseconds. */
-  repairedAt: z.number().optional(),
-  /** Copies of these times are wrong if they rely on changed block tracking. */
-  omissions: z.array(omission).optional(),
-  /** Its size after the last prune. */
-  bytes: z.int().optional(),
-});
-export type RepositoryHealth = z.infer<typeof repositoryHealth>;
-
-const keyOf = (repository: string): string => `antipode/repository-health/${repository}.json`;
+const keyOf = (repository: string): string => recordKey(RECORDS.repositoryHealth, repository);
 
 /** @throws StoreError */
 export async function readHealth(
@@ -38,8 +25,7 @@ export async function readHealth(
   repository: string,
   signal: AbortSignal,
 ): Promise<RepositoryHealth> {
-  const body = await store.get(keyOf(repository), signal);
-  return repositoryHealth.safeParse(body && parseJson(body)).data ?? {};
+  return (await readRecord(store, RECORDS.repositoryHealth, keyOf(repository), signal)) ?? {};
 }
 
 /** @throws StoreError */
@@ -51,7 +37,13 @@ export const updateHealth = (
 ): Promise<void> =>
   slots.run({ key: `health ${store.location} ${repository}`, limit: 1 }, signal, async () => {
     const health = await readHealth(store, repository, signal);
-    await store.put(keyOf(repository), Buffer.from(JSON.stringify({ ...health, ...change(health) })), signal);
+    await writeRecord(
+      store,
+      RECORDS.repositoryHealth,
+      keyOf(repository),
+      { ...health, ...change(health) },
+      signal,
+    );
   });
 
 /** The change to the record after a repair, which reads the whole repository. */
