@@ -143,6 +143,7 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     scenarios: queue('scenarios'),
     points: queue('points'),
     drills: queue('drills'),
+    leftovers: queue('leftovers'),
     executions: queue('executions'),
     hooks: queue('hooks'),
     evidence: queue('evidence'),
@@ -194,6 +195,7 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
   addLoop('scenarios', 8);
   addLoop('points', 2);
   addLoop('drills', 2);
+  addLoop('leftovers', 2);
   addLoop('executions', 8);
   addLoop('hooks', 8, HOOKS_DEADLINE);
   addLoop('evidence', 2);

@@ -12,6 +12,7 @@ import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
 import { drTestCleanupReconciler } from './controllers/dr-test-cleanup.ts';
 import { createFailoverQueue } from './controllers/failover-queue/queue.ts';
+import { leftoversReconciler } from './controllers/leftovers.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
 import { notificationReconcilers } from './controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from './controllers/objective-region.ts';
@@ -127,6 +128,7 @@ export function createReconcilers(
       allowedUrls: options.notify.allowed,
       network: outside.network,
       openBucket: outside.openBucket,
+      objectiveUid,
     },
     storePlace: (spec: DRScenarioSpec) => stores.place(spec),
     outlines: new Map<string, readonly PointOutline[]>(),
@@ -197,6 +199,7 @@ export function createReconcilers(
     capacity: regionOrder.reconcile,
     points: unless(foreign?.point, recoveryPointReconciler(common)),
     drills: unless(foreign?.region, drTestCleanupReconciler({ ...common, clusters, objectiveUid })),
+    leftovers: unless(foreign?.region, leftoversReconciler({ ...common, clusters, objectiveUid, watched })),
     executions: drExecutionReconciler({
       isForeign: foreign?.execution,
       mayMissMoves: true,

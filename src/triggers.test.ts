@@ -30,6 +30,7 @@ function watching() {
     regions: unheard,
     points: unheard,
     drills: unheard,
+    leftovers: unheard,
     news: unheard,
   };
   startTriggers(partialCluster('objective', { informer }), queues, new AbortController().signal);

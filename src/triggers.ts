@@ -34,6 +34,8 @@ export interface Queues {
   readonly executions: WorkQueue;
   /** Cleans up after DR tests. Its keys are region names. */
   readonly drills: WorkQueue;
+  /** Removes what interrupted copies left. Its keys are region names. */
+  readonly leftovers: WorkQueue;
   readonly news: WorkQueue;
 }
 
@@ -57,7 +59,7 @@ export function startTriggers(
   queues: Readonly<Record<keyof Queues, Pick<WorkQueue, 'add'>>>,
   signal: AbortSignal,
 ): Triggers {
-  const { regions, scenarios, points, executions, drills, news } = queues;
+  const { regions, scenarios, points, executions, drills, leftovers, news } = queues;
   const notifyReaction: Reaction = { of: noticeIds, act: () => news.add('all') };
   const everyScenario = (): void => addAll(byPriority(scenarioInformer.list()), scenarios);
   const scenarioChanged = (key: Key): void => {
@@ -80,6 +82,7 @@ export function startTriggers(
   const regionChanged = (key: Key): void => {
     regions.add(keyText(key));
     drills.add(keyText(key));
+    leftovers.add(keyText(key));
     everyScenario();
   };
   const scenarioInformer = watch(objective, drScenarioKind, signal, [

@@ -81,6 +81,8 @@ export interface ReplicatorServices {
   readonly random: Random;
   readonly network: Network;
   readonly openBucket: OpenBucket;
+  /** The UID of the objective cluster, if known. */
+  readonly objectiveUid?: string | undefined;
 }
 
 export interface ReplicatorDeps {

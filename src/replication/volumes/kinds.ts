@@ -50,6 +50,7 @@ const STORE_ANNOTATION = 'antipode.dev/store';
  * `point`: data of a recovery point. `check`: exists during one verification. `restore`: exists until its PVC is
  * filled. `volsync`: a VolSync object, reused for successive recovery points.
  * `backup`, `prune`, `read-back`: one run of the mover. `staging`: a volume that it fills, until the hand-over.
+ * `bucket`: one pass of a bucket replicator.
  */
 export type Purpose =
   | 'point'
@@ -59,6 +60,7 @@ export type Purpose =
   | 'backup'
   | 'prune'
   | 'read-back'
+  | 'bucket'
   | 'staging';
 /** The recovery point's name, truncated to fit a label. Use it to select objects, not to tell points apart. */
 const POINT_LABEL = 'antipode.dev/volume-point';
@@ -69,26 +71,43 @@ export interface OwnerMetadata {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
+/** The labels and annotations that tell who created an object, and what for. */
+export const creatorMetadata = (owner: Omit<Owner, 'uid'>, purpose: Purpose): OwnerMetadata => ({
+  labels: { [SCENARIO_LABEL]: scenarioLabel(owner), [PURPOSE_LABEL]: purpose },
+  annotations: owner.objective === undefined ? {} : { [OBJECTIVE_ANNOTATION]: owner.objective },
+});
+
+/** The UIDs of the scenario and the objective cluster that created an object. */
+export const creatorOf = ({ metadata: { annotations } }: KubeObject) => ({
+  uid: annotations?.[UID_ANNOTATION],
+  objective: annotations?.[OBJECTIVE_ANNOTATION],
+});
+
 /** Returns the labels and annotations for an object that is created for a recovery point. */
 export function ownerMetadataFor(
   { owner, store }: PointOwner,
   purpose: Purpose,
   point: string,
 ): OwnerMetadata {
-  const { objective } = owner;
+  const { labels, annotations } = creatorMetadata(owner, purpose);
   return {
-    labels: {
-      [SCENARIO_LABEL]: scenarioLabel(owner),
-      [PURPOSE_LABEL]: purpose,
-      [POINT_LABEL]: boundedName(point, LABEL_LIMIT),
-    },
+    labels: { ...labels, [POINT_LABEL]: boundedName(point, LABEL_LIMIT) },
     annotations: {
+      ...annotations,
       [RECOVERY_POINT_ANNOTATION]: point,
       [UID_ANNOTATION]: owner.uid,
-      ...(objective === undefined ? {} : { [OBJECTIVE_ANNOTATION]: objective }),
       [STORE_ANNOTATION]: store,
     },
   };
+}
+
+/** On a snapshot that is taken only for the mover to read. No recovery point is restored from it. */
+export const MOVER_INPUT_LABEL = 'antipode.dev/mover-input';
+
+/** The labels and annotations of a snapshot that a capture takes. */
+export function snapshotMetadata(maker: PointOwner, point: string, isMoverInput = false): OwnerMetadata {
+  const { labels, annotations } = ownerMetadataFor(maker, 'point', point);
+  return { labels: { ...labels, ...(isMoverInput && { [MOVER_INPUT_LABEL]: 'true' }) }, annotations };
 }
 
 /** Selects objects by purpose, for one recovery point or all. It also matches other scenarios with the same name. */

@@ -8,6 +8,7 @@ import type { RemoteBucket } from '../../domain/mover/task.ts';
 import { fromRfc3339, type Instant, instant, toRfc3339 } from '../../domain/time.ts';
 import { removeExactly } from '../../kube/requests.ts';
 import { PODS } from '../../kube/resource-types.ts';
+import { creatorMetadata } from '../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { MOVER_LABEL } from '../../replication/volumes/mover/marks.ts';
 import { createPod, lacksTask } from '../../replication/volumes/mover/pods.ts';
@@ -41,7 +42,7 @@ export function bucketPasses(
   { scenario, spec, name, epoch }: Subject,
   deps: ReplicatorDeps,
 ): Passes {
-  const { secrets, random } = deps.replicatorServices;
+  const { secrets, random, objectiveUid: objective } = deps.replicatorServices;
   const region = () => clusterOf(spec.recovery.region, scenario, deps);
   const id = distinctName(`bucket-${name}`, [scenario.namespace, scenario.name, name], 56);
   const markOf = (kind: string): string =>
@@ -92,9 +93,14 @@ export function bucketPasses(
         remoteOf(settings.recovery, 'recovery', signal),
       ]);
       const podName = `${id}-${Math.floor(random() * 36 ** 6).toString(36)}`;
+      const { labels, annotations } = creatorMetadata({ ...scenario, objective }, 'bucket');
       const marks = {
-        labels: { [MOVER_LABEL]: id },
-        annotations: { [PASS_ANNOTATION]: markOf(kind), [STARTED_ANNOTATION]: toRfc3339(deps.clock.now()) },
+        labels: { ...labels, [MOVER_LABEL]: id },
+        annotations: {
+          ...annotations,
+          [PASS_ANNOTATION]: markOf(kind),
+          [STARTED_ANNOTATION]: toRfc3339(deps.clock.now()),
+        },
       };
       const bytesPerSecond = mover.bytesPerSecond && mover.bytesPerSecond / mover.maxPods;
       await createPod(

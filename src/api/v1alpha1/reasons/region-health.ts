@@ -53,6 +53,8 @@ export const regionHealthReasons = {
     'Too few observers can vote to reach a quorum. Automatic failover is disabled; manual failover still works.',
   // Events only
   RegionRecovered: 'A failed region has been healthy for `failure.recoverAfter`.',
+  VolumesKept:
+    'The region has pre-filled volumes that no scenario updates. They may be the last copy of their data, so only you delete them.',
   ZoneHealthy: 'A zone became healthy.',
   ZoneDegraded: 'A zone became degraded.',
   ZoneFailed: 'A zone became failed.',

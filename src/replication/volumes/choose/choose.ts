@@ -62,7 +62,7 @@ export const pvcsWithVolume = (choices: Choices): ReadonlySet<string> =>
 export function snapshotRequestsOf(choices: Choices): readonly SnapshotRequest[] {
   return [...choices.values()].flatMap(({ surveyed: { claim }, choice }) => {
     const snapshot = snapshotFor(choice);
-    return snapshot === undefined ? [] : [{ claim, ...snapshot }];
+    return snapshot === undefined ? [] : [{ claim, ...snapshot, isMoverInput: choice.kind === 'mover' }];
   });
 }
 

@@ -21,6 +21,7 @@ import {
   PVC,
   SNAPSHOT,
   selectorOf,
+  snapshotMetadata,
 } from '../kinds.ts';
 import { isRefusal, pvcKey, type SnapshotRequest } from './snapshots.ts';
 
@@ -82,10 +83,11 @@ async function requestGroup(
   if (labels === undefined || apiVersion === undefined) return undefined;
   if (await isAnyStuck(groupClass, namespace, { maker, source }, signal)) return undefined;
   const name = boundedName(`${point}-${first.driver}`, NAME_LIMIT);
+  const isMoverInput = members.every((member) => member.isMoverInput);
   const object = {
     apiVersion,
     kind: GROUP.kind,
-    metadata: { namespace, name, ...ownerMetadataFor(maker, 'point', point) },
+    metadata: { namespace, name, ...snapshotMetadata(maker, point, isMoverInput) },
     spec: { volumeGroupSnapshotClassName: groupClass, source: { selector: { matchLabels: labels } } },
   };
   try {

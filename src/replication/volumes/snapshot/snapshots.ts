@@ -20,6 +20,7 @@ import {
   SNAPSHOT,
   SNAPSHOT_API,
   selectorOf,
+  snapshotMetadata,
   snapshotName,
 } from '../kinds.ts';
 
@@ -31,6 +32,7 @@ export interface SnapshotRequest {
   readonly claim: KubeObject;
   readonly snapshotClass: string;
   readonly driver: string;
+  readonly isMoverInput?: boolean;
 }
 
 /** A snapshot in the storage, and its objects in the source region. */
@@ -64,7 +66,7 @@ export async function requestSnapshots(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  const refusals = await inParallel(wanted, CONCURRENCY, async ({ claim, snapshotClass }) => {
+  const refusals = await inParallel(wanted, CONCURRENCY, async ({ claim, snapshotClass, isMoverInput }) => {
     const { namespace = '', name } = claim.metadata;
     const object = {
       apiVersion: SNAPSHOT_API,
@@ -72,7 +74,7 @@ export async function requestSnapshots(
       metadata: {
         namespace,
         name: snapshotName(point, claim.metadata),
-        ...ownerMetadataFor(maker, 'point', point),
+        ...snapshotMetadata(maker, point, isMoverInput),
       },
       spec: { volumeSnapshotClassName: snapshotClass, source: { persistentVolumeClaimName: name } },
     };

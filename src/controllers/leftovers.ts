@@ -1,0 +1,192 @@
+/**
+ * Removes the Pods, PVCs and snapshots that interrupted work has left in a region, and reports the volumes that it
+ * keeps. It starts from the region's objects, so it needs no finalizer, and also works after an outage or a crash.
+ */
+import type { KubeObject } from '../api/object.ts';
+import { RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../api/ownership.ts';
+import type { RegionHealthReason } from '../api/v1alpha1/reasons/region-health.ts';
+import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
+import { storedExecution } from '../api/v1alpha1/stored.ts';
+import { drTestId, drTestIdentity } from '../domain/dr-test/namespace-names.ts';
+import { isEndPhase } from '../domain/execution/ended.ts';
+import { firstFew } from '../domain/first-few.ts';
+import { type Fate, fateOf, GRACE, ownerStateOf } from '../domain/mover/leftovers.ts';
+import { MOVER_NAMESPACE } from '../domain/mover/settings.ts';
+import { between, type Clock, minutes, type Tick } from '../domain/time.ts';
+import { listDrTestNamespaces, removeDrTest } from '../dr-test/remove.ts';
+import type { Cluster, Clusters } from '../kube/cluster.ts';
+import type { EventRecorder } from '../kube/events.ts';
+import type { Log } from '../kube/log.ts';
+import { after, done, keyText, type Reconcile } from '../kube/reconciler.ts';
+import { listRestoreRecords } from '../pvc-restore/record.ts';
+import { type LateContents, lateContents } from '../replication/volumes/clean/late-contents.ts';
+import { GROUPED, removeLateContents, SINGLE } from '../replication/volumes/clean/remove-snapshots.ts';
+import {
+  type FoundTemporary,
+  findTemporaries,
+  removeTemporary,
+} from '../replication/volumes/clean/temporaries.ts';
+import { describeFailed, tryEach } from '../replication/volumes/clean/try-each.ts';
+import { creatorOf } from '../replication/volumes/kinds.ts';
+import { settingsIn } from '../replication/volumes/mover/access.ts';
+import { removeAbandonedClones } from '../replication/volumes/mover/remove.ts';
+import type { Watched } from './notifications/audience.ts';
+import { resourceOf } from './resources.ts';
+
+export interface LeftoversDeps {
+  readonly clusters: Clusters;
+  /** Other installations may use the same region. Without it, nothing is known to be ours. */
+  readonly objectiveUid: string | undefined;
+  readonly watched: Watched;
+  readonly events: EventRecorder;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+interface Sweep extends LeftoversDeps {
+  readonly region: Cluster;
+  readonly health: KubeObject;
+  readonly late: LateContents;
+  /** By region: since when each object has had its fate. */
+  readonly sightings: Map<string, ReadonlyMap<string, Tick>>;
+}
+
+const INTERVAL = minutes(2);
+
+/** The reconciler's keys are region names. */
+export function leftoversReconciler(deps: LeftoversDeps): Reconcile {
+  const memory: Pick<Sweep, 'late' | 'sightings'> = { late: lateContents(deps.clock), sightings: new Map() };
+  return async ({ name }, signal) => {
+    const health = deps.watched.regions().find(({ metadata }) => metadata.name === name);
+    if (health === undefined || deps.objectiveUid === undefined) {
+      memory.sightings.delete(name);
+      return done;
+    }
+    const access = deps.clusters.region(name);
+    if (access.kind === 'unavailable') return after(INTERVAL);
+    const sweep = { ...deps, ...memory, health, region: access.cluster };
+    const failed = await tryEach([() => sweepRegion(sweep, signal)], signal);
+    if (failed.length > 0)
+      deps.log.info({ cluster: name, error: describeFailed(failed) }, 'leftovers are removed later');
+    return after(INTERVAL);
+  };
+}
+
+/** @throws KubeError */
+async function sweepRegion(sweep: Sweep, signal: AbortSignal): Promise<void> {
+  const { region, clock, late, sightings, objectiveUid } = sweep;
+  const found = await findTemporaries(region, signal);
+  const judge = judgeIn(region.name, sweep.watched);
+  const seen = new Map<string, Tick>();
+  const due: Record<'remove' | 'report', FoundTemporary[]> = { remove: [], report: [] };
+  for (const one of found.filter(({ object }) => creatorOf(object).objective === objectiveUid)) {
+    const fate = judge(one);
+    if (fate.kind === 'leave') continue;
+    const key = `${one.object.metadata.uid} ${fate.kind} ${fate.after}`;
+    const since = sightings.get(region.name)?.get(key) ?? clock.tick();
+    seen.set(key, since);
+    if (between(since, clock.tick()) >= fate.after) due[fate.kind].push(one);
+  }
+  sightings.set(region.name, seen);
+  reportKept(due.report, sweep);
+  const executions = new Set(due.remove.flatMap((one) => executionIdOf(one) ?? []));
+  const steps = [
+    ...due.remove
+      .filter((one) => executionIdOf(one) === undefined)
+      .map((one) => () => removeForScenario(one, sweep, signal)),
+    ...[...executions].map((id) => () => removeForExecution(id, sweep, signal)),
+    ...[GROUPED, SINGLE].map((family) => () => removeLateContents(family, region, late, signal)),
+    async () => {
+      if ((await settingsIn(region, signal)) !== undefined) await removeAbandonedClones(region, signal);
+    },
+  ];
+  const failed = await tryEach(steps, signal);
+  if (failed.length > 0)
+    sweep.log.warn(
+      { cluster: region.name, error: describeFailed(failed) },
+      'cannot remove leftovers, will retry',
+    );
+}
+
+/** DR tests and PVC restores create their objects under an identity of their own. */
+function executionIdOf({ object, scenario }: FoundTemporary): string | undefined {
+  const { uid = '' } = creatorOf(object);
+  return scenario === scenarioLabel(drTestIdentity(uid)) ? uid : undefined;
+}
+
+function judgeIn(region: string, watched: Watched): (found: FoundTemporary) => Fate {
+  const scenarios = new Map(
+    watched.scenarios().map((one) => {
+      const { namespace = '', name } = one.metadata;
+      return [scenarioLabel({ namespace, name }), one];
+    }),
+  );
+  const executing = new Set(
+    watched
+      .executions()
+      .map(storedExecution)
+      .filter(({ status }) => !isEndPhase(status?.phase))
+      .flatMap(({ metadata: { namespace = '', uid = '' }, spec }) => [
+        { namespace, name: spec?.scenario ?? '' },
+        ...[uid, spec?.partOf?.uid ?? uid].map((one) => drTestIdentity(drTestId(one))),
+      ])
+      .map(scenarioLabel),
+  );
+  return (found) => {
+    const { object, purpose } = found;
+    if (executing.has(found.scenario)) return fateOf({ ...found, owner: 'working' });
+    if (executionIdOf(found) !== undefined) return { kind: 'remove', after: GRACE };
+    // An application's PVC may still be waiting for this snapshot.
+    if (purpose === 'restore') return { kind: 'leave' };
+    const side = purpose === 'point' || purpose === 'backup' ? 'from' : 'to';
+    const scenario = scenarios.get(found.scenario);
+    // A recreated scenario adopts the staging volumes, but continues no capture.
+    const isOrphan = side === 'from' && scenario?.metadata.uid !== creatorOf(object).uid;
+    return fateOf({ ...found, owner: isOrphan ? 'gone' : ownerStateOf(scenario, region, side) });
+  };
+}
+
+async function removeForScenario(found: FoundTemporary, sweep: Sweep, signal: AbortSignal): Promise<void> {
+  const { object, scenario, purpose } = found;
+  const { region, late, clock, clusters, log } = sweep;
+  // The snapshot of a finished capture is the base for the next copy, and is deleted with its RecoveryPoint.
+  if (purpose === 'point' && (await mayHavePoint(found, clusters.objective, signal))) return;
+  await removeTemporary(found, { region, late, now: clock.now() }, signal);
+  log.info({ cluster: region.name, owner: scenario, object: describe(object) }, 'removed a leftover');
+}
+
+async function mayHavePoint(
+  { object, scenario }: FoundTemporary,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const name = object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION];
+  // The label of a scenario in a very long namespace is truncated before its dot.
+  const [, namespace] = /^([^.]+)\./.exec(scenario) ?? [];
+  const options = { ...(namespace !== undefined && { namespace }), fieldSelector: `metadata.name=${name}` };
+  return (
+    name === undefined ||
+    (await objective.list(resourceOf(recoveryPointKind), options, signal)).items.length > 0
+  );
+}
+
+/** Waits for dr-test-cleanup.ts, because a kept copy or a rollback may still need these objects. */
+async function removeForExecution(id: string, { region, log }: Sweep, signal: AbortSignal): Promise<void> {
+  if ((await listDrTestNamespaces(region, id, signal)).length > 0) return;
+  if ((await listRestoreRecords(region, signal)).some((record) => record.id === id)) return;
+  await removeDrTest(region, id, signal);
+  log.info({ cluster: region.name, drill: id }, 'removed the volumes of an ended execution');
+}
+
+const describe = ({ kind, metadata }: KubeObject): string => `${kind} ${keyText(metadata)}`;
+
+function reportKept(kept: readonly FoundTemporary[], { events, health, region }: Sweep): void {
+  if (kept.length === 0) return;
+  const names = kept.map(({ object, scenario }) => `${describe(object)} (${scenario})`);
+  events.record(
+    health,
+    'Normal',
+    'VolumesKept' satisfies RegionHealthReason,
+    `no scenario updates these volumes, and they are kept because they may be the last copy of their data: ${firstFew(names, 4)}. Recreate or resume the scenario to use them, or delete them. To list them, run in ${region.name}: kubectl -n ${MOVER_NAMESPACE} get pvc,pv -l antipode.dev/volume-purpose=staging -L antipode.dev/scenario`,
+  );
+}

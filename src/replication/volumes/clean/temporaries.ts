@@ -1,0 +1,101 @@
+/** Finds the temporary objects of all scenarios in a region by their labels, and removes single ones. */
+import { textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
+import type { Temporary } from '../../../domain/mover/leftovers.ts';
+import { podState } from '../../../domain/mover/pod.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import type { Instant } from '../../../domain/time.ts';
+import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { type KindName, listOf, removeOne } from '../../../kube/requests.ts';
+import { CONTENT, GROUP, GROUP_CONTENT, MOVER_INPUT_LABEL, POD, PVC, SNAPSHOT, VOLUME } from '../kinds.ts';
+import { MOVER_LABEL } from '../mover/marks.ts';
+import { lacksTask } from '../mover/pods.ts';
+import { removeClaim } from '../mover/remove.ts';
+import { ALIAS_LABEL } from '../mover/source-volumes.ts';
+import { recordUnattendedFill } from '../mover/unattended-fill.ts';
+import type { LateContents } from './late-contents.ts';
+import { GROUPED, removeObjects, SINGLE } from './remove-snapshots.ts';
+
+export interface FoundTemporary extends Omit<Temporary, 'owner'> {
+  readonly object: KubeObject;
+  readonly purpose: string;
+  /** The value of its scenario label. */
+  readonly scenario: string;
+}
+
+const RUNS = ['backup', 'prune', 'read-back'];
+const labelSelector = `${PURPOSE_LABEL} in (${[...RUNS, 'bucket', 'check', 'restore', 'staging'].join(',')})`;
+
+/** In the order of removal. Tenants can set labels, so only snapshots are looked for in their namespaces. */
+const PLACES: readonly (readonly [KindName, Parameters<typeof listOf>[2]])[] = [
+  [POD, { namespace: MOVER_NAMESPACE, labelSelector }],
+  ...[PVC, SNAPSHOT].flatMap((kind) =>
+    [MOVER_NAMESPACE, CHECK_NAMESPACE].map((namespace) => [kind, { namespace, labelSelector }] as const),
+  ),
+  ...[VOLUME, CONTENT, GROUP_CONTENT].map((kind) => [kind, { labelSelector }] as const),
+  ...[GROUP, SNAPSHOT].map(
+    (kind) => [kind, { labelSelector: `${PURPOSE_LABEL}=point,${MOVER_INPUT_LABEL}=true` }] as const,
+  ),
+];
+
+const labelOf = ({ metadata }: KubeObject, label: string): string => metadata.labels?.[label] ?? '';
+
+/** The objects of a run share their name. The aliases of a fill have other names than its Pod. */
+const workOf = (object: KubeObject): string =>
+  labelOf(object, PURPOSE_LABEL) === 'staging'
+    ? `${labelOf(object, SCENARIO_LABEL)} ${labelOf(object, MOVER_LABEL)}`
+    : object.metadata.name;
+
+function roleOf(object: KubeObject): Temporary['role'] {
+  const purpose = labelOf(object, PURPOSE_LABEL);
+  const isAlias =
+    labelOf(object, ALIAS_LABEL) !== '' ||
+    textAt(object, 'spec', 'selector', 'matchLabels', ALIAS_LABEL) !== undefined;
+  if (object.kind === VOLUME.kind && !isAlias) return 'hand-over';
+  if (purpose !== 'staging') return RUNS.includes(purpose) ? 'run' : 'input';
+  return object.kind === POD.kind || isAlias ? 'fill' : 'staging-volume';
+}
+
+/** @throws KubeError */
+export async function findTemporaries(
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<readonly FoundTemporary[]> {
+  const lists = await Promise.all(
+    PLACES.map(([kind, options]) =>
+      listOf(region, kind, options, signal).catch((error: unknown) => {
+        // The region's chart does not enable the feature that creates this kind.
+        if (error instanceof KubeError && error.denial === 'rbac' && kind !== POD) return [];
+        throw error;
+      }),
+    ),
+  );
+  const objects = lists.flat().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const pods = new Map<string, Temporary['pod']>();
+  for (const pod of objects.filter(({ kind }) => kind === POD.kind))
+    if (pods.get(workOf(pod)) !== 'running' && !(await lacksTask(pod, region, signal)))
+      pods.set(workOf(pod), podState(pod).kind);
+  return objects.map((object) => ({
+    object,
+    purpose: labelOf(object, PURPOSE_LABEL),
+    scenario: labelOf(object, SCENARIO_LABEL),
+    role: roleOf(object),
+    pod: pods.get(workOf(object)) ?? 'none',
+  }));
+}
+
+/** A Pod's Secret is deleted with it. @throws KubeError */
+export async function removeTemporary(
+  { object, purpose, role }: FoundTemporary,
+  { region, late, now }: { readonly region: Cluster; readonly late: LateContents; readonly now: Instant },
+  signal: AbortSignal,
+): Promise<void> {
+  if (purpose === 'point')
+    return removeObjects([object], object.kind === GROUP.kind ? GROUPED : SINGLE, region, late, signal);
+  if (object.kind === PVC.kind) return removeClaim(object, region, signal);
+  if (object.kind === POD.kind && role === 'fill') await recordUnattendedFill(object, region, now, signal);
+  return removeOne(region, object, signal);
+}
