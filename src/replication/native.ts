@@ -41,7 +41,7 @@ import { pointsInUse, removeOrphanedSnapshots } from './volumes/clean/clean.ts';
 import { maintainVolumes } from './volumes/maintain.ts';
 import type { Mover } from './volumes/mover/access.ts';
 import { comparePrefilled } from './volumes/mover/compare.ts';
-import { handOverStep } from './volumes/mover/hand-over.ts';
+import { handOverStep } from './volumes/mover/reserve-volume.ts';
 import { createPvcPreparer } from './volumes/place/prepare-pvcs.ts';
 import { createDriverKnowledge } from './volumes/snapshot/driver-knowledge.ts';
 import { verifyRestoredPvcs } from './volumes/verify/restored-pvcs.ts';
@@ -137,7 +137,7 @@ export function nativeEngine({
     },
     ...(mover?.bucket && {
       fillVolume: (request, owner, signal) =>
-        handOverStep({ ...request, mover, maker: makerFor(owner), operation: 'Restore' }, undefined, signal),
+        handOverStep({ ...request, mover, maker: makerFor(owner) }, undefined, signal),
       regionalCopies: (scenario, region) =>
         regionalCopies({ store, memory, log, region, maker: makerFor(scenario) }),
     }),

@@ -11,10 +11,11 @@ import { PVC, pointOf, selectorOf } from '../kinds.ts';
 import { moverAccess, settingsIn } from '../mover/access.ts';
 import { checkRepositories } from '../mover/check.ts';
 import { prepareCopies } from '../mover/copy.ts';
-import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
+import { proveHandOver } from '../mover/hand-over.ts';
 import { prefill } from '../mover/prefill.ts';
 import { pruneRepositories } from '../mover/prune.ts';
 import { removeAbandonedClones, removeMoverObjects, volumeOfClaim } from '../mover/remove.ts';
+import { handOverStep } from '../mover/reserve-volume.ts';
 import { asBound, boundTo } from '../place/pre-bind.ts';
 import { confirmation, type NotProvided, type PreparedPvc, type ReplicationMethod } from './method.ts';
 
@@ -68,8 +69,7 @@ export const moverMethod: ReplicationMethod = {
       claim,
       restic,
       volumes: request,
-      operation: 'Restore',
-    } as const;
+    };
     const state = await handOverStep(staging, earlier, signal);
     return state.kind === 'reserved'
       ? { object: boundTo(claim, state.volume), ...noteOn(state.volume) }

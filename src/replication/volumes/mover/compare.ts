@@ -5,10 +5,10 @@ import { failure } from '../../../domain/mover/task.ts';
 import type { Instant } from '../../../domain/time.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Mover } from './access.ts';
-import { type FillState, fillStep, withStagingLock } from './fill.ts';
+import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { readHealth } from './health.ts';
 import { withChosenVolume } from './spare.ts';
-import { type Staging, type StagingProgress, stagedClaims, stagingSelector } from './staging.ts';
+import { type Staging, type StagingProgress } from './staging.ts';
 
 export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
   /** The whole content must have been compared since then. Default: only as much as a hand-over needs. */
@@ -37,7 +37,7 @@ export async function comparePrefilled(
             mover,
             claim,
             restic,
-            operation: 'Restore',
+            purpose: 'Compare',
             reread: since === undefined ? undefined : { since },
           },
           false,
@@ -45,7 +45,7 @@ export async function comparePrefilled(
         ),
         signal,
       );
-      return state === undefined || state.kind === 'filled'
+      return state.kind !== 'waiting' && state.kind !== 'failed'
         ? []
         : [{ ...state, message: `comparing the pre-filled volume of ${key}: ${state.message}` }];
     },
@@ -58,7 +58,7 @@ export async function comparePrefilled(
   );
 }
 
-async function compareOne(staging: Staging, signal: AbortSignal): Promise<FillState | undefined> {
+async function compareOne(staging: Staging, signal: AbortSignal): Promise<Outcome> {
   const { mover, region, restic } = staging;
   // The final copy would repair it while the application is down.
   const { damage } = await readHealth(mover.store, restic.repository, signal);
@@ -68,9 +68,5 @@ async function compareOne(staging: Staging, signal: AbortSignal): Promise<FillSt
       message: explainFailure(failure('RepositoryDamaged', damage), region.name),
       isDamaged: true,
     };
-  return withStagingLock(staging, signal, async () =>
-    (await stagedClaims(region, stagingSelector(staging), signal)).length === 0
-      ? undefined
-      : fillStep(staging, signal),
-  );
+  return withStagingLock(staging, signal, () => advance(staging, signal));
 }

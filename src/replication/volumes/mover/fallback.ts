@@ -9,7 +9,7 @@ import { needsOnlyComparison } from '../../../domain/mover/fill-journal.ts';
 import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
 import { type PointVolume, type ResticCopy, resticCopy } from '../../../domain/protection/point.ts';
 import { patchOne } from '../../../kube/requests.ts';
-import { type FillState, fillStep } from './fill.ts';
+import { advance, type Outcome } from './advance.ts';
 import { goalOf, type Staging, stagedClaims, stagingSelector } from './staging.ts';
 
 const ANNOTATION = 'antipode.dev/fallback';
@@ -20,22 +20,16 @@ type Fallback = z.infer<typeof fallback>;
 /** Returns the volumes of the earlier recovery points that may be used, newest first. */
 export type EarlierVolumes = (signal: AbortSignal) => Promise<readonly PointVolume[]>;
 
-/** Both are set if the data is from an earlier copy. */
-export interface FallenBack {
-  readonly asOf?: string | undefined;
-  readonly earlierCopy?: ResticCopy | undefined;
-}
-
 /**
- * Like `fillStep`.
+ * Like `advance`.
  * @throws KubeError, StoreError
  */
-export async function fillOrFallBack(
+export async function advanceOrFallBack(
   staging: Staging,
   earlier: EarlierVolumes | undefined,
   signal: AbortSignal,
-): Promise<FillState & FallenBack> {
-  if (earlier === undefined) return fillStep(staging, signal);
+): Promise<Outcome> {
+  if (earlier === undefined) return advance(staging, signal);
   const { region, restic, mover } = staging;
   const readStaged = async (): Promise<KubeObject | undefined> =>
     (await stagedClaims(region, stagingSelector(staging), signal))[0];
@@ -44,9 +38,13 @@ export async function fillOrFallBack(
   );
   const current =
     noted?.instead === restic.snapshot && noted.restic.repository === restic.repository ? noted : undefined;
-  const state = await fillStep({ ...staging, restic: current?.restic ?? restic }, signal);
+  const replaced = current && {
+    restic: current.restic,
+    insteadOf: { snapshot: restic.snapshot, asOf: current.instant },
+  };
+  const state = await advance({ ...staging, ...replaced }, signal);
   const staged = state.kind === 'failed' && state.isDamaged === true ? await readStaged() : undefined;
-  if (staged === undefined) return { ...state, asOf: current?.instant, earlierCopy: current?.restic };
+  if (staged === undefined) return state;
   // Without a fingerprint, a current volume that could not be compared may well be intact.
   if (
     needsOnlyComparison(staged.metadata.annotations, goalOf(staging)) &&

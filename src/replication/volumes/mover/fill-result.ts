@@ -64,7 +64,7 @@ async function recordSuccess(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<void> {
-  const { mover, region, restic, claim, operation } = staging;
+  const { mover, region, restic, claim, purpose } = staging;
   const { snapshot, bytesWritten, lacksOwners, wasDownloaded, reread } = result;
   const evidence = afterRestored(evidenceOf(staged, mover.clock.now()), result, restic);
   const annotations = {
@@ -79,7 +79,7 @@ async function recordSuccess(
     'filled a volume',
   );
   // The first download counts as the first pass over a new repository.
-  if (wasDownloaded === true && operation === 'Prefill')
+  if (wasDownloaded === true && purpose === 'Refresh')
     await updateHealth(
       mover,
       restic.repository,

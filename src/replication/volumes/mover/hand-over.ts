@@ -1,5 +1,5 @@
 /**
- * Hands a filled staging volume over to the application's PVC, without moving data. The PersistentVolume is
+ * The writes that hand a filled staging volume over to the application's PVC, without moving data. The PersistentVolume is
  * the journal, so each step can be repeated:
  *
  *   1. mark it and retain it   2. delete the staging PVC   3. reserve it for the application's PVC
@@ -9,138 +9,76 @@ import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import {
+  HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION,
   handOverRecord,
   LACKS_BLOCKS_ANNOTATION,
   OLDER_DATA_ANNOTATION,
 } from '../../../domain/mover/fill-journal.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { type Abandonment, abandonment, type StagingAction } from '../../../domain/mover/staging-action.ts';
+import { claimRef, type HandOverStage, handOverStage } from '../../../domain/mover/staging-state.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
-import { millis, toRfc3339 } from '../../../domain/time.ts';
+import { toRfc3339 } from '../../../domain/time.ts';
 import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
 import { PVC } from '../kinds.ts';
-import { type EarlierVolumes, type FallenBack, fillOrFallBack } from './fallback.ts';
-import { type FillState, withStagingLock } from './fill.ts';
 import { isKnownToLackBlocks } from './health.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
-import { withChosenVolume } from './spare.ts';
-import { releaseDevice } from './staged-device.ts';
 import { handOversIn, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
-export const HANDOVER_ANNOTATION = 'antipode.dev/handover-started';
 const LABELS = [SCENARIO_LABEL, PURPOSE_LABEL, MOVER_LABEL];
 
 export type HandOverState = StagingProgress | { readonly kind: 'reserved'; readonly volume: KubeObject };
 
-const HANDING_OVER: StagingProgress = {
-  kind: 'waiting',
-  message: 'handing its filled volume over',
-  isBrief: true,
-};
-
-const claimRef = (volume: KubeObject, field: string): string | undefined =>
-  textAt(volume, 'spec', 'claimRef', field) || undefined;
-
-/** Once a PVC of the application has been bound to it, it may have been written to. */
-const wasBound = (volume: KubeObject): boolean =>
-  claimRef(volume, 'namespace') !== MOVER_NAMESPACE && claimRef(volume, 'uid') !== undefined;
-
-/** The application is down, and each of the steps would otherwise cost a pass of its execution. */
-const BRIEF_POLL = millis(50);
-const BRIEF_POLLS = 8;
-
-/** Does the next steps towards a volume with the snapshot's data that is reserved for the PVC. @throws KubeError, StoreError */
-export async function handOverStep(
-  request: Staging,
-  earlier: EarlierVolumes | undefined,
+/** @throws KubeError */
+export async function observeHandOver(
+  volume: KubeObject,
+  region: Cluster,
   signal: AbortSignal,
-): Promise<HandOverState> {
-  const staging = await withChosenVolume(request, false, signal);
-  for (let poll = 0; ; poll += 1) {
-    const state = await oneStep(staging, earlier, signal);
-    if (state.kind !== 'waiting' || state.isBrief !== true || poll === BRIEF_POLLS) return state;
-    await staging.mover.clock.sleep(BRIEF_POLL, signal);
-  }
+): Promise<HandOverStage> {
+  const key = { namespace: MOVER_NAMESPACE, name: claimRef(volume, 'name') ?? '' };
+  const isStaged = claimRef(volume, 'namespace') === MOVER_NAMESPACE;
+  return handOverStage(volume, isStaged ? await getOne(region, PVC, key, signal) : undefined);
 }
 
-function oneStep(
+/** @throws KubeError */
+export async function mark(
+  { volume, staged }: Extract<StagingAction, { kind: 'Mark' }>,
   staging: Staging,
-  earlier: EarlierVolumes | undefined,
   signal: AbortSignal,
-): Promise<HandOverState> {
-  return withStagingLock(staging, signal, async () => {
-    const { region, restic, isSpare } = staging;
-    for (const volume of await handOversIn(region, stagingSelector(staging), signal)) {
-      if (!wasBound(volume) && volume.metadata.annotations?.[HOLDS_ANNOTATION] === restic.snapshot)
-        return reserve(volume, staging, signal);
-      await abandon(volume, region, signal);
-    }
-    const state = await fillOrFallBack(staging, earlier, signal);
-    if (state.kind !== 'filled') return state;
-    const held = await releaseDevice(state, staging, signal);
-    if (held !== undefined) return held;
-    if (isSpare !== undefined)
-      await removeStaging(region, stagingSelector({ ...staging, isSpare: !isSpare }), signal);
-    return reserve(await mark(state, staging, signal), staging, signal);
-  });
-}
-
-async function mark(
-  { volume, staged, asOf, earlierCopy }: Extract<FillState, { kind: 'filled' }> & FallenBack,
-  { region, restic, mover }: Staging,
-  signal: AbortSignal,
-) {
+): Promise<undefined> {
+  const { region, restic, mover, insteadOf, isSpare } = staging;
+  if (isSpare !== undefined)
+    await removeStaging(region, stagingSelector({ ...staging, isSpare: !isSpare }), signal);
   const metadata = {
     labels: Object.fromEntries(LABELS.map((label) => [label, staged.metadata.labels?.[label]])),
     annotations: {
-      [HOLDS_ANNOTATION]: restic.snapshot,
+      [HOLDS_ANNOTATION]: (insteadOf ?? restic).snapshot,
       ...handOverRecord(staged.metadata.annotations),
-      [OLDER_DATA_ANNOTATION]: asOf ?? null,
-      [LACKS_BLOCKS_ANNOTATION]: (await isKnownToLackBlocks(earlierCopy ?? restic, mover, signal))
-        ? 'true'
-        : null,
+      [OLDER_DATA_ANNOTATION]: insteadOf?.asOf ?? null,
+      [LACKS_BLOCKS_ANNOTATION]: (await isKnownToLackBlocks(restic, mover, signal)) ? 'true' : null,
       [REPOSITORY_ANNOTATION]: restic.repository,
       [POLICY_ANNOTATION]: textAt(volume, 'spec', 'persistentVolumeReclaimPolicy'),
       [HANDOVER_ANNOTATION]: toRfc3339(mover.clock.now()),
     },
   };
-  return patchOne(region, volume, { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } }, signal);
+  await patchOne(region, volume, { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } }, signal);
 }
 
-async function reserve(
+/** @throws KubeError */
+export async function reserve(
   volume: KubeObject,
   { region, claim }: Staging,
   signal: AbortSignal,
-): Promise<HandOverState> {
+): Promise<void> {
   const { namespace, name } = claim.metadata;
-  const isReserved = claimRef(volume, 'namespace') === namespace && claimRef(volume, 'name') === name;
-  const phase = textAt(volume, 'status', 'phase');
-  // If the volume controller met the PVC before it knew of the reservation, it would bind them 15 seconds later.
-  if (isReserved) return phase === 'Available' ? { kind: 'reserved', volume } : HANDING_OVER;
-  const staged = await stagedClaimOf(volume, region, signal);
-  if (staged !== undefined) await removeOne(region, staged, signal);
-  else if (phase !== 'Bound')
-    await patchOne(
-      region,
-      volume,
-      { spec: { claimRef: { namespace, name, uid: null, resourceVersion: null } } },
-      signal,
-    );
-  return HANDING_OVER;
-}
-
-async function stagedClaimOf(
-  volume: KubeObject,
-  region: Cluster,
-  signal: AbortSignal,
-): Promise<KubeObject | undefined> {
-  const key = { namespace: MOVER_NAMESPACE, name: claimRef(volume, 'name') ?? '' };
-  return claimRef(volume, 'namespace') === MOVER_NAMESPACE ? getOne(region, PVC, key, signal) : undefined;
+  const spec = { claimRef: { namespace, name, uid: null, resourceVersion: null } };
+  await patchOne(region, volume, { spec }, signal);
 }
 
 /** The repository stays recorded, so that copies in the other direction use it too. */
@@ -151,17 +89,17 @@ const UNMARKED = {
 
 async function finish(volume: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
   const policy = volume.metadata.annotations?.[POLICY_ANNOTATION];
-  if (policy === undefined) return;
+  if (policy === undefined && volume.metadata.labels?.[MOVER_LABEL] === undefined) return;
   // A volume that the application has released may be retained for its unreplicated changes.
   const spec = textAt(volume, 'status', 'phase') === 'Bound' ? { persistentVolumeReclaimPolicy: policy } : {};
   await patchOne(region, volume, { metadata: UNMARKED, spec }, signal);
 }
 
-/** Ends a hand-over that no execution continues. The volume is deleted unless the application has had it. @throws KubeError */
-export async function abandon(volume: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
-  if (wasBound(volume)) return finish(volume, region, signal);
-  const staged = await stagedClaimOf(volume, region, signal);
-  if (staged !== undefined) await removeOne(region, staged, signal);
+/** @throws KubeError */
+export async function abandon(action: Abandonment, region: Cluster, signal: AbortSignal): Promise<void> {
+  const { volume } = action;
+  if (action.kind === 'Unmark') return finish(volume, region, signal);
+  if (action.staged !== undefined) await removeOne(region, action.staged, signal);
   // A volume is reclaimed only if it names a PVC by a UID that no longer exists.
   const uid = claimRef(volume, 'uid') ?? volume.metadata.uid;
   const spec = { persistentVolumeReclaimPolicy: 'Delete', claimRef: { uid } };
@@ -175,7 +113,7 @@ export async function removeStaging(
   signal: AbortSignal,
 ): Promise<void> {
   for (const volume of await handOversIn(region, labelSelector, signal))
-    await abandon(volume, region, signal);
+    await abandon(abandonment(await observeHandOver(volume, region, signal)), region, signal);
   await removeMoverObjects(region, labelSelector, signal);
 }
 

@@ -6,15 +6,7 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure } from '../../../domain/mover/task.ts';
 import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import {
-  between,
-  elapsed,
-  fromRfc3339,
-  laterBy,
-  millis,
-  minutes,
-  parseDuration,
-} from '../../../domain/time.ts';
+import { between, fromRfc3339, laterBy, millis, parseDuration } from '../../../domain/time.ts';
 import { hasSpare } from '../../../domain/volumes/requested-strategy.ts';
 import { listOf } from '../../../kube/requests.ts';
 import { isOwnInAnyStore, PVC, selectorOf } from '../kinds.ts';
@@ -25,17 +17,15 @@ import {
   type RestoreResults,
 } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
-import { type FillState, fillStep, withStagingLock } from './fill.ts';
-import { abandon, HANDOVER_ANNOTATION, removeStaging } from './hand-over.ts';
+import { advance, withStagingLock } from './advance.ts';
+import { removeStaging } from './hand-over.ts';
 import { readHealth } from './health.ts';
 import { MOVER_LABEL, moverId } from './marks.ts';
 import { pauseAfter } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
 import { withChosenVolume } from './spare.ts';
-import { handOversIn, type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import { type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 
-/** An execution needs seconds for a hand-over. One that is older was abandoned. */
-const ABANDONED_AFTER = minutes(10);
 /** A Pod that was evicted or killed is no reason to call the data unprotected. */
 const ATTEMPTS = 2;
 
@@ -70,7 +60,7 @@ export async function prefill(
         claim,
         restic,
         volumes: spec.replication.volumes,
-        operation: 'Prefill',
+        purpose: 'Refresh',
         reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes) },
       } as const;
       const deadline = laterBy(
@@ -117,7 +107,7 @@ async function refresh(
     orRefusal(async () => {
       const since = mover.clock.tick();
       for (let failures = 0; ; ) {
-        const state = await withStagingLock(staging, signal, () => stepUnlessHandedOver(staging, signal));
+        const state = await withStagingLock(staging, signal, () => advance(staging, signal));
         if (state.kind === 'filled') return evidenceOf(state.staged, mover.clock.now()).rotation;
         if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
           return state.message;
@@ -125,20 +115,6 @@ async function refresh(
       }
     }),
   );
-}
-
-async function stepUnlessHandedOver(staging: Staging, signal: AbortSignal): Promise<FillState> {
-  const { mover, region } = staging;
-  for (const volume of await handOversIn(region, stagingSelector(staging), signal)) {
-    const startedAt = fromRfc3339(volume.metadata.annotations?.[HANDOVER_ANNOTATION] ?? '');
-    if (startedAt !== undefined && elapsed(startedAt, mover.clock.now()) < ABANDONED_AFTER)
-      return {
-        kind: 'failed',
-        message: 'a DRExecution has taken its pre-filled volume. Another one is filled within 10 minutes',
-      };
-    await abandon(volume, region, signal);
-  }
-  return fillStep(staging, signal);
 }
 
 /** Removes the staging volumes of PVCs that were deleted, excluded, or moved to another method or store. */

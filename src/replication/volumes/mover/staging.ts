@@ -7,15 +7,16 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
-import type { FillGoal } from '../../../domain/mover/fill-journal.ts';
-import { folderNaming, folderOwner } from '../../../domain/mover/folders.ts';
+import { folderNaming } from '../../../domain/mover/folders.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { type StagingAction, type StagingGoal } from '../../../domain/mover/staging-action.ts';
 import type { Slice } from '../../../domain/mover/task.ts';
 import { evidenceOf, type Reread, sliceToReread } from '../../../domain/mover/volume-evidence.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
@@ -24,7 +25,7 @@ import { omit } from '../../objects/editing.ts';
 import { modeOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
-import { isProvisionedFor, setReclaimPolicy, volumesInFolderOf } from './remove.ts';
+import { isProvisionedFor, setReclaimPolicy } from './remove.ts';
 import { ALIAS_LABEL, moverClaim } from './source-volumes.ts';
 import { workloadIn } from './workloads.ts';
 
@@ -37,8 +38,10 @@ export interface Staging {
   readonly claim: KubeObject;
   readonly restic: ResticCopy;
   readonly volumes: VolumesSpec | undefined;
-  /** Prefill runs in the background and within the region's limits. For Restore, a DRExecution is waiting. */
-  readonly operation: 'Prefill' | 'Restore';
+  /** A refresh runs in the background and within the region's limits. For the others, a DRExecution is waiting. */
+  readonly purpose: StagingGoal['purpose'];
+  /** Set if `restic` is an earlier copy, of the time `asOf`, because the point's own `snapshot` is damaged. */
+  readonly insteadOf?: { readonly snapshot: string; readonly asOf: string };
   readonly reread?: Reread | undefined;
   /** It is the second of the PVC's two volumes; see spare.ts. */
   readonly isSpare?: boolean;
@@ -55,9 +58,16 @@ export type StagingProgress =
   /** The cause and the fix. Calling again starts another attempt. */
   | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };
 
-export const goalOf = ({ restic, operation, reread }: Staging): FillGoal => ({
+export const goalOf = ({ restic, purpose, reread, claim, insteadOf, volumes }: Staging): StagingGoal => ({
+  purpose,
   snapshot: restic.snapshot,
-  isForHandOver: operation === 'Restore' && reread === undefined,
+  sameAs: restic.sameAs,
+  bytes: restic.bytes,
+  pointSnapshot: (insteadOf ?? restic).snapshot,
+  claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
+  isForHandOver: purpose !== 'Refresh' && reread === undefined,
+  reread,
+  startTimeout: snapshotTimeoutOf(volumes),
 });
 
 /** The files whose content the next Pod must compare, if any. */
@@ -148,7 +158,7 @@ export async function whyUnsuitable(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { claim, point, region, operation, restic } = staging;
+  const { claim, point, region, purpose, restic } = staging;
   const className = storageClassOf(claim)?.name;
   const modes = arrayAt(staged, 'spec', 'accessModes');
   if (requestedBytes(staged) < neededBytes(staging)) return 'the PVC was resized';
@@ -168,7 +178,7 @@ export async function whyUnsuitable(
   if (!isTiedToNodes(volume)) return undefined;
   // In the background, a node that is down for a moment is no reason to download everything again.
   const nodes = (await listOf(region, NODE, {}, signal)).filter(
-    (node) => operation === 'Prefill' || isSchedulableNode(node),
+    (node) => purpose === 'Refresh' || isSchedulableNode(node),
   );
   return isMisplaced(volume, workloadIn(point, claim), nodes)
     ? `no node for the workload of ${objectKey(claim)} reaches its volume`
@@ -177,17 +187,13 @@ export async function whyUnsuitable(
 
 /**
  * Refuses a volume in another volume's folder, and retains it, so that deleting its PVC leaves the files there.
- * It is not replaced, because the next one would get the same folder.
  * @returns the cause and the fix. @throws KubeError
  */
 export async function refuseSharedFolder(
-  staged: KubeObject,
-  volume: KubeObject,
+  { staged, volume, owner }: Extract<StagingAction, { kind: 'RefuseFolder' }>,
   region: Cluster,
   signal: AbortSignal,
-): Promise<string | undefined> {
-  const owner = folderOwner(volume, await volumesInFolderOf(volume, region, signal));
-  if (owner === undefined) return undefined;
+): Promise<string> {
   await setReclaimPolicy(volume, 'Retain', region, signal);
-  return `in ${region.name}, its new volume shares a folder with PersistentVolume ${owner.metadata.name}, whose files it would overwrite. Use a StorageClass that puts the PVC's name in the path, then delete PVC ${MOVER_NAMESPACE}/${staged.metadata.name}`;
+  return `in ${region.name}, its new volume shares a folder with PersistentVolume ${owner}, whose files it would overwrite. Use a StorageClass that puts the PVC's name in the path, then delete PVC ${MOVER_NAMESPACE}/${staged.metadata.name}`;
 }

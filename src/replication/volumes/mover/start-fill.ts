@@ -86,7 +86,7 @@ async function launch(
       repository,
       operation,
       timeout: snapshotTimeoutOf(staging.volumes),
-      bytesPerSecond: staging.operation === 'Prefill' ? bandwidthShare(access) : undefined,
+      bytesPerSecond: staging.purpose === 'Refresh' ? bandwidthShare(access) : undefined,
     };
     await startPod(access, job, signal);
     return { kind: 'waiting', message: 'starting a mover Pod' };
@@ -186,7 +186,7 @@ const isRetained = (volume: KubeObject): boolean =>
 
 /** @returns undefined while a related volume is being provisioned */
 async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Promise<Fields | undefined> {
-  const { maker, region, point, claim, operation } = staging;
+  const { maker, region, point, claim, purpose } = staging;
   const workload = workloadIn(point, claim);
   // A spare goes beside the first volume, so that either can be used with the workload's other volumes. A device
   // goes beside its seed, which the Pod that provisions it does not use.
@@ -220,7 +220,7 @@ async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Prom
     const staged = volumeNameOf(stagedFor(name));
     // During an execution it may have been handed over already. Before, a PVC of that name has old data.
     const isHandedOver = (volume: KubeObject): boolean =>
-      operation === 'Restore' &&
+      purpose !== 'Refresh' &&
       isClaimedBy(volume, namespace, name) &&
       textAt(volume, 'status', 'phase') !== 'Released';
     return volumes.filter((volume) =>

@@ -1,0 +1,161 @@
+/**
+ * Decides the next action for a staging volume. Only three actions destroy data: `StartPod` overwrites the volume,
+ * and `Replace` and `Discard` delete it. Pure.
+ */
+import type { KubeObject } from '../../api/object.ts';
+import type { ResticCopy } from '../protection/point.ts';
+import { elapsed, fromRfc3339, type Instant, type Millis, millis, minutes } from '../time.ts';
+import {
+  type FillGoal,
+  HANDOVER_ANNOTATION,
+  HOLDS_ANNOTATION,
+  isComparisonSkipped,
+  isFilled,
+} from './fill-journal.ts';
+import type { BusyState, HandOverStage, IdleState, StagingState } from './staging-state.ts';
+import type { MoverResult } from './task.ts';
+import { evidenceOf, type Reread, sameContentPatch, sliceToReread } from './volume-evidence.ts';
+
+export interface StagingGoal extends FillGoal, Pick<ResticCopy, 'sameAs' | 'bytes'> {
+  /**
+   * Refresh: hold the snapshot, in the background. Compare: the same for a planned move, if there is a volume.
+   * HandOver: hold it, and be reserved for `claim`.
+   */
+  readonly purpose: 'Refresh' | 'Compare' | 'HandOver';
+  /** The application's PVC, as `namespace/name`. */
+  readonly claim: string;
+  /** The snapshot in the recovery point. It differs from `snapshot` if an earlier copy replaces a damaged one. */
+  readonly pointSnapshot: string;
+  readonly reread: Reread | undefined;
+  readonly startTimeout: Millis;
+}
+
+type Staged = { readonly staged: KubeObject };
+type Volume = { readonly volume: KubeObject };
+type Pod = Staged & { readonly pod: KubeObject };
+
+export type StagingAction =
+  | { readonly kind: 'CreateClaim' }
+  | ({ readonly kind: 'StartPod' } & Staged)
+  | ({ readonly kind: 'AwaitStart' | 'AwaitResult'; readonly age: Millis } & Pod)
+  | ({ readonly kind: 'GiveUpStart' } & Pod)
+  | ({ readonly kind: 'RecordResult'; readonly result: MoverResult } & Pod)
+  | ({ readonly kind: 'DeletePod'; readonly message: string } & Pod)
+  | { readonly kind: 'AwaitPodDeletion' }
+  /** The volume already has the content of the snapshot. */
+  | ({ readonly kind: 'AdoptSnapshot'; readonly annotations: object } & Staged)
+  | ({ readonly kind: 'Replace'; readonly because: string } & Staged)
+  | ({ readonly kind: 'RefuseFolder'; readonly owner: string } & Staged & Volume)
+  // The steps of a hand-over, in order. The caller creates the application's PVC after `Reserve`.
+  | ({ readonly kind: 'Mark' } & Staged & Volume)
+  | ({ readonly kind: 'DeleteClaim' } & Staged)
+  | { readonly kind: 'AwaitController' }
+  | ({ readonly kind: 'Reserve' } & Volume)
+  | Abandonment
+  // Nothing is left to do.
+  | ({ readonly kind: 'ReportFilled' } & Staged)
+  | ({ readonly kind: 'ReportReserved' } & Volume)
+  | { readonly kind: 'ReportAbsent' | 'ReportTaken' };
+
+export type Abandonment =
+  | ({ readonly kind: 'Unmark' } & Volume)
+  | ({ readonly kind: 'Discard'; readonly staged: KubeObject | undefined } & Volume);
+
+/** A Pod that is still terminating after this is on a lost node. */
+const STUCK_AFTER = minutes(2);
+/** An execution needs seconds for a hand-over. One that is older was abandoned. */
+const ABANDONED_AFTER = minutes(10);
+
+export function nextAction(state: StagingState, goal: StagingGoal, now: Instant): StagingAction {
+  switch (state.kind) {
+    case 'Absent':
+      return { kind: goal.purpose === 'Compare' ? 'ReportAbsent' : 'CreateClaim' };
+    case 'Unsuitable':
+    case 'InSharedFolder':
+    case 'Incomplete':
+    case 'Holding':
+      return whenIdle(state, goal, now);
+    case 'PodWithoutTask':
+    case 'PodStarting':
+    case 'PodRunning':
+    case 'PodEnded':
+    case 'PodTerminating':
+      return whenBusy(state, goal, now);
+    case 'Marked':
+    case 'Releasing':
+    case 'Released':
+    case 'Reserved':
+    case 'Delivered':
+      return duringHandOver(state, goal, now);
+  }
+}
+
+function whenIdle(state: IdleState, goal: StagingGoal, now: Instant): StagingAction {
+  if (state.kind === 'Unsuitable') return { ...state, kind: 'Replace' };
+  // It is not replaced, because the next one would get the same folder.
+  if (state.kind === 'InSharedFolder') return { ...state, kind: 'RefuseFolder' };
+  const { staged, volume } = state;
+  const annotations = sameContentPatch(staged, goal);
+  if (annotations !== undefined) return { kind: 'AdoptSnapshot', staged, annotations };
+  const isReadDue = sliceToReread(evidenceOf(staged, now), goal.reread, goal.bytes, now) !== undefined;
+  if (volume === undefined || isReadDue || !isFilled(staged.metadata.annotations, goal, now))
+    return { kind: 'StartPod', staged };
+  return goal.purpose === 'HandOver' ? { kind: 'Mark', staged, volume } : { kind: 'ReportFilled', staged };
+}
+
+function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAction {
+  const { staged, pod } = state;
+  if (state.kind === 'PodTerminating')
+    return (ageOf(pod.metadata.deletionTimestamp, now) ?? 0) > STUCK_AFTER
+      ? { kind: 'Replace', staged, because: 'its last mover Pod is stuck on a lost node' }
+      : { kind: 'AwaitPodDeletion' };
+  if (isComparisonSkipped(staged.metadata.annotations, goal))
+    return { ...state, kind: 'DeletePod', message: 'stopping the comparison of its pre-filled volume' };
+  const age = ageOf(pod.metadata.creationTimestamp, now) ?? millis(0);
+  switch (state.kind) {
+    case 'PodWithoutTask':
+      return { ...state, kind: 'DeletePod', message: 'replacing a mover Pod that has no task' };
+    case 'PodStarting':
+      return age < goal.startTimeout
+        ? { ...state, kind: 'AwaitStart', age }
+        : { ...state, kind: 'GiveUpStart' };
+    case 'PodRunning':
+      return { ...state, kind: 'AwaitResult', age };
+    case 'PodEnded':
+      return { ...state, kind: 'RecordResult' };
+  }
+}
+
+function duringHandOver(state: HandOverStage, goal: StagingGoal, now: Instant): StagingAction {
+  const { volume } = state;
+  const { [HOLDS_ANNOTATION]: holds, [HANDOVER_ANNOTATION]: startedAt } = volume.metadata.annotations ?? {};
+  if (goal.purpose === 'Compare') return { kind: 'ReportAbsent' };
+  if (goal.purpose === 'Refresh')
+    return (ageOf(startedAt, now) ?? ABANDONED_AFTER) < ABANDONED_AFTER
+      ? { kind: 'ReportTaken' }
+      : abandonment(state);
+  if (state.kind === 'Delivered' || holds !== goal.pointSnapshot) return abandonment(state);
+  switch (state.kind) {
+    case 'Marked':
+      return { kind: 'DeleteClaim', staged: state.staged };
+    case 'Releasing':
+      return { kind: 'AwaitController' };
+    case 'Released':
+      return { kind: 'Reserve', volume };
+    case 'Reserved':
+      if (state.claim !== goal.claim) return { kind: 'Reserve', volume };
+      // If the volume controller met the PVC before it knew of the reservation, it would bind them 15 seconds later.
+      return state.isAvailable ? { kind: 'ReportReserved', volume } : { kind: 'AwaitController' };
+  }
+}
+
+/** Ends a hand-over that no execution continues. The volume is deleted unless the application has had it. */
+export const abandonment = (state: HandOverStage): Abandonment =>
+  state.kind === 'Delivered'
+    ? { kind: 'Unmark', volume: state.volume }
+    : { kind: 'Discard', volume: state.volume, staged: state.kind === 'Marked' ? state.staged : undefined };
+
+function ageOf(time: string | undefined, now: Instant): Millis | undefined {
+  const at = fromRfc3339(time ?? '');
+  return at === undefined ? undefined : elapsed(at, now);
+}

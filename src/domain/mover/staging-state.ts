@@ -1,0 +1,89 @@
+/**
+ * The states of a staging volume, derived from its PVC, its PersistentVolume and its Pod. Nothing else is remembered,
+ * so work resumes from any state. `staging-action.ts` decides what to do in each. Pure.
+ *
+ *   Absent ─► Incomplete ─► PodStarting ─► PodRunning ─► PodEnded ─► PodTerminating ─► Holding (or Incomplete)
+ *                               ▲                                                         │
+ *                               └──────────────────── refresh or comparison ──────────────┤
+ *   Delivered ◄─ Reserved ◄─ Released ◄─ Releasing ◄─ Marked ◄──────── hand-over ─────────┘
+ */
+import { textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
+import { podState } from './pod.ts';
+import { MOVER_NAMESPACE } from './settings.ts';
+import type { MoverResult } from './task.ts';
+
+/** A mover Pod has the volume. */
+export type BusyState = { readonly staged: KubeObject; readonly pod: KubeObject } & (
+  | { readonly kind: 'PodStarting' | 'PodRunning' | 'PodTerminating' }
+  /** The operator was interrupted before it created the Pod's Secret. */
+  | { readonly kind: 'PodWithoutTask' }
+  | { readonly kind: 'PodEnded'; readonly result: MoverResult }
+);
+
+/** The staging PVC has no Pod. */
+export type IdleState = { readonly staged: KubeObject } & (
+  | { readonly kind: 'Unsuitable'; readonly because: string }
+  /** Its folder has the files of the PersistentVolume `owner`. */
+  | { readonly kind: 'InSharedFolder'; readonly volume: KubeObject; readonly owner: string }
+  /** It is new, or its last Pod did not succeed. */
+  | { readonly kind: 'Incomplete'; readonly volume: KubeObject | undefined }
+  /** Its last Pod made it equal to a snapshot. */
+  | { readonly kind: 'Holding'; readonly volume: KubeObject }
+);
+
+/** The PersistentVolume is marked and retained, and is now the journal. */
+export type HandOverStage = { readonly volume: KubeObject } & (
+  | { readonly kind: 'Marked'; readonly staged: KubeObject }
+  /** The staging PVC is gone. While `Releasing`, the volume controller has not noticed that. */
+  | { readonly kind: 'Releasing' | 'Released' }
+  /** It waits for the PVC `claim`, given as `namespace/name`. */
+  | { readonly kind: 'Reserved'; readonly claim: string; readonly isAvailable: boolean }
+  /** A PVC of the application has been bound to it, so it may have been written to. */
+  | { readonly kind: 'Delivered' }
+);
+
+export type StagingState = { readonly kind: 'Absent' } | BusyState | IdleState | HandOverStage;
+
+export const claimRef = (volume: KubeObject, field: 'namespace' | 'name' | 'uid'): string | undefined =>
+  textAt(volume, 'spec', 'claimRef', field) || undefined;
+
+/** @param staged the staging PVC that the volume names, if it exists */
+export function handOverStage(volume: KubeObject, staged: KubeObject | undefined): HandOverStage {
+  const [namespace, phase] = [claimRef(volume, 'namespace'), textAt(volume, 'status', 'phase')];
+  if (namespace !== MOVER_NAMESPACE && claimRef(volume, 'uid') !== undefined)
+    return { kind: 'Delivered', volume };
+  if (staged !== undefined) return { kind: 'Marked', volume, staged };
+  if (phase === 'Bound') return { kind: 'Releasing', volume };
+  if (namespace === MOVER_NAMESPACE) return { kind: 'Released', volume };
+  const claim = `${namespace}/${claimRef(volume, 'name')}`;
+  return { kind: 'Reserved', volume, claim, isAvailable: phase === 'Available' };
+}
+
+export function busyState(staged: KubeObject, pod: KubeObject, lacksTask: boolean): BusyState {
+  if (pod.metadata.deletionTimestamp !== undefined) return { kind: 'PodTerminating', staged, pod };
+  const state = podState(pod);
+  if (state.kind === 'ended') return { kind: 'PodEnded', staged, pod, result: state.result };
+  if (state.kind === 'running') return { kind: 'PodRunning', staged, pod };
+  return { kind: lacksTask ? 'PodWithoutTask' : 'PodStarting', staged, pod };
+}
+
+interface Obstacles {
+  /** Why the application could not use the volume. */
+  readonly unsuitable?: string | undefined;
+  /** Another PersistentVolume that has the same folder. */
+  readonly folderOwner?: string | undefined;
+}
+
+export function idleState(
+  staged: KubeObject,
+  volume: KubeObject | undefined,
+  { unsuitable, folderOwner }: Obstacles,
+): IdleState {
+  if (unsuitable !== undefined) return { kind: 'Unsuitable', staged, because: unsuitable };
+  if (volume === undefined) return { kind: 'Incomplete', staged, volume };
+  if (folderOwner !== undefined) return { kind: 'InSharedFolder', staged, volume, owner: folderOwner };
+  const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
+  return { kind: holds !== undefined && filling === undefined ? 'Holding' : 'Incomplete', staged, volume };
+}

@@ -1,0 +1,27 @@
+/** Gets an execution a volume that has the data of a recovery point and is reserved for the application's PVC. */
+import { millis } from '../../../domain/time.ts';
+import { withStagingLock } from './advance.ts';
+import { advanceOrFallBack, type EarlierVolumes } from './fallback.ts';
+import type { HandOverState } from './hand-over.ts';
+import { withChosenVolume } from './spare.ts';
+import type { Staging } from './staging.ts';
+
+/** The application is down, and each of the steps would otherwise cost a pass of its execution. */
+const BRIEF_POLL = millis(50);
+const BRIEF_POLLS = 8;
+
+/** Does the next steps, and returns when it has to wait. @throws KubeError, StoreError */
+export async function handOverStep(
+  request: Omit<Staging, 'purpose'>,
+  earlier: EarlierVolumes | undefined,
+  signal: AbortSignal,
+): Promise<HandOverState> {
+  const staging = await withChosenVolume({ ...request, purpose: 'HandOver' }, false, signal);
+  for (let poll = 0; ; poll += 1) {
+    const state = await withStagingLock(staging, signal, () => advanceOrFallBack(staging, earlier, signal));
+    if (state.kind === 'absent' || state.kind === 'filled')
+      throw new Error(`a hand-over ended as ${state.kind}`);
+    if (state.kind !== 'waiting' || state.isBrief !== true || poll === BRIEF_POLLS) return state;
+    await staging.mover.clock.sleep(BRIEF_POLL, signal);
+  }
+}
