@@ -122,6 +122,26 @@ spec:
                   description: Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.
                   type: string
                   maxLength: 4096
+                damagedClaims:
+                  description: The PVCs whose data is damaged, as `namespace/name`. Absent if there are more than 8.
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 320
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                lacksBlocks:
+                  description: Changed block tracking may have omitted blocks from it. No repair clears that damage.
+                  type: boolean
+                historyOnly:
+                  description: It is from before a move or a change of store. It can be chosen by name or time, but never as `latest`.
+                  type: boolean
+                sourceRegion:
+                  description: The region it was captured in.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 sourceCluster:
                   description: UID of the cluster that the point was captured from.
                   type: string
@@ -316,12 +336,6 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       required:
                         - bucket
-                sourceRegion:
-                  description: The region it was captured in.
-                  type: string
-                  minLength: 1
-                  maxLength: 253
-                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 data:
                   description: PVCs with data out of all PVCs in the point, e.g. `2/3`. Absent when there are none.
                   type: string

@@ -4,6 +4,8 @@ import { z } from 'zod';
 import { messageText, objectName, timestamp } from './common.ts';
 import { store } from './dr-scenario-store.ts';
 
+export const MAX_DAMAGED_CLAIMS = 8;
+
 export const pointStatus = z.object({
   name: objectName.describe('Name of the recovery point.'),
   sequence: z
@@ -27,6 +29,25 @@ export const pointStatus = z.object({
     .describe(
       'Why the stored point failed a later integrity check. It stays verified only if the damage is limited to volume data.',
     ),
+  damagedClaims: z
+    .array(z.string().max(320))
+    .max(MAX_DAMAGED_CLAIMS)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe(
+      `The PVCs whose data is damaged, as \`namespace/name\`. Absent if there are more than ${MAX_DAMAGED_CLAIMS}.`,
+    ),
+  lacksBlocks: z
+    .literal(true)
+    .optional()
+    .describe('Changed block tracking may have omitted blocks from it. No repair clears that damage.'),
+  historyOnly: z
+    .literal(true)
+    .optional()
+    .describe(
+      'It is from before a move or a change of store. It can be chosen by name or time, but never as `latest`.',
+    ),
+  sourceRegion: objectName.optional().describe('The region it was captured in.'),
   sourceCluster: z
     .string()
     .max(64)

@@ -35,7 +35,6 @@ const { name: _name, store: _store, ...facts } = pointStatus.shape;
 export const recoveryPointStatus = z.object({
   ...z.object(facts).partial().shape,
   store: store.unwrap().optional().describe('The store that holds the point.'),
-  sourceRegion: objectName.optional().describe('The region it was captured in.'),
   data: z
     .string()
     .max(16)

@@ -53,6 +53,7 @@ export function inspectionOffer(
         recoveryPoint: wanted,
         sourceRegion: spec.source.region,
         recoveryRegion: spec.recovery.region,
+        staysInSource: true,
       },
       recoveryPoints,
       undefined,

@@ -9,12 +9,14 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
+import { type Placement } from '../../api/v1alpha1/placement.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
 import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
+import { asHistory, wasVerified } from '../../domain/protection/point-data.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type KeyringReader, StoreError } from '../../store/store.ts';
@@ -70,12 +72,27 @@ export async function gather(
     accessPolicy,
     keyring,
     points: withDrTestResults(
-      knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status), storePlace)),
+      withFinalCapture(
+        knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status), storePlace)),
+        parsed.status.placement,
+      ),
       executions,
     ),
     executions,
     names: new Map(names.map((name) => [name.hostname, name])),
   };
+}
+
+/** A planned move has verified its final capture before it started the application in the other region. */
+function withFinalCapture(known: KnownPoints, placement: Placement | undefined): KnownPoints {
+  if (placement?.departure?.lossless !== true) return known;
+  const { departure, startedAt } = placement;
+  const offered = known.offered.map((point) =>
+    point.name === departure.recoveryPoint && !wasVerified(point) && point.damage === undefined
+      ? asHistory({ ...point, verifiedAt: startedAt > point.capturedAt ? startedAt : point.capturedAt })
+      : point,
+  );
+  return { ...known, offered };
 }
 
 /** Adds the time of the last successful DR test to each point. */

@@ -15,7 +15,7 @@ import { hasSteps } from '../../domain/execution/move-kinds.ts';
 import { scenarioSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
-import { isVerified, isVerifiedFor } from '../../domain/protection/point-data.ts';
+import { isVerifiedFor, wasVerified } from '../../domain/protection/point-data.ts';
 import { newestFirst } from '../../domain/protection/point-order.ts';
 import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
@@ -187,8 +187,8 @@ const MAX_POINTS = 100;
 
 /** Prefers verified points, because only they can be chosen for a recovery. */
 function limitPoints(points: readonly PointStatus[]): PointStatus[] {
-  const others = points.filter((point) => !isVerified(point));
-  const chosen = new Set([...points.filter(isVerified), ...others].slice(0, MAX_POINTS));
+  const others = points.filter((point) => !wasVerified(point));
+  const chosen = new Set([...points.filter(wasVerified), ...others].slice(0, MAX_POINTS));
   return points.filter((point) => chosen.has(point));
 }
 

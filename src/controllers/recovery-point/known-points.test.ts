@@ -16,6 +16,7 @@ const point = (name: string, more: Partial<PointStatus> = {}): PointStatus => ({
   capturedAt: time(0),
   verifiedAt: time(0),
   confirmedAt: time(0),
+  sourceRegion: 'eu-west',
   objects: 1,
   bytes: 1,
   digest: `sha256:${name}`,
@@ -62,10 +63,12 @@ describe('the recovery points of a scenario', () => {
     ]);
   });
 
-  test('lose their verification once another region is the source', () => {
+  test('become history once another region is the source', () => {
     const object = objectOf(point('a'), { sourceRegion: 'eu-north' });
-    for (const status of [{}, { recoveryPoints: [point('a')] }])
-      expect(knownPoints([object], status, accepted).offered[0]?.verifiedAt).toBeUndefined();
+    for (const status of [{}, { recoveryPoints: [point('a', { sourceRegion: 'eu-north' })] }])
+      expect(knownPoints([object], status, accepted).offered).toMatchObject([
+        { verifiedAt: time(0), historyOnly: true },
+      ]);
   });
 
   test('exclude deleted ones, except the last verified one', () => {

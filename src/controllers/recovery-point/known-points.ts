@@ -15,7 +15,7 @@ import {
   recoveryPointSpec,
   recoveryPointStatus,
 } from '../../api/v1alpha1/recovery-point.ts';
-import { isVerified } from '../../domain/protection/point-data.ts';
+import { asHistory, isVerified } from '../../domain/protection/point-data.ts';
 import { isSameStore } from '../../domain/protection/point-store.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -41,7 +41,7 @@ export interface PointObject {
 }
 
 export interface Accepted {
-  /** A verification against any other region does not count. */
+  /** The points of any other region are history. */
   readonly sourceRegion: string;
   /** The scenario's store, with defaults filled in. */
   readonly store: StoreSpec;
@@ -93,7 +93,9 @@ export function knownPoints(
     }
     const merged = newer(listed.get(name), point && pointFromStatus(name, point.status, accepted?.store));
     if (merged !== undefined)
-      offered.push(isOfSource(point?.status, accepted?.sourceRegion) ? merged : withoutVerification(merged));
+      offered.push(
+        isOfSource({ ...point?.status, ...merged }, accepted?.sourceRegion) ? merged : asHistory(merged),
+      );
   }
   return { offered: withoutDeleted(offered, known), missing, objects: known };
 }
@@ -123,7 +125,7 @@ function factsOf(
   status: RecoveryPointStatus = {},
   currentStore: StoreSpec | undefined,
 ): Omit<MissingPoint, 'name'> {
-  const { sourceRegion: _region, data: _data, size: _size, missing: _missing, ...rest } = status;
+  const { data: _data, size: _size, missing: _missing, ...rest } = status;
   const { kept: _kept, message: _message, store, ...facts } = rest;
   const isCurrentStore =
     store === undefined || currentStore === undefined || isSameStore(store, currentStore);
@@ -142,15 +144,8 @@ function pointFromStatus(
   return { ...facts, name, capturedAt, objects, bytes, digest };
 }
 
-const isOfSource = ({ sourceRegion: of }: RecoveryPointStatus = {}, sourceRegion: string | undefined) =>
+const isOfSource = ({ sourceRegion: of }: RecoveryPointStatus, sourceRegion: string | undefined) =>
   of === undefined || sourceRegion === undefined || of === sourceRegion;
-
-/** Clears the verification of a point that was compared with a former source region. */
-export const withoutVerification = ({
-  verifiedAt: _at,
-  confirmedAt: _until,
-  ...point
-}: PointStatus): PointStatus => point;
 
 /** Chooses between two records of one point. Either may have been written last. */
 function newer(listed: PointStatus | undefined, merged: PointStatus | undefined): PointStatus | undefined {

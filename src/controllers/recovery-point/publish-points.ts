@@ -30,8 +30,8 @@ export interface DesiredPoints {
   readonly missing: readonly MissingPoint[];
   /** The store of the points that do not name one. */
   readonly store: StoreSpec;
-  /** The source region and hold reason from the store, for points that have no object yet. */
-  readonly stored: ReadonlyMap<string, { readonly sourceRegion?: string; readonly held?: string }>;
+  /** The hold reason from the store, for points that have no object yet. */
+  readonly stored: ReadonlyMap<string, { readonly held?: string }>;
 }
 
 export interface PublishDeps {
@@ -88,7 +88,7 @@ async function publishPoint(
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace } = scenario;
-  const { sourceRegion, held } = stored.get(name) ?? {};
+  const { held } = stored.get(name) ?? {};
   const manifest = {
     apiVersion: API_VERSION,
     kind: recoveryPointKind.kind,
@@ -101,7 +101,7 @@ async function publishPoint(
     spec: { scenario: scenario.name, ...(held === undefined ? {} : { keep: held }) },
   };
   const object = known?.object ?? (await objective.create(manifest, signal));
-  const region = known?.status.sourceRegion ?? sourceRegion;
+  const region = status.sourceRegion ?? known?.status.sourceRegion;
   const fittedStatus = truncateToSchema(recoveryPointStatus, {
     ...status,
     ...(region === undefined ? {} : { sourceRegion: region }),

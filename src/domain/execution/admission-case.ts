@@ -43,6 +43,7 @@ export function admissionCaseOf(
         // For a Restore, whether the active region can read the volume data is checked later for each PVC.
         recoveryRegion: spec.recovery.region,
         prefersNewer: asked.kind === 'Failover',
+        staysInSource: asked.kind === 'Restore',
       },
       scenario.points.filter(isIntact),
       mayUseUnverified(facts) ? scenario.found?.filter(isIntact) : undefined,

@@ -6,7 +6,7 @@
  */
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { firstFew } from '../first-few.ts';
-import { isDataElsewhere, isIntact, isVerified, isVerifiedFor } from '../protection/point-data.ts';
+import { isDataElsewhere, isIntact, isVerified, wasVerified } from '../protection/point-data.ts';
 import { newestFirst } from '../protection/point-order.ts';
 import { instant, toRfc3339 } from '../time.ts';
 
@@ -20,6 +20,8 @@ export interface PointFacts {
   /** When the source was last confirmed to match this point, in RFC 3339. */
   readonly confirmedAt?: string | undefined;
   readonly verifiedAt?: string | undefined;
+  readonly historyOnly?: true | undefined;
+  readonly sourceRegion?: string | undefined;
   readonly digest: string;
   /** The only region that can read the volume data. Absent if there is no data that is bound to a region. */
   readonly dataRegion?: string | undefined;
@@ -54,6 +56,8 @@ export interface Wanted {
   readonly recoveryRegion: string;
   /** For `latest`: a newer point that only the store knows takes precedence over the verified ones. */
   readonly prefersNewer?: boolean;
+  /** The point is not restored in the recovery region, so that region need not have the data of the history. */
+  readonly staysInSource?: boolean;
 }
 
 export type Choice =
@@ -71,9 +75,11 @@ export function choosePoint(
   found: readonly FoundPoint[] | undefined,
 ): Choice {
   const { recoveryPoint, recoveryRegion } = wanted;
-  const verified = newestFirst(listed.filter((point) => isVerifiedFor(point, recoveryRegion)));
+  const isInReach = (point: PointFacts): boolean =>
+    (wanted.staysInSource === true && point.historyOnly === true) || !isDataElsewhere(point, recoveryRegion);
+  const verified = newestFirst(listed.filter((point) => wasVerified(point) && isInReach(point)));
   if (recoveryPoint === 'latest') {
-    const [newest] = verified;
+    const newest = verified.find(isVerified);
     if (newest !== undefined)
       return newerFound(wanted, newest, listed, found ?? []) ?? { kind: 'chosen', point: newest };
     return newestFound(wanted, found ?? []) ?? none(describeNoPoint(wanted, listed, found));
@@ -194,7 +200,7 @@ function describeNoPoint(
   const others = newestFirst([...listed, ...found]);
   if (others.length === 0)
     return `${scenario} has no verified recovery point yet, so there is nothing to restore: check its Protected condition`;
-  return `${scenario} has no verified recovery point, only unverified ones. To restore one, create a DRExecution with its name in spec.recoveryPoint: ${namesOf(others)}`;
+  return `${scenario} has no verified recovery point, only ${listed.some(wasVerified) ? 'those from before its last move' : 'unverified ones'}. To restore one, create a DRExecution with its name in spec.recoveryPoint: ${namesOf(others)}`;
 }
 
 /** A full list would be unreadable, and might exceed the message limit. */

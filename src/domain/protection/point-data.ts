@@ -46,9 +46,20 @@ export function isDataElsewhere<Point extends PlacedPoint>(
 interface VerifiablePoint {
   /** When it was read back and compared with the source. */
   readonly verifiedAt?: string | undefined;
+  readonly historyOnly?: true | undefined;
 }
 
-export const isVerified = ({ verifiedAt }: VerifiablePoint): boolean => verifiedAt !== undefined;
+/** Whether it matched the source of its time. That holds wherever the application has moved since. */
+export const wasVerified = ({ verifiedAt }: VerifiablePoint): boolean => verifiedAt !== undefined;
+
+/** Whether it was verified against the current source, so that it can stand for the running application. */
+export const isVerified = (point: VerifiablePoint): boolean =>
+  wasVerified(point) && point.historyOnly !== true;
+
+export const asHistory = <Point extends VerifiablePoint>(point: Point): Point => ({
+  ...point,
+  historyOnly: true,
+});
 
 /** Whether a point counts for a recovery region. */
 export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegion: string): boolean =>
@@ -56,4 +67,4 @@ export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegi
 
 /** A point whose volume data is damaged stays verified. */
 export const isIntact = (point: VerifiablePoint & { readonly damage?: string | undefined }): boolean =>
-  isVerified(point) && point.damage === undefined;
+  wasVerified(point) && point.damage === undefined;

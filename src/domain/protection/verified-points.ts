@@ -16,7 +16,9 @@ export function explainDataElsewhere(points: readonly PointStatus[], region: str
 
 /** Returns a message if there are points but none is verified. */
 export function explainUnverifiedPoints(points: readonly PointStatus[], region: string): string | undefined {
-  const [newest, ...others] = newestFirst(points.filter((point) => !isDataElsewhere(point, region)));
+  const [newest, ...others] = newestFirst(
+    points.filter((point) => point.historyOnly !== true && !isDataElsewhere(point, region)),
+  );
   if (newest === undefined || points.some(isVerified)) return undefined;
   const more = others.length === 0 ? '' : ` and ${others.length} older ones`;
   return `no recovery point has been verified against the source yet. The store has ${newest.name} from ${newest.capturedAt}${more}: a manually created DRExecution can use it after reading it back in full, but an automatic failover cannot`;

@@ -67,6 +67,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   missingPoints: [point],
   failoverDeniedBy: 'MaxDataLoss',
   vanished: {
+    volumes: [{ claim: 'PersistentVolumeClaim/shop/data', point: 'p1', message: 'was deleted' }],
     point: point.name,
     message: 'much',
     marker: 'deleted by mistake?',

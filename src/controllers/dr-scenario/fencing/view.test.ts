@@ -37,14 +37,14 @@ const viewOf = (status: DRScenarioStatus, placement: Placement, state?: FencingS
     denials: [],
   });
 
-test('when replication is reversed, points of the former source lose their verification', () => {
+test('when replication is reversed, points of the former source become history', () => {
   const { inputs, hasReversed } = viewOf(
     { placement: away, recoveryPoint: point, recoveryPoints: [point] },
     turned,
   );
 
   expect([hasReversed, inputs.parsed.status.recoveryPoint]).toEqual([true, undefined]);
-  expect(inputs.points.offered).toEqual([{ ...point, verifiedAt: undefined }]);
+  expect(inputs.points.offered).toEqual([{ ...point, historyOnly: true }]);
 });
 
 test.for([

@@ -14,7 +14,7 @@ import {
   inProgress,
 } from '../../../domain/fencing/state.ts';
 import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
-import { withoutVerification } from '../../recovery-point/known-points.ts';
+import { asHistory } from '../../../domain/protection/point-data.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
 import { type FencingRequest, type FencingResult, runningMoveOf } from './request.ts';
@@ -92,7 +92,7 @@ export function fencingView(
       conditions,
     };
   // The existing points were verified against a region that is no longer the source.
-  const points = { ...inputs.points, offered: inputs.points.offered.map(withoutVerification) };
+  const points = { ...inputs.points, offered: inputs.points.offered.map(asHistory) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
   const parsed = {
     ...inputs.parsed,

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { isVerified } from '../../../domain/protection/point-data.ts';
+import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
 import type { Clock, Millis, Tick } from '../../../domain/time.ts';
@@ -61,7 +61,7 @@ export function integrityRequestOf(
 ): IntegrityRequest | undefined {
   if (effectiveSpec === undefined || running !== undefined) return undefined;
   const { acceptedSpec } = inputs.parsed.status;
-  const points = newestFirst(inputs.points.offered.filter(isVerified)).map((point) => ({
+  const points = newestFirst(inputs.points.offered.filter(wasVerified)).map((point) => ({
     name: point.name,
     digest: point.digest,
     spec: specToRead(point, acceptedSpec, effectiveSpec),

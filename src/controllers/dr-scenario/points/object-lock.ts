@@ -3,7 +3,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
-import { isVerified } from '../../../domain/protection/point-data.ts';
+import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import {
   type Clock,
@@ -46,7 +46,7 @@ export function objectLockRequestOf(
 ): ObjectLockRequest | undefined {
   const settings = spec?.replication.store.s3?.objectLock;
   const points = newestFirst(
-    inputs.points.offered.filter((point) => isVerified(point) && point.store === undefined),
+    inputs.points.offered.filter((point) => wasVerified(point) && point.store === undefined),
   );
   return spec === undefined || settings === undefined || points.length === 0
     ? undefined

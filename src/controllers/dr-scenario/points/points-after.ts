@@ -16,7 +16,7 @@ import { isVerified } from '../../../domain/protection/point-data.ts';
 import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/protection/point-store.ts';
 import { elapsed, type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import { oldestDataOf } from '../../../domain/volumes/carry-forward.ts';
-import { type KnownPoints, withoutDeleted, withoutVerification } from '../../recovery-point/known-points.ts';
+import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import { type Inspection, withVolumeDamage } from '../volumes/inspection.ts';
 import type { Discovered } from './discovery.ts';
@@ -113,7 +113,7 @@ function without(points: readonly PointStatus[], others: readonly PointStatus[])
 
 function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointStatus {
   const { name, sequence, capturedAt, objects, bytes, digest } = point;
-  const { claimsWithData, claims, dataRegion, foreign } = point;
+  const { claimsWithData, claims, dataRegion, sourceRegion, foreign } = point;
   return {
     ...known.find((candidate) => isSame(candidate, point)),
     name,
@@ -125,6 +125,7 @@ function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointSta
     ...(claimsWithData === undefined ? {} : { claimsWithData }),
     ...(claims === undefined ? {} : { claims }),
     ...(dataRegion === undefined ? {} : { dataRegion }),
+    ...(sourceRegion === undefined ? {} : { sourceRegion }),
     ...(foreign === undefined ? {} : { foreign }),
   };
 }
@@ -134,7 +135,7 @@ function withVerification(listed: PointStatus, capture: CaptureOutcome, now: Ins
   if (!isSame(listed, { name: capture.point.manifest.name, digest: capture.point.digest })) return listed;
   if (capture.kind === 'unchanged') return confirmed(listed, capture.asOf, now);
   const confirmedAt = listed.confirmedAt ?? oldestDataOf(capture.point.manifest) ?? listed.capturedAt;
-  const { damage: _damage, ...intact } = listed;
+  const { damage: _damage, damagedClaims: _claims, historyOnly: _history, ...intact } = listed;
   const { verifiedAt, sourceCluster } = capture;
   return {
     ...intact,
@@ -147,7 +148,7 @@ function withVerification(listed: PointStatus, capture: CaptureOutcome, now: Ins
 function withDamage(point: PointStatus, integrity: IntegrityResult | undefined): PointStatus {
   const damage = integrity?.damaged.get(point.digest);
   if (damage === undefined) return point;
-  const { provenAt: _provenAt, ...unverified } = withoutVerification(point);
+  const { provenAt: _provenAt, verifiedAt: _at, confirmedAt: _until, ...unverified } = point;
   return { ...unverified, damage };
 }
 

@@ -11,7 +11,7 @@ import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { newestDrTestResult } from '../../../domain/dr-test/results.ts';
 import { MASS_DELETION_MARKER, type MassDeletion } from '../../../domain/protection/mass-deletion.ts';
-import { isVerified } from '../../../domain/protection/point-data.ts';
+import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { retentionPolicy } from '../../../domain/protection/retention.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -88,7 +88,7 @@ function listedPoints({ inputs, spec }: PruneInput) {
     awaited: awaited.map((point) => ({ ...point, isGone: gone.has(point.name) })),
     /** The names of points missing from a previous store. They stay listed unchanged. */
     lostBefore: elsewhere.map(({ name }) => name),
-    verified: recoveryPoints.filter(isVerified).map(({ name }) => name),
+    verified: recoveryPoints.filter(wasVerified).map(({ name }) => name),
   };
 }
 

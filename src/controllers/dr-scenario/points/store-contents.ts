@@ -4,8 +4,6 @@ import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 
 /** A recovery point as the store lists it. */
 export interface PointInStore extends Omit<PointStatus, 'verifiedAt' | 'confirmedAt' | 'store'> {
-  /** The region it was captured in. */
-  readonly sourceRegion?: string;
   /** Why the point is exempt from retention. */
   readonly held?: string;
 }

@@ -4,12 +4,12 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import { MAX_DAMAGED_CLAIMS, type PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { mayLackBlocks, OMITTED_BLOCKS } from '../../../domain/mover/block-copy.ts';
 import type { RepositoryHealth } from '../../../domain/mover/repository-health.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
-import { isVerified } from '../../../domain/protection/point-data.ts';
+import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { type Clock, minutes } from '../../../domain/time.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import type { Principal } from '../../../kube/cluster.ts';
@@ -168,12 +168,21 @@ function damageOf(
  */
 export function withVolumeDamage(point: PointStatus, inspection: Inspection | undefined): PointStatus {
   const copies = inspection?.get(point.digest);
-  if (copies === undefined || !isVerified(point)) return point;
-  const { damage: _damage, ...intact } = point;
-  const damaged = copies.flatMap(({ claim, damage }) =>
-    damage === undefined ? [] : [`PVC ${pvcNameFromKey(claim)}: ${damage}`],
-  );
+  if (copies === undefined || !wasVerified(point)) return point;
+  const damaged = copies.filter(({ damage }) => damage !== undefined);
+  const lacksBlocks = copies.some(({ trackedAt, health }) => mayLackBlocks(trackedAt, health.omissions));
+  // No check finds an omission again once the repository's record of it is lost.
+  if (point.lacksBlocks && !lacksBlocks) return point;
+  const { damage: _damage, damagedClaims: _claims, ...intact } = point;
   if (damaged.length === 0) return intact;
   const { provenAt: _provenAt, ...unproven } = intact;
-  return { ...unproven, damage: `recovery point ${point.name}, ${firstFew(damaged, 1)}` };
+  const causes = damaged.map(({ claim, damage }) => `PVC ${pvcNameFromKey(claim)}: ${damage}`);
+  return {
+    ...unproven,
+    damage: `recovery point ${point.name}, ${firstFew(causes, 1)}`,
+    ...(damaged.length <= MAX_DAMAGED_CLAIMS && {
+      damagedClaims: damaged.map(({ claim }) => pvcNameFromKey(claim)),
+    }),
+    ...(lacksBlocks && { lacksBlocks }),
+  };
 }
