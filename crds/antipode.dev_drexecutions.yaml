@@ -79,8 +79,8 @@ spec:
                   message: '`objects` is required for a Restore and not allowed for other kinds'
                 - rule: (self.scenario == '*') == has(self.group)
                   message: '`group` and `scenario: "*"` must be set together'
-                - rule: '!has(self.group) || (self.kind in [''Failover'', ''Switchover'', ''Failback'', ''Test''] && (self.recoveryPoint == ''latest'' || self.recoveryPoint.contains('':'')) && !has(self.leaveOut) && !has(self.from) && !has(self.approval))'
-                  message: '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from`, `approval` and the name of a recovery point'
+                - rule: '!has(self.group) || (self.kind in [''Failover'', ''Switchover'', ''Failback'', ''Test''] && (self.recoveryPoint == ''latest'' || self.recoveryPoint.contains('':'')) && !has(self.leaveOut) && !has(self.from))'
+                  message: '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from` and the name of a recovery point'
                 - rule: (self.kind == 'Inspect') == has(self.inspect)
                   message: '`inspect` is required for an Inspect and not allowed for other kinds'
                 - rule: self.kind != 'Inspect' || !has(self.approval)
@@ -188,7 +188,7 @@ spec:
                       type: string
                       maxLength: 64
                     testNamespaces:
-                      description: 'For a Test: the namespaces of all its applications.'
+                      description: 'For a Test: its namespaces that belong to the same team, or that this application calls.'
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -264,7 +264,7 @@ spec:
                   description: 'For a Capture: exempts its recovery point from retention, with the execution''s name as the reason.'
                   type: boolean
                 keepFor:
-                  description: 'For a Test: keeps the isolated copy for this long, or until the execution is deleted or the application moves.'
+                  description: 'For a Test: keeps the isolated copy for this long, or until the execution or its scenario is deleted, or the application moves.'
                   x-kubernetes-validations:
                     - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                       message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -2123,7 +2123,7 @@ spec:
                           maxItems: 1024
                           x-kubernetes-list-type: set
                         peers:
-                          description: 'In a joint test: the namespaces of the other applications.'
+                          description: 'In a joint test: the other namespaces in `spec.partOf.testNamespaces`.'
                           type: array
                           items:
                             type: string
@@ -2210,7 +2210,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
                         type: string
                         minLength: 1
                         maxLength: 600

@@ -1,8 +1,10 @@
 /** `antipode pause`, `resume`, `approve`, `switch-dns`, `cancel`, `retry` and `skip`: control a running execution. */
+
 import type { Command } from 'commander';
 import type { Control } from '../api/v1alpha1/dr-execution-control.ts';
 import { maySkip } from '../domain/execution/control.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
+import { takesDnsApproval } from '../domain/execution/move-kinds.ts';
 import { describeCancellation, tooLateToCancel } from '../domain/execution/rollback-status.ts';
 import { firstFew } from '../domain/first-few.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -54,8 +56,8 @@ const CONTROL_COMMANDS: readonly {
     name: 'switch-dns',
     aliases: ['move-names'],
     description: 'Approve the DNS cutover of an execution (dns.moment: OnRequest)',
-    change: ({ status }) =>
-      status.plan?.namesOnRequest === true
+    change: (execution) =>
+      takesDnsApproval(execution)
         ? changed({ moveNames: true }, 'will switch each DNS record once its backend is ready')
         : problem('the execution switches DNS automatically. Nothing was changed'),
   },

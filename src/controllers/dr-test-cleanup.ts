@@ -2,7 +2,9 @@
  * Deletes the leftovers of finished or deleted DR tests and PVC restores from a region. They remain if they were to be
  * kept, the region was unreachable at the end, a failover interrupted the execution, or it was deleted.
  */
+
 import type { KubeObject } from '../api/object.ts';
+import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { copyKeptUntil } from '../domain/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
 import { type Clock, type Millis, millis, minutes, seconds } from '../domain/time.ts';
@@ -16,10 +18,14 @@ import { after, done, type Reconcile } from '../kube/reconciler.ts';
 import { removeOne } from '../kube/requests.ts';
 import { listRestoreRecords } from '../pvc-restore/record.ts';
 import { releasePvcs } from '../pvc-restore/swap.ts';
+import { scenarioOfStep } from './dr-execution/group/members.ts';
 import { executionsOf, findExecution, moveSince } from './executions.ts';
+import { resourceOf } from './resources.ts';
 
 export interface DrTestCleanupDeps {
   readonly clusters: Clusters;
+  /** Default: the objective cluster is read directly. */
+  readonly cachedObjective?: Cluster;
   /** The UID of the objective cluster. Other installations may run tests in the same region. */
   readonly objectiveUid: string | undefined;
   readonly log: Log;
@@ -59,8 +65,10 @@ async function sweepTests(
   signal: AbortSignal,
 ): Promise<readonly Millis[]> {
   const tests = new Map<string, Fate>();
-  for (const namespace of await listDrTestNamespaces(cluster, undefined, signal))
-    tests.set(namespace.metadata.labels?.[DR_TEST_LABEL] ?? '', await fateOf(namespace, deps, signal));
+  for (const namespace of await listDrTestNamespaces(cluster, undefined, signal)) {
+    const id = namespace.metadata.labels?.[DR_TEST_LABEL] ?? '';
+    if (!tests.has(id)) tests.set(id, await fateOf(namespace, deps, signal));
+  }
   for (const [id, fate] of tests) {
     if (fate !== 'leftover') continue;
     const deleting = await removeDrTest(cluster, id, signal);
@@ -99,7 +107,7 @@ type Fate = 'in-use' | 'kept' | 'leftover';
 
 async function fateOf(
   object: KubeObject,
-  { clusters: { objective }, objectiveUid, clock }: DrTestCleanupDeps,
+  { clusters: { objective }, cachedObjective = objective, objectiveUid, clock }: DrTestCleanupDeps,
   signal: AbortSignal,
 ): Promise<Fate> {
   const owner = drTestOwnerOf(object);
@@ -109,11 +117,16 @@ async function fateOf(
   if (execution.ended === undefined) return 'in-use';
   const { spec, status } = execution.ended;
   if ((copyKeptUntil(spec, status.steps) ?? 0) <= clock.now()) return 'leftover';
-  // The application needs the capacity that its copy takes.
-  const others = await executionsOf(
-    { namespace: owner.namespace ?? '', name: spec.scenario },
-    objective,
-    signal,
-  );
-  return moveSince(status, others) === undefined ? 'kept' : 'leftover';
+  const scenarios =
+    spec.group === undefined
+      ? [{ namespace: owner.namespace ?? '', name: spec.scenario }]
+      : (status.steps ?? []).filter(({ kind }) => kind === 'Scenario').map(scenarioOfStep);
+  let hasScenario = false;
+  for (const scenario of scenarios) {
+    // The application needs the capacity that its copy takes.
+    if (moveSince(status, await executionsOf(scenario, cachedObjective, signal)) !== undefined)
+      return 'leftover';
+    hasScenario ||= (await cachedObjective.get(resourceOf(drScenarioKind), scenario, signal)) !== undefined;
+  }
+  return hasScenario ? 'kept' : 'leftover';
 }

@@ -7,6 +7,7 @@ import { arrayAt } from '../api/fields.ts';
 import type { EgressEntry } from '../api/v1alpha1/dr-scenario-egress.ts';
 import { hostsOf } from '../domain/dr-test/allowed-egress.ts';
 import { dnsAliases, helperNamespace } from '../domain/dr-test/isolation-helper.ts';
+import { type JointNetwork } from '../domain/dr-test/joint-network.ts';
 import { isolationPolicy } from '../domain/dr-test/network-policies.ts';
 import type { NamespaceMetadata } from '../domain/dr-test/test-metadata.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -24,8 +25,8 @@ export interface DrTestSandbox {
   /** By namespace name. */
   readonly namespaces: ReadonlyMap<string, NamespaceMetadata>;
   readonly owner: DrTestOwner;
-  /** Other applications share its helper. */
-  readonly isJoint?: boolean;
+  /** Set if other applications share its helper. `aliases` has the namespaces of all of them. */
+  readonly joint?: (JointNetwork & { readonly aliases: ReadonlyMap<string, string> }) | undefined;
   /** Maps the names that the application may use for its namespaces to those of the test. */
   readonly aliases: ReadonlyMap<string, string>;
   readonly egress: readonly EgressEntry[];
@@ -39,7 +40,7 @@ export async function isolate(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Isolation> {
-  const { id, probe, egress } = sandbox;
+  const { id, probe, egress, joint } = sandbox;
   const [[first, metadata] = ['', {}]] = sandbox.namespaces;
   // Never create a namespace that could not be deleted. Deleting a nonexistent one only tests the permission.
   const type = await typeOf(target, NAMESPACE, signal);
@@ -51,15 +52,19 @@ export async function isolate(
   const rejection = await createNamespaces({ ...sandbox, namespaces }, target, signal);
   if (rejection !== undefined) return { kind: 'open', message: rejection };
   const callers = await apiServers(target, signal);
-  for (const name of namespaces.keys())
-    await createIfAbsent(isolationPolicy(name, id, callers), target, signal);
-  const aliases = dnsAliases(helperNamespace(id), sandbox.aliases);
+  for (const name of namespaces.keys()) {
+    const member = joint?.namespaces.get(name);
+    const boundary = isolationPolicy(name, id, callers, member && [...sandbox.namespaces.keys()]);
+    for (const policy of [boundary, ...(member?.policies ?? [])])
+      await createIfAbsent(policy, target, signal);
+  }
+  const aliases = dnsAliases(helperNamespace(id), new Map([...sandbox.aliases, ...(joint?.aliases ?? [])]));
   const verification = {
     id,
     namespaces: [...namespaces.keys()],
     aliases,
     hosts: hostsOf(egress),
-    ...(sandbox.isJoint === true && { resolveIn: first }),
+    ...(joint && { resolveIn: first }),
   };
   const verified = probe && (await verifyIsolation({ ...verification, probe }, target, signal));
   if (verified !== undefined && verified.kind !== 'closed') return verified;
@@ -77,7 +82,7 @@ export async function isolate(
 
 /** @returns why an admission policy rejected a namespace. @throws KubeError */
 async function createNamespaces(
-  { id, owner, namespaces }: DrTestSandbox,
+  { id, owner, namespaces, joint }: DrTestSandbox,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -86,7 +91,7 @@ async function createNamespaces(
     for (const [name, { labels, annotations }] of namespaces) {
       const metadata = {
         name,
-        labels: { ...labels, ...marks.labels },
+        labels: { ...labels, ...joint?.namespaces.get(name)?.labels, ...marks.labels },
         annotations: { ...annotations, ...marks.annotations },
       };
       await createIfAbsent({ apiVersion: 'v1', kind: 'Namespace', metadata }, target, signal);

@@ -1,7 +1,9 @@
 /** Controls for a pending or running execution. They match the CLI's `pause`, `approve` and related commands. */
+
 import { useState } from 'preact/hooks';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
 import { isWaived, maySkip } from '../../../src/domain/execution/control.ts';
+import { takesDnsApproval } from '../../../src/domain/execution/move-kinds.ts';
 import { describeCancellation, tooLateToCancel } from '../../../src/domain/execution/rollback-status.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
@@ -46,7 +48,7 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
         >
           {control.paused === true ? 'Resume' : 'Pause'}
         </Button>
-        {status.plan?.namesOnRequest === true && control.moveNames !== true && (
+        {takesDnsApproval(execution) && control.moveNames !== true && (
           <Button
             variant="main"
             disabledReason={disabledReason}

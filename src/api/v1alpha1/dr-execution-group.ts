@@ -58,5 +58,5 @@ export const partOf = z.object({
     .max(MAX_JOINT_NAMESPACES)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('For a Test: the namespaces of all its applications.'),
+    .describe('For a Test: its namespaces that belong to the same team, or that this application calls.'),
 });

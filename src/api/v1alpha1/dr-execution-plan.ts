@@ -130,7 +130,7 @@ export const plan = z.object({
         .meta({ 'x-kubernetes-list-type': 'set' })
         .describe("The recovery point's namespaces, with their source names."),
       peers: partOf.shape.testNamespaces.describe(
-        'In a joint test: the namespaces of the other applications.',
+        'In a joint test: the other namespaces in `spec.partOf.testNamespaces`.',
       ),
       guard: z
         .object({

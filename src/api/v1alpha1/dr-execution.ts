@@ -93,7 +93,7 @@ export const drExecutionSpec = z
     keepFor: duration
       .optional()
       .describe(
-        'For a Test: keeps the isolated copy for this long, or until the execution is deleted or the application moves.',
+        'For a Test: keeps the isolated copy for this long, or until the execution or its scenario is deleted, or the application moves.',
       ),
     keepFailedFor: duration.optional().describe('Like `keepFor`, but only if the test fails.'),
     inPlace: z
@@ -150,9 +150,9 @@ export const drExecutionSpec = z
         message: '`group` and `scenario: "*"` must be set together',
       },
       {
-        rule: "!has(self.group) || (self.kind in ['Failover', 'Switchover', 'Failback', 'Test'] && (self.recoveryPoint == 'latest' || self.recoveryPoint.contains(':')) && !has(self.leaveOut) && !has(self.from) && !has(self.approval))",
+        rule: "!has(self.group) || (self.kind in ['Failover', 'Switchover', 'Failback', 'Test'] && (self.recoveryPoint == 'latest' || self.recoveryPoint.contains(':')) && !has(self.leaveOut) && !has(self.from))",
         message:
-          '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from`, `approval` and the name of a recovery point',
+          '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from` and the name of a recovery point',
       },
       {
         rule: "(self.kind == 'Inspect') == has(self.inspect)",
@@ -229,7 +229,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
     ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),

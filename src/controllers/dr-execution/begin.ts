@@ -14,7 +14,6 @@ import {
   type StoreFacts,
 } from '../../domain/execution/available-points.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
-import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { reduce } from '../../domain/execution/reducer.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
@@ -64,13 +63,14 @@ export async function beginExecution(
   if (found.kind !== 'new') return REQUEUE_NOW;
   const { execution } = found;
   const world = await gatherAdmission(execution, { ...deps, objective }, signal);
-  const decision = waitIfTransient(
+  const createdAt = fromRfc3339(execution.object.metadata.creationTimestamp ?? '') ?? world.facts.now;
+  const decision = await decideStart(
     world,
-    elapsed(
-      fromRfc3339(execution.object.metadata.creationTimestamp ?? '') ?? world.facts.now,
-      world.facts.now,
-    ),
-    await admitAndPlan(world, execution, cache, deps, signal).catch(classifyError),
+    execution,
+    elapsed(createdAt, world.facts.now),
+    cache,
+    deps,
+    signal,
   );
   const now = deps.clock.now();
   switch (decision.kind) {
@@ -86,7 +86,8 @@ export async function beginExecution(
   const { approval, control } = execution.spec;
   // Approval is requested last, so that the execution can start as soon as it is approved.
   if (approval === 'Required' && control?.approved !== true) {
-    await publish(execution, waitingStatus(execution, waitForApproval(execution, plan), now), deps, signal);
+    const action = `${plan.move?.planned ? 'move to' : `restore ${plan.recoveryPoint} in`} ${plan.recoveryRegion}`;
+    await publish(execution, waitingStatus(execution, waitForApproval(execution, action), now), deps, signal);
     return after(RETRY_INTERVAL);
   }
   const queued = deps.turns?.requestStart(key, world.facts);
@@ -117,6 +118,27 @@ export async function beginExecution(
   return REQUEUE_NOW;
 }
 
+/** Admits and plans, without publishing. @param age how long the execution has waited. @throws KubeError */
+export async function decideStart(
+  world: AdmissionWorld,
+  execution: Execution,
+  age: Millis,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Decision> {
+  return waitIfTransient(
+    world,
+    age,
+    await admitAndPlan(world, execution, cache, deps, signal).catch(classifyError),
+  );
+}
+
+export const CANCELLED_BEFORE_START = refuse(
+  'Cancelled',
+  'the execution was cancelled before it started; nothing was changed',
+);
+
 /** Ends the execution as Refused. It has changed nothing. */
 export async function refuseExecution(
   execution: Execution,
@@ -136,8 +158,7 @@ async function admitAndPlan(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Decision> {
-  if (execution.spec.control?.cancelled === true)
-    return refuse('Cancelled', 'the execution was cancelled before it started; nothing was changed');
+  if (execution.spec.control?.cancelled === true) return CANCELLED_BEFORE_START;
 
   const store = await checkStore(world, scenarioIdentity(execution, world), cache, deps, signal);
   if (store === undefined) return waitingFor(undefined, 'checking the store for newer recovery points');
@@ -260,13 +281,10 @@ async function readAndPlan(
   );
 }
 
-const waitForApproval = (
-  { namespace, name }: Execution,
-  { recoveryPoint, recoveryRegion, move }: ExecutionPlan,
-): Waiting => ({
+export const waitForApproval = ({ namespace, name }: Execution, action: string): Waiting => ({
   kind: 'waiting',
   reason: 'WaitsForApproval',
-  message: `waiting for approval to ${move?.planned ? 'move to' : `restore ${recoveryPoint} in`} ${recoveryRegion}: kubectl dr approve ${name} -n ${namespace}`,
+  message: `waiting for approval to ${action}: kubectl dr approve ${name} -n ${namespace}`,
   retryAfter: RETRY_INTERVAL,
 });
 

@@ -27,7 +27,6 @@ import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Principal } from '../../kube/cluster.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { createSlots } from '../../kube/slots.ts';
-import { cancelRead } from '../background-read.ts';
 import { isConflict } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
 import { isWatched } from './act.ts';
@@ -42,8 +41,8 @@ import {
   depsFor,
   type ExecutionDeps,
   emptyCache,
-  endWatches,
   resetAttempts,
+  stopBackgroundWork,
 } from './deps.ts';
 import { createDrTestSlots } from './dr-test-slots.ts';
 import { drTestWarnings } from './dr-test-warnings.ts';
@@ -124,7 +123,8 @@ export function drExecutionReconciler(
         if (spec.kind === 'Capture') return awaitCapture(world.execution, confined, signal);
         if (spec.inspect !== undefined)
           return offerInspection(world.execution, spec.inspect, confined, signal);
-        if (spec.group !== undefined) return runGroup(world.execution, spec.group, deps, confined, signal);
+        if (spec.group !== undefined)
+          return runGroup(world.execution, spec.group, cacheOf(key), deps, confined, signal);
         const foreign = await checkMembership(world.execution, confined, signal);
         if (foreign !== undefined) return refuseExecution(world.execution, foreign, confined, signal);
         const later = await awaitDependency(world.execution, confined, signal);
@@ -176,14 +176,6 @@ const principalOf = ({ namespace, spec, object }: Execution): Principal => ({
         : undefined,
   },
 });
-
-async function stopBackgroundWork(cache: Cache): Promise<void> {
-  await cache.runs.abort();
-  const { read, storeCheck, storedPoints, earlierRun, backup, finalCapture, departure } = cache;
-  for (const reading of [read, storeCheck, storedPoints, earlierRun, backup, finalCapture, departure])
-    cancelRead(reading);
-  for (const id of cache.watches.keys()) endWatches(cache, id);
-}
 
 /** Refuses an invalid object. The API server rejects new ones, so it was stored under an older schema. */
 function refuseInvalid(

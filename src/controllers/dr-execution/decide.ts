@@ -154,7 +154,8 @@ export function nextStatus(
   const kept = keptUntil === undefined ? undefined : describeKeptCopy(plan, keptUntil);
   const dataState = restoresPvcData(execution.spec) ? describePvcRestore(execution, plan, steps) : undefined;
   if (outcome.kind === 'cancelled') {
-    const message = `cancelled on request: ${kindOf(plan) === 'Test' ? "the DR test's resources are removed" : (dataState ?? 'restored objects are kept')}`;
+    const removal = `the DR test's resources are removed${execution.spec.partOf === undefined ? '' : ' with the joint test'}`;
+    const message = `cancelled on request: ${kindOf(plan) === 'Test' ? removal : (dataState ?? 'restored objects are kept')}`;
     const update = condition('Complete', 'False', 'Cancelled', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }

@@ -29,11 +29,12 @@ import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorServices } from '../../replicators/replicator.ts';
 import type { SecretReader } from '../../store/secrets.ts';
 import type { Store } from '../../store/store.ts';
-import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
+import { type BackgroundRead, cancelRead, createBackgroundRead } from '../background-read.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
 import type { Watched } from '../notifications/audience.ts';
 import type { RegionOrder } from '../region-order.ts';
 import type { ScenarioAccess } from '../scenario-access.ts';
+import { type ActWorld } from './gather.ts';
 import type { HookRuns } from './hook-runs.ts';
 import type { ReadinessWatches, Subscription } from './readiness-watches.ts';
 import { type FoundScenario } from './scenario-of.ts';
@@ -171,6 +172,8 @@ export interface Cache {
   /** By step ID: the subscriptions to the objects that the step waits for. Absent if the step is polled. */
   readonly watches: Map<string, readonly Subscription[]>;
   readonly runs: StepRuns;
+  /** For a group: the dry runs of its connected scenarios. */
+  readonly memberChecks: Map<string, MemberCheck>;
   /** The journal with the progress that has not been published yet, and since when it differs. */
   deferred:
     | { readonly steps: readonly StepStatus[]; readonly findings: Findings | undefined; readonly since: Tick }
@@ -183,6 +186,12 @@ export interface Cache {
         readonly observations: ReadonlyMap<string, Observation>;
       }
     | undefined;
+}
+
+export interface MemberCheck {
+  readonly result?: Observation;
+  /** Absent once the result is final. `world` is set after the admission. */
+  readonly work?: { readonly cache: Cache; readonly since: Tick; world?: ActWorld };
 }
 
 export type FinalCapture =
@@ -199,6 +208,7 @@ export const emptyCache = (): Cache => ({
   dryRun: undefined,
   preflightPassed: new Map(),
   failingSince: new Map(),
+  memberChecks: new Map(),
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),
   storeCheck: createBackgroundRead(),
@@ -243,4 +253,14 @@ export function resetAttempts(
 export function ageOf(cache: Cache, stepId: string, tick: Tick): Millis {
   const since = cache.triedSince.get(stepId);
   return since === undefined ? millis(0) : between(since, tick);
+}
+
+export async function stopBackgroundWork(cache: Cache): Promise<void> {
+  await cache.runs.abort();
+  const { read, storeCheck, storedPoints, earlierRun, backup, finalCapture, departure } = cache;
+  for (const reading of [read, storeCheck, storedPoints, earlierRun, backup, finalCapture, departure])
+    cancelRead(reading);
+  for (const id of cache.watches.keys()) endWatches(cache, id);
+  for (const { work } of cache.memberChecks.values())
+    if (work !== undefined) await stopBackgroundWork(work.cache);
 }

@@ -13,6 +13,7 @@ import { type DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
@@ -57,6 +58,8 @@ export interface Abandoned {
 /** A running execution together with the scenario spec that applies to it. */
 export interface ActWorld extends RunningWorld {
   readonly acceptedSpec: DRScenarioSpec;
+  /** A group is checking whether this planned move could start. Only the prepare step runs, and changes nothing. */
+  readonly isDryRun?: true;
 }
 
 export type World =
@@ -86,7 +89,8 @@ export async function gather(
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
   const { status } = parsed;
-  const ended = isEndPhase(status.phase)
+  // The status of another release may not parse, and would then look like that of a new execution.
+  const ended = isEndPhase(storedExecution(object).status?.phase)
     ? { kind: 'ended' as const, owesEvidence: status.evidence?.state === 'Waiting' }
     : undefined;
   if (parsed.kind === 'invalid') return ended ?? { kind: 'invalid', object, message: parsed.message };

@@ -153,7 +153,7 @@ function planDrTest(
     cloudNativePG ? [namespacedName(cloudNativePG.cluster, spec).namespace] : [],
   );
   const namespaces = [...new Set([...namespacesIn(manifest), ...ofClones])];
-  // The applications of a joint test share one ID, and with it their isolation and their DNS proxy.
+  // The applications of a joint test share one ID, and with it their helper and its DNS proxy.
   const { partOf } = facts.spec;
   const peers = partOf?.testNamespaces?.filter((name) => !namespaces.includes(name));
   const isOutside = ({ service }: EgressEntry): boolean =>

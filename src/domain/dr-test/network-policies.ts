@@ -2,8 +2,10 @@
  * The NetworkPolicies that isolate the namespaces of a DR test. They can reach only each other and DNS. The only
  * outside ingress is from the API server, which proxies the checks. Pure.
  */
+
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { distinctName } from '../../api/ownership.ts';
 import { ALLOWED_PORT, DNS_PORT, helperNamespace } from './isolation-helper.ts';
 
 /** Labels the namespaces of a DR test with its ID. */
@@ -33,17 +35,32 @@ const policy = (namespace: string, name: string, id: string, spec: Fields): Kube
   spec: { podSelector: {}, ...spec },
 });
 
-/** @param apiServers the endpoint addresses of the `kubernetes` Service */
-export function isolationPolicy(namespace: string, id: string, apiServers: readonly string[]): KubeObject {
+/** Its name follows from its rules, because several scenarios of a joint test may have the same namespace. */
+export const jointPolicy = (namespace: string, id: string, spec: Fields): KubeObject =>
+  policy(namespace, distinctName(POLICY_NAME, [JSON.stringify(spec)], 63), id, spec);
+
+/**
+ * @param apiServers the endpoint addresses of the `kubernetes` Service
+ * @param own in a joint test: the test namespaces of this application, which then take the place of the whole test
+ */
+export function isolationPolicy(
+  namespace: string,
+  id: string,
+  apiServers: readonly string[],
+  own?: readonly string[],
+): KubeObject {
   const sameTest = { matchLabels: { [DR_TEST_LABEL]: id } };
   const helper = [helperNamespace(id)];
   // Some API servers reach Pods through agents that run in kube-system.
   const agents = { namespaceSelector: byName('In', ['kube-system']) };
-  return policy(namespace, POLICY_NAME, id, {
+  const application = own && byName('In', own);
+  const spec = {
     policyTypes: ['Ingress', 'Egress'],
-    ingress: [{ from: [{ namespaceSelector: sameTest }, agents, ...apiServers.map(addressPeer)] }],
+    ingress: [
+      { from: [{ namespaceSelector: application ?? sameTest }, agents, ...apiServers.map(addressPeer)] },
+    ],
     egress: [
-      { to: [{ namespaceSelector: { ...sameTest, ...byName('NotIn', helper) } }] },
+      { to: [{ namespaceSelector: application ?? { ...sameTest, ...byName('NotIn', helper) } }] },
       {
         to: [{ namespaceSelector: byName('In', helper) }],
         ports: [{ protocol: 'TCP', port: ALLOWED_PORT }, ...bothProtocols(DNS_PORT)],
@@ -53,7 +70,8 @@ export function isolationPolicy(namespace: string, id: string, apiServers: reado
         ports: [53, 5353].flatMap(bothProtocols),
       },
     ],
-  });
+  };
+  return own === undefined ? policy(namespace, POLICY_NAME, id, spec) : jointPolicy(namespace, id, spec);
 }
 
 /**

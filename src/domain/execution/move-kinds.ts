@@ -35,3 +35,12 @@ export const blocks =
     readonly status: Pick<DRExecutionStatus, 'phase'>;
   }): boolean =>
     other.status.phase === 'Running' && BLOCKED_BY[kind].includes(other.spec.kind);
+
+/** Whether `control.moveNames` can have an effect. A group passes it on to its members. */
+export const takesDnsApproval = ({
+  spec,
+  status,
+}: {
+  readonly spec: DRExecutionSpec;
+  readonly status: DRExecutionStatus;
+}): boolean => status.plan?.namesOnRequest === true || (spec.group !== undefined && moves(spec.kind));

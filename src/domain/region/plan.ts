@@ -1,4 +1,5 @@
 /** Predicts what an operation on a region would achieve: which applications return, when, and why the others do not. Pure. */
+
 import type { KubeObject } from '../../api/object.ts';
 import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
 import {
@@ -30,6 +31,7 @@ import { previewFailover } from '../overview/failover-preview.ts';
 import { isDown } from '../overview/returned-region.ts';
 import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
 import { formatDuration, type Millis, millis, seconds } from '../time.ts';
+import { heldByRefusals } from './connected.ts';
 import {
   DEFAULT_AT_ONCE,
   type GroupRequest,
@@ -62,7 +64,7 @@ export interface PlannedScenario {
   /** Since the start of the operation. */
   readonly readyMillis: Millis;
   readonly lossMillis: Millis | undefined;
-  /** Why it is not expected to succeed. It is attempted anyway, unless a dependency fails. */
+  /** Why it is not expected to succeed. The operator decides on its own checks. */
   readonly blocker: string | undefined;
   readonly warnings: readonly string[];
 }
@@ -89,11 +91,14 @@ export function planRegion(
   const members = groupMembers(request, facts.scenarios);
   const ready = readyTimes(members, request);
   const warningsOf = warningFinder(members, facts.scenarios, request);
+  const held = isPlannedMove(kind)
+    ? heldByRefusals(members, refusedMoves(members, facts, request))
+    : undefined;
   const blocked = new Set<string>();
   const scenarios = members.map(({ key, scenario, after, dependencies }): PlannedScenario => {
     const known = gatherScenarioFacts(scenario, facts);
     const lacking = after.find((other) => blocked.has(other));
-    const blocker = blockerOf(known, request) ?? (lacking && `it depends on ${lacking}`);
+    const blocker = blockerOf(known, request) ?? held?.get(key) ?? (lacking && `it depends on ${lacking}`);
     if (blocker !== undefined) blocked.add(key);
     const lossMillis = kind === 'Failover' ? previewFailover(known, 'latest').lossMillis : undefined;
     return {
@@ -126,6 +131,22 @@ export function planRegion(
       ? `If ${group.region} fails over now, ${share} return${time}`
       : `${share} ${kind === 'Test' ? 'can be tested' : 'move'}${time}`;
   return { summary, totalMillis, scenarios, unprotected };
+}
+
+/** The keys of the scenarios that are not expected to pass the checks before a planned move. */
+function refusedMoves(
+  members: readonly Ordered[],
+  facts: OverviewFacts,
+  request: GroupRequest,
+): ReadonlySet<string> {
+  const isRefused = ({ scenario }: Ordered): boolean => {
+    const checked =
+      request.skipPreflight === true
+        ? { ...scenario, status: { ...scenario.status, feasibility: undefined } }
+        : scenario;
+    return blockerOf(gatherScenarioFacts(checked, facts), request) !== undefined;
+  };
+  return new Set(members.filter(isRefused).map(({ key }) => key));
 }
 
 function blockerOf(facts: ScenarioFacts, { kind, skipPreflight }: GroupRequest): string | undefined {
@@ -293,7 +314,8 @@ export function groupConsequence(
   { kind, group: { region } }: GroupRequest,
   { regions, now }: OverviewFacts,
 ): string {
-  if (kind === 'Test') return 'the copies reach each other and nothing else; production is not affected';
+  if (kind === 'Test')
+    return 'the copies reach each other as their NetworkPolicies allow, and nothing else; production is not affected';
   if (isPlannedMove(kind))
     return 'each application is down during its move, and lacks its dependencies from their move until its own';
   return isDown(

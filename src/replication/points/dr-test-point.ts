@@ -25,6 +25,8 @@ import { objectDigest } from '../objects/digest.ts';
 import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
 
 export interface DrTestPoint extends TransformedPoint {
+  /** The point under its source names, with the objects that the test omits. */
+  readonly original: OpenPoint;
   /** Why each omitted object is not part of the DR test, by its key in the source. */
   readonly omitted: ReadonlyMap<string, string>;
   /** The workloads with PVCs that the test cannot prove, by source key, with the fields whose names have changed. */
@@ -113,6 +115,7 @@ export function drTestPoint(
     ...moved,
     manifest,
     captured: point.manifest,
+    original: point,
     object,
     objectDigest: digestOf,
     omitted,

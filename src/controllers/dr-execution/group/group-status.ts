@@ -1,4 +1,6 @@
 /** Computes the status and the report of a group. Pure. */
+
+import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, withConditions } from '../../../domain/conditions.ts';
@@ -7,38 +9,44 @@ import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
 import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
 import { drTestId } from '../../../domain/dr-test/namespace-names.ts';
 import { hasPassed } from '../../../domain/dr-test/results.ts';
+import { isWaived } from '../../../domain/execution/control.ts';
 import { isPlannedMove, moves } from '../../../domain/execution/move-kinds.ts';
 import { outcomeOf } from '../../../domain/execution/reducer.ts';
 import type { ExecutionReport } from '../../../domain/execution/report.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { firstFew, firstLines } from '../../../domain/first-few.ts';
 import { groupBy } from '../../../domain/graph/group-by.ts';
+import { describeSeparated } from '../../../domain/region/connected.ts';
 import { formatDuration, fromRfc3339, type Instant, millis, toRfc3339 } from '../../../domain/time.ts';
-import type { Execution } from '../gather.ts';
 import { condition, isPaused } from '../running-status.ts';
-
-interface Member {
-  readonly step: StepStatus;
-  readonly status: DRExecutionStatus | undefined;
-}
+import { type GroupPass, type Member } from './members.ts';
 
 /** The report goes to the store of the first scenario. It names all teams, so another team's store does not get it. */
 export const reportSpecOf = (ofGroup: string, ofScenario: string, spec: DRScenarioSpec): DRScenarioSpec =>
   ofGroup === ofScenario ? spec : { ...spec, replication: { ...spec.replication, store: {} } };
 
+const ADMITTED = condition(
+  'Admitted',
+  'True',
+  'SafetyRulesHold',
+  'each scenario is admitted under its own rules',
+);
+
+type Journal = Pick<GroupPass, 'execution' | 'steps' | 'order'>;
+
 /** @param members set once the group has ended */
 export function groupStatus(
-  execution: Execution,
-  steps: readonly StepStatus[],
+  pass: Journal,
   members: readonly Member[] | undefined,
   now: Instant,
 ): DRExecutionStatus {
+  const { execution, steps } = pass;
   const { spec, status, generation } = execution;
   const { startedAt = toRfc3339(now), conditions = [] } = status;
   const scenarios = steps.filter(({ kind }) => kind === 'Scenario');
   const count = (phase: StepStatus['phase']): number =>
     scenarios.filter((step) => step.phase === phase).length;
-  const failed = steps.filter(({ phase }) => phase === 'Failed').map(subjectOf);
+  const failed = steps.filter(({ kind, phase }) => kind !== 'Check' && phase === 'Failed').map(subjectOf);
   const tally = [
     `${count('Succeeded')} of ${counted(scenarios.length, 'scenario')} succeeded`,
     ...(failed.length === 0 ? [] : [`${firstFew(failed, 5)} failed`]),
@@ -50,16 +58,21 @@ export function groupStatus(
     startedAt,
     steps: [...steps],
     progress: `${count('Succeeded')}/${scenarios.length}`,
-    conditions: withConditions(conditions, [complete], generation, now),
+    conditions: withConditions(conditions, [ADMITTED, complete], generation, now),
   });
   if (members === undefined)
     return result(
       'Running',
       isPaused(spec.control)
         ? condition('Complete', 'Unknown', 'Paused', `paused on request: ${tally}`)
-        : condition('Complete', 'Unknown', 'StepsRunning', tally),
+        : condition(
+            'Complete',
+            'Unknown',
+            'StepsRunning',
+            spec.control?.cancelled === true ? `cancelling: ${tally}` : tally,
+          ),
     );
-  const complete = completion(execution, steps, members, tally);
+  const complete = completion(pass, members, tally);
   return {
     ...result(complete.status === 'True' ? 'Succeeded' : 'Failed', complete),
     finishedAt: toRfc3339(now),
@@ -67,17 +80,35 @@ export function groupStatus(
   };
 }
 
+const MAX_CAUSE = 800;
+
 function completion(
-  { spec, object }: Execution,
-  steps: readonly StepStatus[],
+  { execution: { spec, object }, steps, order }: Journal,
   members: readonly Member[],
   tally: string,
 ): ConditionUpdate {
   const until = copyKeptUntil(spec, steps);
-  const summary =
-    until === undefined
-      ? tally
-      : `${tally}. The namespaces ${helperNamespace(drTestId(object.metadata.uid ?? ''))}-* stay until ${toRfc3339(until)}`;
+  const failedMembers = members.filter(
+    ({ step, status }) => !isWaived(step) && (status?.phase === 'Failed' || status?.phase === 'Refused'),
+  );
+  const causes = [
+    ...steps.flatMap(({ kind, phase, message = '' }) =>
+      kind === 'Check' && phase === 'Failed' ? message : [],
+    ),
+    ...failedMembers
+      // A refused member's step succeeds if another execution has moved its scenario.
+      .filter(({ step, status }) => step.phase === 'Failed' || status?.phase === 'Failed')
+      .map(({ step, status }) => `${subjectOf(step)}: ${status?.message}`),
+  ].map((text) => truncate(text, MAX_CAUSE).replace(/\.$/, ''));
+  const summary = [
+    tally,
+    isPlannedMove(spec.kind) && describeSeparated(steps, order),
+    firstFew(causes, 2, '. '),
+    until !== undefined &&
+      `The namespaces ${helperNamespace(drTestId(object.metadata.uid ?? ''))}-* stay until ${toRfc3339(until)}`,
+  ]
+    .filter(Boolean)
+    .join('. ');
   const { kind } = outcomeOf(steps);
   if (kind === 'cancelled') return condition('Complete', 'False', 'Cancelled', `cancelled: ${summary}`);
   if (kind === 'failed')
@@ -85,8 +116,10 @@ function completion(
       'Complete',
       'False',
       'StepsFailed',
-      `${summary}. Fix the cause and repeat the request${moves(spec.kind) ? ', which continues with the remaining scenarios' : ''}. To start the dependents of a failed one without it, use --except`,
+      `${summary}. Fix the cause and repeat the request${moves(spec.kind) ? ', which continues with the remaining scenarios' : ''}. To leave a scenario out, use --except`,
     );
+  if (failedMembers.some(({ status }) => status?.phase === 'Failed'))
+    return condition('Complete', 'False', 'StepsFailed', `moved, but with failed steps: ${summary}`);
   if (moves(spec.kind))
     return condition('Complete', 'True', isPlannedMove(spec.kind) ? 'Moved' : 'Recovered', summary);
   const unproven = members

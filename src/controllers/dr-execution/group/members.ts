@@ -1,4 +1,5 @@
 /** Creates and follows the ordinary executions through which a group acts. Each is admitted under its own rules. */
+
 import { createHash } from 'node:crypto';
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import {
@@ -9,19 +10,25 @@ import {
   type StepStatus,
 } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
+import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import { type Refusal, refuse } from '../../../domain/execution/admit.ts';
 import { isEndPhase } from '../../../domain/execution/ended.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { isCommitted } from '../../../domain/execution/rollback.ts';
 import { pendingStep, subjectOf } from '../../../domain/execution/step-kinds.ts';
-import { SLOT_TIME } from '../../../domain/region/group.ts';
+import { type ScenarioObject } from '../../../domain/overview/facts.ts';
+import { DEFAULT_AT_ONCE, isDueFor, SLOT_TIME } from '../../../domain/region/group.ts';
+import { knownNamespaces } from '../../../domain/region/known-namespaces.ts';
 import { currentNamespaces, type Ordered } from '../../../domain/region/order.ts';
 import { minutes } from '../../../domain/time.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import { inParallel } from '../../../kube/parallel.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
 import { executionsOf } from '../../executions.ts';
+import { parsedScenarios } from '../../region-order.ts';
 import { resourceOf } from '../../resources.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import { type Execution, gather } from '../gather.ts';
@@ -51,18 +58,28 @@ function memberKey({ object }: Execution, step: StepStatus): ScenarioName {
 }
 
 /** @throws KubeError */
-export async function memberStatus(
-  step: StepStatus,
-  { execution, deps }: GroupPass,
-  signal: AbortSignal,
-): Promise<DRExecutionStatus | undefined> {
+async function readMember(step: StepStatus, { execution, deps }: GroupPass, signal: AbortSignal) {
   const object = await (deps.cachedObjective ?? deps.objective).get(
     EXECUTIONS,
     memberKey(execution, step),
     signal,
   );
-  return object && parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }).status;
+  return object && parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
 }
+
+export interface Member {
+  readonly step: StepStatus;
+  /** Undefined if it was not created, or was deleted. */
+  readonly status: DRExecutionStatus | undefined;
+}
+
+/** @throws KubeError */
+export const readMembers = (pass: GroupPass, signal: AbortSignal): Promise<readonly Member[]> =>
+  inParallel(
+    pass.steps.filter(({ kind }) => kind === 'Scenario'),
+    DEFAULT_AT_ONCE,
+    async (step) => ({ step, status: (await readMember(step, pass, signal))?.status }),
+  );
 
 /** @throws KubeError */
 export async function observeMember(
@@ -70,13 +87,18 @@ export async function observeMember(
   pass: GroupPass,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const status = await memberStatus(step, pass, signal);
-  if (status?.phase === 'Succeeded') return { kind: 'done', message: status.message ?? '' };
+  const status = (await readMember(step, pass, signal))?.status;
+  // Past its DNS cutover a failed move is not rolled back, so its dependents have to follow.
+  const hasArrived =
+    status?.phase === 'Failed' && status.plan?.move?.planned === true && isCommitted(status.steps ?? []);
+  if (status?.phase === 'Succeeded' || hasArrived) return { kind: 'done', message: status.message ?? '' };
   if (status !== undefined && !isEndPhase(status.phase)) {
     // Details are worth a write of the whole journal only for an execution that is slow.
     const isSlow = pass.deps.clock.now() - Date.parse(step.appliedAt ?? '') > SLOT_TIME;
     return { kind: 'waiting', message: `DRExecution ${step.token}${isSlow ? `: ${status.message}` : ''}` };
   }
+  if (status === undefined && (await hasMovedScenario(step, pass, signal)))
+    return { kind: 'done', message: `DRExecution ${step.token} moved it, and was deleted` };
   const overtaken = status?.phase === 'Failed' ? undefined : await movedByOthers(step, pass, signal);
   return (
     overtaken ?? {
@@ -86,8 +108,22 @@ export async function observeMember(
   );
 }
 
+/** The scenario's placement outlives the execution. @throws KubeError */
+async function hasMovedScenario(
+  step: StepStatus,
+  { execution, group, deps }: GroupPass,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const object = await deps.objective.get(resourceOf(drScenarioKind), scenarioOfStep(step), signal);
+  return parsedScenarios(object === undefined ? [] : [object]).some(
+    (scenario) =>
+      scenario.status.placement?.execution === step.token &&
+      !isDueFor({ kind: execution.spec.kind, group }, scenario),
+  );
+}
+
 /** An automatic failover or a user may move the scenario at the same time. */
-async function movedByOthers(
+export async function movedByOthers(
   step: StepStatus,
   { execution, group, deps }: GroupPass,
   signal: AbortSignal,
@@ -110,29 +146,24 @@ async function movedByOthers(
     : undefined;
 }
 
-/** @throws KubeError */
-export async function startMember(
-  step: StepStatus,
-  pass: GroupPass,
-  signal: AbortSignal,
-): Promise<Observation> {
-  const { execution, group, steps, order, deps } = pass;
+const scenariosIn = ({ steps, order }: Pick<GroupPass, 'steps' | 'order'>): readonly ScenarioObject[] =>
+  steps.flatMap((step) => order.get(subjectOf(step))?.scenario ?? []);
+
+/** The execution that a step creates. */
+export function memberOf(step: StepStatus, pass: GroupPass): Execution {
+  const { execution, group, order } = pass;
   const {
     namespace,
     name,
     object,
     spec: { kind, recoveryPoint, skipPreflight, reason },
   } = execution;
-  const metadata = { ...memberKey(execution, step) };
-  const started = { kind: 'applied', message: `DRExecution ${metadata.name}`, token: metadata.name } as const;
-  const overtaken = await movedByOthers(step, pass, signal);
-  if (overtaken !== undefined) return overtaken.kind === 'done' ? overtaken : started;
-  const tested = steps.flatMap((other) => order.get(subjectOf(other))?.scenario ?? []);
+  const own = order.get(subjectOf(step))?.scenario;
   const partOf = {
     namespace,
     name,
-    uid: object.metadata.uid,
-    ...(kind === 'Test' && { testNamespaces: [...new Set(tested.flatMap(currentNamespaces))] }),
+    uid: object.metadata.uid ?? '',
+    ...(kind === 'Test' && own && { testNamespaces: knownNamespaces(own, scenariosIn(pass)) }),
   };
   const from = kind === 'Failover' || kind === 'Switchover' ? group.region : undefined;
   const spec = {
@@ -144,12 +175,35 @@ export async function startMember(
     reason,
     partOf,
   };
+  const metadata = { ...memberKey(execution, step) };
+  return {
+    ...metadata,
+    object: { apiVersion: API_VERSION, kind: drExecutionKind.kind, metadata, spec },
+    generation: 0,
+    spec,
+    status: {},
+  };
+}
+
+/** @param neededBy a scenario for whose sake this one stays. @throws KubeError */
+export async function startMember(
+  step: StepStatus,
+  neededBy: string | undefined,
+  pass: GroupPass,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const { name, object } = memberOf(step, pass);
+  const started = { kind: 'applied', message: `DRExecution ${name}`, token: name } as const;
+  const overtaken = await movedByOthers(step, pass, signal);
+  if (overtaken !== undefined) return overtaken.kind === 'done' ? overtaken : started;
+  // An earlier pass may have created it without recording that.
+  if (
+    neededBy !== undefined &&
+    (await pass.deps.objective.get(EXECUTIONS, object.metadata, signal)) === undefined
+  )
+    return { kind: 'failed', message: `not started, because ${neededBy} needs it and has not moved` };
   try {
-    await createIfAbsent(
-      { apiVersion: API_VERSION, kind: drExecutionKind.kind, metadata, spec },
-      deps.objective,
-      signal,
-    );
+    await createIfAbsent(object, pass.deps.objective, signal);
     return started;
   } catch (error) {
     if (!(error instanceof KubeError) || error.retry !== 'never') throw error;
@@ -157,16 +211,62 @@ export async function startMember(
   }
 }
 
-/** @throws KubeError */
-export async function cancelMember(step: StepStatus, pass: GroupPass, signal: AbortSignal): Promise<void> {
-  const status = await memberStatus(step, pass, signal);
-  if (status !== undefined && !isEndPhase(status.phase))
-    await pass.deps.objective.mergePatch(
-      EXECUTIONS,
-      memberKey(pass.execution, step),
-      { spec: { control: { cancelled: true } } },
-      signal,
-    );
+/**
+ * Passes a request on to the members that have not ended, including those whose step was skipped.
+ * @returns whether there are any
+ * @throws KubeError
+ */
+export async function controlMembers(
+  request: 'cancelled' | 'moveNames' | 'retry',
+  pass: GroupPass,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const begun = pass.steps.filter(({ kind, startedAt }) => kind === 'Scenario' && startedAt !== undefined);
+  const areOpen = await inParallel(begun, DEFAULT_AT_ONCE, async (step) => {
+    const member = await readMember(step, pass, signal);
+    if (member?.kind !== 'valid' || isEndPhase(member.status.phase)) return false;
+    const { control = {} } = member.spec;
+    const value = request === 'retry' ? (member.status.retries ?? 0) + 1 : true;
+    if (control[request] !== value)
+      await pass.deps.objective.mergePatch(
+        EXECUTIONS,
+        memberKey(pass.execution, step),
+        { spec: { control: { [request]: value } } },
+        signal,
+      );
+    return true;
+  });
+  return areOpen.includes(true);
+}
+
+type PartOf = NonNullable<Execution['spec']['partOf']>;
+
+/** @returns undefined if it has ended or was deleted. @throws KubeError */
+async function groupOf(
+  partOf: PartOf,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Execution | undefined> {
+  const found = await gather(partOf, deps.cachedObjective ?? deps.objective, signal);
+  return found.kind === 'new' && found.execution.object.metadata.uid === partOf.uid
+    ? found.execution
+    : undefined;
+}
+
+/**
+ * The namespaces of all teams in a joint test, for its DNS proxy. They must not get into a member's spec or status.
+ * @returns undefined if the test has ended
+ * @throws KubeError
+ */
+export async function jointNamespaces(
+  partOf: PartOf,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const steps = (await groupOf(partOf, deps, signal))?.status.steps;
+  return (
+    steps && deps.region && scenariosIn({ steps, order: deps.region.order() }).flatMap(currentNamespaces)
+  );
 }
 
 /** Nobody may join the namespaces of a joint test by naming it. @throws KubeError */
@@ -176,11 +276,7 @@ export async function checkMembership(
   signal: AbortSignal,
 ): Promise<Refusal | undefined> {
   if (spec.partOf === undefined) return undefined;
-  const found = await gather(spec.partOf, deps.cachedObjective ?? deps.objective, signal);
-  const parent =
-    found.kind === 'new' && found.execution.object.metadata.uid === spec.partOf.uid
-      ? found.execution
-      : undefined;
+  const parent = await groupOf(spec.partOf, deps, signal);
   const step = parent?.status.steps?.find(
     ({ id }) => id === pendingStep('Scenario', `${namespace}/${spec.scenario}`).id,
   );

@@ -1,50 +1,50 @@
 /**
  * Reconciles a DRExecution with `group`. Its journal has one step for each scenario, so the reducer orders, pauses,
  * retries and skips them. The steps have no timeout, because each scenario's own execution has them.
+ * A finalizer turns its deletion into a cancellation, which ends only when its members have.
  */
+
 import type { KubeObject } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { type GroupSpec, MAX_JOINT_NAMESPACES } from '../../../api/v1alpha1/dr-execution-group.ts';
+import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
+import { type GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
 import { drTestId } from '../../../domain/dr-test/namespace-names.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admit.ts';
-import { fitsPlanned } from '../../../domain/execution/journal-size.ts';
-import { moves } from '../../../domain/execution/move-kinds.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
-import { MAX_STEPS } from '../../../domain/execution/plan.ts';
+import { type Request } from '../../../domain/execution/control.ts';
+import { isPlannedMove, moves } from '../../../domain/execution/move-kinds.ts';
 import { type Observation, reduce, runningSteps } from '../../../domain/execution/reducer.ts';
 import { hasBegun } from '../../../domain/execution/rollback.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
-import { verdictsOf } from '../../../domain/failover-queue/snapshot.ts';
+import { firstFew } from '../../../domain/first-few.ts';
 import { directionOf } from '../../../domain/overview/facts.ts';
-import {
-  DEFAULT_AT_ONCE,
-  dueMembers,
-  groupMembers,
-  groupSteps,
-  unknownPattern,
-} from '../../../domain/region/group.ts';
-import { currentNamespaces, specOf } from '../../../domain/region/order.ts';
-import { millis, minutes, toRfc3339 } from '../../../domain/time.ts';
+import { neededInSource } from '../../../domain/region/connected.ts';
+import { DEFAULT_AT_ONCE, dueMembers, isQueuedMember } from '../../../domain/region/group.ts';
+import { millis, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
 import { removeDrTest } from '../../../dr-test/remove.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { after, done, type Next } from '../../../kube/reconciler.ts';
-
-import { StoreError } from '../../../store/store.ts';
-import { storeSpecKey } from '../../../store/stores.ts';
-import { parsedScenarios } from '../../region-order.ts';
-import { refuseExecution } from '../begin.ts';
-import { isOver } from '../decide.ts';
+import { hasFinalizer, setFinalizer } from '../../fencing-finalizer.ts';
+import { refuseExecution, waitForApproval } from '../begin.ts';
+import { isOver, waitingStatus } from '../decide.ts';
 import type { ControllerDeps, ExecutionDeps } from '../deps.ts';
-import { checkNotRunBefore } from '../earlier-run.ts';
+import { type Cache } from '../deps.ts';
 import type { Execution } from '../gather.ts';
 import { isPaused } from '../running-status.ts';
 import { publish } from '../status.ts';
-import { groupStatus, reportSpecOf } from './group-status.ts';
-import { cancelMember, type GroupPass, memberStatus, observeMember, startMember } from './members.ts';
+import { admitMembers } from './admit-members.ts';
+import { groupStatus } from './group-status.ts';
+import {
+  controlMembers,
+  type GroupPass,
+  observeMember,
+  readMembers,
+  scenarioOfStep,
+  startMember,
+} from './members.ts';
+import { checkGroupJournal, planGroup } from './plan-group.ts';
 
 const NO_LIMITS = { step: millis(Infinity), dns: millis(Infinity), check: millis(Infinity) };
 
@@ -52,6 +52,7 @@ const NO_LIMITS = { step: millis(Infinity), dns: millis(Infinity), check: millis
 export async function runGroup(
   execution: Execution,
   group: GroupSpec,
+  cache: Cache,
   shared: ControllerDeps,
   deps: ExecutionDeps,
   signal: AbortSignal,
@@ -61,99 +62,84 @@ export async function runGroup(
   const { spec, status } = execution;
   const steps = status.steps ?? (await planGroup(execution, group, { ...deps, region }, signal));
   if ('rule' in steps) return refuseExecution(execution, steps, deps, signal);
+  if (status.steps === undefined && spec.approval === 'Required' && spec.control?.approved !== true) {
+    const keys = steps.filter(({ kind }) => kind === 'Scenario').map(subjectOf);
+    const waiting = waitForApproval(execution, `start the ${spec.kind} of ${firstFew(keys, 5)}`);
+    await publish(execution, waitingStatus(execution, waiting, clock.now()), deps, signal);
+    return after(seconds(30));
+  }
+  if (!hasFinalizer(execution.object)) {
+    await setFinalizer(deps.objective, drExecutionKind, execution.object, true, signal);
+    return after(millis(0));
+  }
   const pass = { execution, group, steps, order: region.order(), deps };
+  const isResumed = status.steps !== undefined && cache.isJournalCurrent !== true;
+  const outdated = isResumed ? await checkGroupJournal(pass, signal) : undefined;
+  if (outdated !== undefined)
+    return refuseExecution({ ...execution, status: { ...status, conditions: [] } }, outdated, deps, signal);
+  cache.isJournalCurrent = true;
   const cancelled = spec.control?.cancelled === true || isOvertaken(pass, region.watched.executions());
   const retries = Math.max(spec.control?.retry ?? 0, status.retries ?? 0);
-  const request = {
-    ...spec.control,
-    cancelled,
-    isRetry: retries > (status.retries ?? 0) && !hasBegun(steps, 'Cleanup'),
-  };
-  const observations = new Map<string, Observation>();
-  const running = runningSteps(steps);
-  for (const step of running) {
-    if (step.kind === 'Prepare') observations.set(step.id, { kind: 'done', message: 'the order is planned' });
-    else if (step.kind === 'Cleanup') observations.set(step.id, await cleanUp(pass, shared, signal));
-    else if (cancelled) await cancelMember(step, pass, signal);
-    else if (step.appliedAt !== undefined) observations.set(step.id, await observeMember(step, pass, signal));
-  }
-  const next = (): readonly StepStatus[] =>
-    reduce(steps, { observations, ages: new Map(), limits: NO_LIMITS, request, now: clock.now() });
-  const due =
-    cancelled || request.paused === true
-      ? new Set()
-      : dueMembers(next(), pass.order, { kind: spec.kind, group }, clock.now());
-  const starting = running.filter((step) => step.appliedAt === undefined && due.has(subjectOf(step)));
-  await inParallel(starting, DEFAULT_AT_ONCE, async (step) =>
-    observations.set(step.id, await startMember(step, pass, signal)),
-  );
-  const journal = next();
+  const isRetry = retries > (status.retries ?? 0) && !hasBegun(steps, 'Cleanup');
+  const request = { ...spec.control, cancelled, isRetry };
+  const journal = await advance(pass, request, cache, shared, signal);
   const isAtEnd = isOver(journal) && !isPaused(request);
-  const members = isAtEnd
-    ? await inParallel(
-        journal.filter(({ kind }) => kind === 'Scenario'),
-        DEFAULT_AT_ONCE,
-        async (step) => ({ step, status: await memberStatus(step, pass, signal) }),
-      )
-    : undefined;
+  const next = { ...pass, steps: journal };
+  const members = isAtEnd ? await readMembers(next, signal) : undefined;
   await publish(
     execution,
-    { ...groupStatus(execution, journal, members, clock.now()), ...(retries > 0 && { retries }) },
+    { ...groupStatus(next, members, clock.now()), ...(retries > 0 && { retries }) },
     deps,
     signal,
   );
   return isAtEnd ? done : after(millis(300 + 2 * steps.length));
 }
 
-async function planGroup(
-  execution: Execution,
-  group: GroupSpec,
-  deps: ExecutionDeps & Required<Pick<ExecutionDeps, 'region'>>,
+/** @returns the next journal. @throws KubeError */
+async function advance(
+  pass: GroupPass,
+  wanted: Request,
+  cache: Cache,
+  shared: ControllerDeps,
   signal: AbortSignal,
-): Promise<readonly StepStatus[] | Refusal> {
+): Promise<readonly StepStatus[]> {
   const {
-    namespace,
-    spec: { kind },
-  } = execution;
-  const { watched, operatorNamespace } = deps.region;
-  if (group.allNamespaces === true && namespace !== operatorNamespace)
-    return refuse(
-      'AccessDenied',
-      `group.allNamespaces is allowed only in the namespace ${operatorNamespace}`,
-    );
-  const [request, scenarios] = [{ kind, namespace, group }, parsedScenarios(watched.scenarios())];
-  const members = groupMembers(request, scenarios);
-  const unknown = unknownPattern(request, scenarios);
-  if (unknown !== undefined || members.length === 0)
-    return refuse('ScenarioNotFound', unknown ?? `no selected scenario of ${group.region} needs a ${kind}`);
-  const steps = groupSteps(kind, members);
-  const namespaces = members.flatMap(({ scenario }) => currentNamespaces(scenario)).length;
-  if (
-    steps.length > MAX_STEPS ||
-    !fitsPlanned(steps) ||
-    (kind === 'Test' && namespaces > MAX_JOINT_NAMESPACES)
-  )
-    return refuse(
-      'Unplannable',
-      `${members.length} scenarios are too many for one execution: select some with group.only or group.matchLabels`,
-    );
-  // A manifest that stays in Git must not move a healthy region again. During an outage, the store may be down too.
-  if (kind === 'Test' || verdictsOf(watched.regions()).get(group.region)?.verdict === 'Failed') return steps;
-  try {
-    for (const spec of new Map(
-      members
-        .map(({ scenario }) => reportSpecOf(namespace, scenario.namespace, specOf(scenario)))
-        .map((one) => [storeSpecKey(deps.storePlace(one)), one]),
-    ).values()) {
-      const earlier = await checkNotRunBefore(execution, deps.store(spec), signal);
-      if (earlier !== undefined) return earlier;
+    execution: { spec },
+    group,
+    steps,
+    order,
+    deps: { clock },
+  } = pass;
+  const { cancelled = false, paused = false, isRetry = false } = wanted;
+  if (spec.control?.moveNames === true) await controlMembers('moveNames', pass, signal);
+  if (isRetry) await controlMembers('retry', pass, signal);
+  // A member may still roll back, or be past its DNS cutover and finish. The result has to show which.
+  const isStopping = cancelled && (await controlMembers('cancelled', pass, signal));
+  const request = isStopping ? { paused: true } : wanted;
+  const observations = new Map(await admitMembers(pass, cancelled || paused, cache, shared, signal));
+  const running = runningSteps(steps);
+  for (const step of running) {
+    if (step.kind === 'Prepare') observations.set(step.id, { kind: 'done', message: 'the order is planned' });
+    else if (step.kind === 'Cleanup') observations.set(step.id, await cleanUp(pass, shared, signal));
+    else if (step.appliedAt !== undefined) {
+      const observed = await observeMember(step, pass, signal);
+      if (!cancelled || observed.kind !== 'failed') observations.set(step.id, observed);
     }
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    if (execution.spec.skipPreflight !== true)
-      return refuse('StoreUnavailable', `${error.message}. ${SKIP_PREFLIGHT_HINT}`);
   }
-  return steps;
+  const next = (): readonly StepStatus[] =>
+    reduce(steps, { observations, ages: new Map(), limits: NO_LIMITS, request, now: clock.now() });
+  const journal = next();
+  if (cancelled || paused) return journal;
+  const due = dueMembers(journal, order, { kind: spec.kind, group }, clock.now());
+  const needed = isPlannedMove(spec.kind) ? neededInSource(journal, order) : undefined;
+  const queued = new Set(journal.filter(isQueuedMember).map(({ id }) => id));
+  const starting = running.filter(
+    (step) => isQueuedMember(step) && queued.has(step.id) && due.has(subjectOf(step)),
+  );
+  await inParallel(starting, DEFAULT_AT_ONCE, async (step) =>
+    observations.set(step.id, await startMember(step, needed?.get(subjectOf(step)), pass, signal)),
+  );
+  return next();
 }
 
 /** A joint test gives way to the move of any of its scenarios. */
@@ -176,21 +162,32 @@ function isOvertaken(
 const CLEANUP_TIMEOUT = minutes(15);
 
 async function cleanUp(
-  { execution, steps, order }: GroupPass,
+  pass: GroupPass,
   { clusters, clock }: ControllerDeps,
   signal: AbortSignal,
 ): Promise<Observation> {
+  const { execution, steps, order } = pass;
+  const kind =
+    clock.now() - Date.parse(steps.at(-1)?.startedAt ?? '') < CLEANUP_TIMEOUT ? 'waiting' : 'failed';
+  // It would create its namespaces again.
+  if (await controlMembers('cancelled', pass, signal))
+    return { kind, message: 'cancelling the tests of the skipped scenarios' };
+  // An unreachable region must not block the deletion. Its leftovers are removed as those of any deleted test.
+  if (execution.object.metadata.deletionTimestamp !== undefined)
+    return { kind: 'done', message: 'continues after the deletion' };
   const until = copyKeptUntil(execution.spec, steps);
   if (until !== undefined) return { kind: 'done', message: `postponed until ${toRfc3339(until)}` };
   const id = drTestId(execution.object.metadata.uid ?? '');
-  const scenarios = steps.flatMap((step) => order.get(subjectOf(step))?.scenario ?? []);
-  const kind =
-    clock.now() - Date.parse(steps.at(-1)?.startedAt ?? '') < CLEANUP_TIMEOUT ? 'waiting' : 'failed';
-  for (const [region, { namespace, name }] of new Map(
-    scenarios.map((scenario) => [directionOf(scenario).to, scenario]),
-  )) {
-    if (region === execution.spec.group?.region) continue;
-    const access = clusters.region(region, { namespace, name, execution: { drTestId: id } });
+  const places = (await readMembers(pass, signal)).map(({ step, status }) => {
+    const scenario = order.get(subjectOf(step))?.scenario;
+    const to = status?.plan?.recoveryRegion ?? (scenario && directionOf(scenario).to);
+    return { to, key: scenarioOfStep(step), isAdmitted: status?.plan !== undefined };
+  });
+  // An admitted scenario is known to have access to its region.
+  const admittedLast = places.toSorted((a, b) => Number(a.isAdmitted) - Number(b.isAdmitted));
+  for (const [region, scenario] of new Map(admittedLast.map(({ to, key }) => [to, key]))) {
+    if (region === undefined || region === pass.group.region) continue;
+    const access = clusters.region(region, { ...scenario, execution: { drTestId: id } });
     const remaining =
       access.kind === 'unavailable'
         ? access.message

@@ -31,7 +31,7 @@ export async function removeMoveFinalizer(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const scenario = await scenarioOf(execution, objective, signal);
+  const scenario = execution.status.plan && (await scenarioOf(execution, objective, signal));
   const isOwn = scenario !== undefined && scenario.uid === execution.status.plan?.scenarioUid;
   if (isOwn && (scenario.status.placement?.epoch ?? 0) < (placementBy(execution)?.epoch ?? 0)) return false;
   await setFinalizer(objective, drExecutionKind, execution.object, false, signal);

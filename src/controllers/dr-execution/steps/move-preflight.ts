@@ -119,7 +119,7 @@ async function comparePrefills(
 ): Promise<Observation | undefined> {
   const since = fromRfc3339(world.execution.status.startedAt ?? '') ?? instant(0);
   const state = await engine.compareVolumes?.(
-    { scenario: identity, point, volumes: options.volumes, since },
+    { scenario: identity, point, volumes: options.volumes, since, isDryRun: world.isDryRun === true },
     target,
     signal,
   );

@@ -5,6 +5,8 @@ import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../../api/o
 import { egressWarnings } from '../../../domain/dr-test/allowed-egress.ts';
 import { changedNameWarnings } from '../../../domain/dr-test/changed-names.ts';
 import { canGuard } from '../../../domain/dr-test/isolation-guard.ts';
+import { jointNetwork } from '../../../domain/dr-test/joint-network.ts';
+import { namespacesOf } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { isCustom } from '../../../domain/graph/kinds.ts';
@@ -16,6 +18,7 @@ import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { SECRET } from '../../../replication/volumes/kinds.ts';
 import { outcomeOf } from '../../../request-outcome.ts';
+import { jointNamespaces } from '../group/members.ts';
 import type { RestoreContext } from './in-region.ts';
 import { describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
 
@@ -29,7 +32,11 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
     return { kind: 'failed', message };
   }
   const objects = point.manifest.objects.flatMap(({ key }) => (mayRunPods(key) && point.object(key)) || []);
-  const sandbox = sandboxOf(context, objects, pullSecret);
+  const { partOf } = world.execution.spec;
+  const tested = partOf && (await jointNamespaces(partOf, deps, signal));
+  if (partOf !== undefined && tested === undefined)
+    return { kind: 'failed', message: `the joint test ${partOf.name} has ended` };
+  const sandbox = sandboxOf(context, objects, pullSecret, tested);
   if (sandbox === undefined) return { kind: 'failed', message: 'the plan has no DR test settings' };
   const outcome = await outcomeOf(isolate(sandbox, target, signal), signal);
   if (outcome.kind === 'refused' && outcome.from === 'cluster' && outcome.error.denial === 'rbac')
@@ -45,7 +52,9 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
       message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
     };
   const unproven = isDrTestPoint(point) ? changedNameWarnings(point.changedNames) : [];
-  context.record({ notes: [...egressWarnings(sandbox.egress), ...unproven] });
+  context.record({
+    notes: [...egressWarnings(sandbox.egress), ...unproven, ...(sandbox.joint?.warnings ?? [])],
+  });
   const isUnverified = world.plan.drill?.withoutIsolation === true;
   const isolationNote = isUnverified ? 'their isolation was not checked' : 'their isolation is verified';
   const notes = [
@@ -116,6 +125,7 @@ function sandboxOf(
   { world, point, deps }: RestoreContext,
   objects: readonly KubeObject[],
   pullSecret: KubeObject | undefined,
+  tested: readonly string[] | undefined,
 ): DrTestSandbox | undefined {
   const { plan, execution } = world;
   if (plan.drill === undefined || !isDrTestPoint(point)) return undefined;
@@ -124,7 +134,16 @@ function sandboxOf(
   return {
     id,
     namespaces: point.testNamespaces,
-    isJoint: execution.spec.partOf !== undefined,
+    joint: tested && {
+      ...jointNetwork({
+        id,
+        team: namespace,
+        namespaces: plan.drill.namespaces,
+        resources: world.acceptedSpec.resources,
+        point: point.original,
+      }),
+      aliases: namespacesOf({ id, namespaces: [...tested] }),
+    },
     owner: {
       namespace,
       name,

@@ -42,6 +42,7 @@ export const prepare: StepActions = {
 /** @throws KubeError, StoreError, PointDamagedError */
 async function prepareRegion(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   if (restoresPvcData(context.world.execution.spec)) return preparePvcRestore(context, signal);
+  if (context.world.isDryRun === true) return dryRunMove(context, signal);
   const notes = await settleTarget(context, signal);
   const result = await detectConflicts(context, signal);
   if (result.kind !== 'done') return result;
@@ -57,6 +58,17 @@ async function prepareRegion(context: RestoreContext, signal: AbortSignal): Prom
     ...result,
     notes: [...deployers.map(describeFinding), ...notes, ...overwritten, ...(result.notes ?? [])],
   };
+}
+
+/** @throws KubeError, StoreError, PointDamagedError */
+async function dryRunMove(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  // Until the target is settled, the application's own leftovers look like conflicts.
+  const isSettled = context.world.plan.move?.unsettledSince === undefined;
+  const result: Observation = isSettled
+    ? await detectConflicts(context, signal)
+    : { kind: 'done', message: '' };
+  if (result.kind !== 'done' || result.conflicts !== undefined) return result;
+  return (await checkMovePreflight(context, signal)) ?? result;
 }
 
 /**
@@ -93,7 +105,7 @@ async function settleTarget(
 async function detectConflicts(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { engine, identity, target, point, age } = context;
   const { plan } = context.world;
-  const { moved = [] } = plan;
+  const moved = context.world.isDryRun === true ? [] : (plan.moved ?? []);
   const found = (await engine.preflight(point, identity, target, signal)).filter(isUnapplied);
   // A Restore targets the region where the application runs, so existing objects are the application's own.
   const unapplied = isInPlaceRestore(plan) ? found.filter(({ kind }) => kind !== 'foreign') : found;

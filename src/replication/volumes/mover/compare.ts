@@ -13,13 +13,15 @@ import { type Staging, type StagingProgress } from './staging.ts';
 export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
   /** The whole content must have been compared since then. Default: only as much as a hand-over needs. */
   readonly since?: Instant;
+  /** Only reports the repositories that are known to be damaged, and touches no volume. */
+  readonly isDryRun?: boolean;
 }
 
 const CONCURRENCY = 8;
 
 /** See Engine.compareVolumes. @throws KubeError, StoreError */
 export async function comparePrefilled(
-  { since, ...request }: ComparisonRequest & Pick<Staging, 'maker' | 'region'>,
+  { since, isDryRun = false, ...request }: ComparisonRequest & Pick<Staging, 'maker' | 'region'>,
   mover: Mover | undefined,
   signal: AbortSignal,
 ): Promise<StagingProgress | undefined> {
@@ -30,22 +32,13 @@ export async function comparePrefilled(
     async ({ claim: key, restic }) => {
       const claim = point.object(key);
       if (mover === undefined || restic === undefined || claim === undefined) return [];
+      const reread = since === undefined ? undefined : { since };
       const state = await compareOne(
-        await withChosenVolume(
-          {
-            ...request,
-            mover,
-            claim,
-            restic,
-            purpose: 'Compare',
-            reread: since === undefined ? undefined : { since },
-          },
-          false,
-          signal,
-        ),
+        { ...request, mover, claim, restic, purpose: 'Compare', reread },
+        isDryRun,
         signal,
       );
-      return state.kind !== 'waiting' && state.kind !== 'failed'
+      return state?.kind !== 'waiting' && state?.kind !== 'failed'
         ? []
         : [{ ...state, message: `comparing the pre-filled volume of ${key}: ${state.message}` }];
     },
@@ -58,8 +51,12 @@ export async function comparePrefilled(
   );
 }
 
-async function compareOne(staging: Staging, signal: AbortSignal): Promise<Outcome> {
-  const { mover, region, restic } = staging;
+async function compareOne(
+  wanted: Staging,
+  isDryRun: boolean,
+  signal: AbortSignal,
+): Promise<Outcome | undefined> {
+  const { mover, region, restic } = wanted;
   // The final copy would repair it while the application is down.
   const { damage } = await readHealth(mover.store, restic.repository, signal);
   if (damage !== undefined)
@@ -68,5 +65,7 @@ async function compareOne(staging: Staging, signal: AbortSignal): Promise<Outcom
       message: explainFailure(failure('RepositoryDamaged', damage), region.name),
       isDamaged: true,
     };
+  if (isDryRun) return undefined;
+  const staging = await withChosenVolume(wanted, false, signal);
   return withStagingLock(staging, signal, () => advance(staging, signal));
 }

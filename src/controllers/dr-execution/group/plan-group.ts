@@ -1,0 +1,134 @@
+/** Admits a group itself, and plans its journal. Its scenarios are admitted later, each under its own rules. */
+
+import type { KubeObject } from '../../../api/object.ts';
+import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { drExecutionSpec, drExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { type GroupSpec, MAX_JOINT_NAMESPACES } from '../../../api/v1alpha1/dr-execution-group.ts';
+import { parseResource } from '../../../api/v1alpha1/parse.ts';
+import { storedExecution } from '../../../api/v1alpha1/stored.ts';
+import { type Refusal, refuse } from '../../../domain/execution/admit.ts';
+import { isOpen } from '../../../domain/execution/control.ts';
+import { fitsPlanned } from '../../../domain/execution/journal-size.ts';
+import { blocks, isPlannedMove } from '../../../domain/execution/move-kinds.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
+import { MAX_STEPS } from '../../../domain/execution/plan.ts';
+import { subjectOf } from '../../../domain/execution/step-kinds.ts';
+import { verdictsOf } from '../../../domain/failover-queue/snapshot.ts';
+import { withAdmissionChecks } from '../../../domain/region/connected.ts';
+import { groupMembers, groupSteps, unknownPattern } from '../../../domain/region/group.ts';
+import { currentNamespaces, type Ordered, specOf } from '../../../domain/region/order.ts';
+import { seconds } from '../../../domain/time.ts';
+import { StoreError } from '../../../store/store.ts';
+import { storeSpecKey } from '../../../store/stores.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { parsedScenarios } from '../../region-order.ts';
+import { CANCELLED_BEFORE_START } from '../begin.ts';
+import type { ExecutionDeps } from '../deps.ts';
+import { checkNotRunBefore, hasReportedRun } from '../earlier-run.ts';
+import type { Execution } from '../gather.ts';
+import { reportSpecOf } from './group-status.ts';
+import { type GroupPass } from './members.ts';
+
+/** @throws KubeError */
+export async function planGroup(
+  execution: Execution,
+  group: GroupSpec,
+  deps: ExecutionDeps & Required<Pick<ExecutionDeps, 'region'>>,
+  signal: AbortSignal,
+): Promise<readonly StepStatus[] | Refusal> {
+  if (execution.spec.control?.cancelled === true) return CANCELLED_BEFORE_START;
+  const {
+    namespace,
+    spec: { kind },
+  } = execution;
+  const { watched, operatorNamespace } = deps.region;
+  if (group.allNamespaces === true && namespace !== operatorNamespace)
+    return refuse(
+      'AccessDenied',
+      `group.allNamespaces is allowed only in the namespace ${operatorNamespace}`,
+    );
+  const [request, scenarios] = [{ kind, namespace, group }, parsedScenarios(watched.scenarios())];
+  const members = groupMembers(request, scenarios);
+  const unknown = unknownPattern(request, scenarios);
+  if (unknown !== undefined || members.length === 0)
+    return refuse('ScenarioNotFound', unknown ?? `no selected scenario of ${group.region} needs a ${kind}`);
+  const rival = rivalOf(execution, members, watched.executions());
+  if (rival !== undefined)
+    return refuse(
+      'OneExecutionAtATime',
+      `DRExecution ${rival} is running on some of these scenarios: wait for it to finish, or cancel it`,
+    );
+  const ordered = groupSteps(kind, members);
+  const steps = isPlannedMove(kind) ? withAdmissionChecks(ordered, members) : ordered;
+  const namespaces = members.flatMap(({ scenario }) => currentNamespaces(scenario)).length;
+  if (
+    steps.length > MAX_STEPS ||
+    !fitsPlanned(steps) ||
+    (kind === 'Test' && namespaces > MAX_JOINT_NAMESPACES)
+  )
+    return refuse(
+      'Unplannable',
+      `${members.length} scenarios are too many for one execution: select some with group.only or group.matchLabels`,
+    );
+  // A manifest that stays in Git must not move a healthy region again. During an outage, the store may be down too.
+  if (kind === 'Test' || verdictsOf(watched.regions()).get(group.region)?.verdict === 'Failed') return steps;
+  try {
+    for (const spec of new Map(
+      members
+        .map(({ scenario }) => reportSpecOf(namespace, scenario.namespace, specOf(scenario)))
+        .map((one) => [storeSpecKey(deps.storePlace(one)), one]),
+    ).values()) {
+      const earlier = await checkNotRunBefore(execution, deps.store(spec), signal);
+      if (earlier !== undefined) return earlier;
+    }
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    if (execution.spec.skipPreflight !== true)
+      return refuse('StoreUnavailable', `${error.message}. ${SKIP_PREFLIGHT_HINT}`);
+  }
+  return steps;
+}
+
+/**
+ * Finds a running group that still has work on one of these scenarios. It holds back neither a failover nor a group
+ * in another namespace, which are left to the rule of each scenario.
+ */
+function rivalOf(
+  { namespace, spec: { kind } }: Execution,
+  members: readonly Ordered[],
+  executions: readonly KubeObject[],
+): string | undefined {
+  if (kind === 'Failover') return undefined;
+  const keys = new Set(members.map(({ key }) => key));
+  return executions
+    .filter(
+      (object) =>
+        object.metadata.namespace === namespace && storedExecution(object).spec?.group !== undefined,
+    )
+    .map((object) => parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }))
+    .find(
+      (other) =>
+        other.kind === 'valid' &&
+        blocks(kind)(other) &&
+        other.status.steps?.some((step) => isOpen(step) && keys.has(subjectOf(step))) === true,
+    )?.object.metadata.name;
+}
+
+/** After an etcd restore, the journal of a group that has since ended would move its scenarios again. */
+export async function checkGroupJournal(
+  { execution, steps, order, deps }: GroupPass,
+  signal: AbortSignal,
+): Promise<Refusal | undefined> {
+  const [first] = steps.flatMap((step) => order.get(subjectOf(step))?.scenario ?? []);
+  if (first === undefined) return undefined;
+  const spec = reportSpecOf(execution.namespace, first.namespace, specOf(first));
+  const reported = await answerWithin(deps.clock, seconds(3), signal, (bounded) =>
+    hasReportedRun(execution, deps.store(spec), bounded),
+  );
+  return reported.kind === 'answered' && reported.value
+    ? refuse(
+        'AlreadyRun',
+        'the store shows that this execution has ended, so it is not resumed. This happens after an etcd restore. See where the applications run: kubectl dr status -A',
+      )
+    : undefined;
+}
