@@ -2790,6 +2790,33 @@ spec:
                   description: The region where the application runs now.
                   type: string
                   maxLength: 253
+                ownership:
+                  description: Present while the application is retired, or another scenario owns it.
+                  type: object
+                  properties:
+                    state:
+                      description: 'Duplicate: another scenario recovers all its objects. Blocked: another scenario''s fence would deny its Pods. RunsElsewhere: another scenario has moved the application. TakenOver, Ignored (by its policy) and NamespaceDeleted: it is retired.'
+                      type: string
+                      enum:
+                        - Duplicate
+                        - Blocked
+                        - RunsElsewhere
+                        - TakenOver
+                        - Ignored
+                        - NamespaceDeleted
+                    since:
+                      description: When the operator first observed this state.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    message:
+                      description: The cause.
+                      type: string
+                      maxLength: 4096
+                  required:
+                    - state
+                    - since
+                    - message
                 placement:
                   description: 'Internal: where the last failover, switchover or failback placed the application.'
                   type: object

@@ -1,7 +1,7 @@
 /** Previews and confirms an operation on the scenarios of a region. */
 import { useMemo, useState } from 'preact/hooks';
 import { ALL_SCENARIOS } from '../../../src/api/v1alpha1/dr-execution-group.ts';
-import type { GroupRequest } from '../../../src/domain/region/group.ts';
+import { type GroupRequest, selectOwners } from '../../../src/domain/region/group.ts';
 import {
   confirmedGroup,
   groupConsequence,
@@ -15,7 +15,7 @@ import { Confirmation, missing, TextInput } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { Problem } from '../../parts/field.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
-import { PlanTable } from './plan-table.tsx';
+import { LeftOut, PlanTable } from './plan-table.tsx';
 
 interface Props {
   readonly request: GroupRequest;
@@ -32,13 +32,27 @@ export function GroupDialog({ request, verb, policies, onLeave }: Props) {
   const { whyDisabled } = useLive();
   // Fixed when the dialog opens, so that the user confirms what they have read.
   const [world] = useState(useWorld());
-  const [{ scenarios: all }] = useState(() => planRegion(request, world, policies));
-  const [except, setExcept] = useState<string[]>([]);
+  const [{ scenarios: all, leftOut }] = useState(() =>
+    planRegion({ ...request, includeDeleted: true }, world, policies),
+  );
+  // Deleted applications are listed, but not selected.
+  const [except, setExcept] = useState(() =>
+    selectOwners(request, world.scenarios).leftOut.flatMap(({ key, isDeleted }) => (isDeleted ? key : [])),
+  );
   const [typed, setTyped] = useState('');
   const [reason, setReason] = useState('');
   const [operatorNamespace, setOperatorNamespace] = useState('antipode-system');
   const plan = useMemo(
-    () => planRegion({ ...request, group: { ...request.group, except } }, world, policies),
+    () =>
+      planRegion(
+        {
+          ...request,
+          includeDeleted: true,
+          group: { ...request.group, except: [...except, ...leftOut.map(({ key }) => key)] },
+        },
+        world,
+        policies,
+      ),
     [except],
   );
   const chosen = new Map(plan.scenarios.map((one) => [one.key, one]));
@@ -79,6 +93,7 @@ export function GroupDialog({ request, verb, policies, onLeave }: Props) {
         </Button>
       </div>
       <PlanTable scenarios={all.map((one) => chosen.get(one.key) ?? one)} selection={{ except, onToggle }} />
+      <LeftOut scenarios={leftOut} />
       <footer>
         <Button
           type="submit"

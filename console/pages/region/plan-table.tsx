@@ -1,5 +1,6 @@
 /** The scenarios of a region in their order, optionally with a checkbox each. */
 import { firstFew } from '../../../src/domain/first-few.ts';
+import type { LeftOutScenario } from '../../../src/domain/ownership/states.ts';
 import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
@@ -10,6 +11,17 @@ interface Props {
   readonly scenarios: readonly PlannedScenario[];
   readonly selection?: { readonly except: readonly string[]; readonly onToggle: (key: string) => void };
 }
+
+export const LeftOut = ({ scenarios }: { readonly scenarios: readonly LeftOutScenario[] }) => (
+  <>
+    {scenarios.map(({ key, message, isDeleted }) => (
+      <p key={key}>
+        <bdi>{`${key} is left out: ${message}.`}</bdi>
+        {isDeleted && ' If that is part of the disaster, select it when you fail over.'}
+      </p>
+    ))}
+  </>
+);
 
 export const PlanTable = ({ scenarios, selection }: Props) => (
   <Table

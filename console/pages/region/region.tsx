@@ -18,7 +18,7 @@ import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { History } from '../scenario/history.tsx';
 import { GroupDialog } from './group-dialog.tsx';
-import { PlanTable } from './plan-table.tsx';
+import { LeftOut, PlanTable } from './plan-table.tsx';
 
 const OPERATIONS = [
   ['Failover', 'Fail over'],
@@ -97,6 +97,11 @@ export function Region({ name }: { name: string }) {
       {plan.scenarios.length > 0 && (
         <Section id="order" title="Order of a failover">
           <PlanTable scenarios={plan.scenarios} />
+        </Section>
+      )}
+      {plan.leftOut.length > 0 && (
+        <Section id="left-out" title="Left out of a failover">
+          <LeftOut scenarios={plan.leftOut} />
         </Section>
       )}
       {open && (

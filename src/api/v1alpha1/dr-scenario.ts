@@ -8,6 +8,7 @@ import { feasibilityStatus } from './dr-scenario-feasibility.ts';
 import { divergenceStatus, fencesStatus } from './dr-scenario-fencing.ts';
 import { gitOps } from './dr-scenario-gitops.ts';
 import { notify } from './dr-scenario-notify.ts';
+import { ownershipStatus } from './dr-scenario-ownership.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
 import { callsStatus, rpoHistory } from './dr-scenario-region.ts';
 import { replication } from './dr-scenario-replication.ts';
@@ -72,6 +73,9 @@ export const drScenarioStatus = z.object({
   observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
   phase: scenarioPhase.optional().describe('Summary of the protection state.'),
   activeRegion: z.string().max(253).optional().describe('The region where the application runs now.'),
+  ownership: ownershipStatus
+    .optional()
+    .describe('Present while the application is retired, or another scenario owns it.'),
   placement: placement
     .optional()
     .describe('Internal: where the last failover, switchover or failback placed the application.'),

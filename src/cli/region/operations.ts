@@ -41,11 +41,12 @@ import {
   withAnswerOptions,
   withObjective,
 } from '../with-objective.ts';
-import { auditText, coverageText, planText } from './text.ts';
+import { auditText, coverageText, leftOutText, planText } from './text.ts';
 
 interface RegionOptions
   extends StartOptions,
     YesOption,
+    Pick<GroupRequest, 'includeDeleted'>,
     Pick<GroupSpec, 'only' | 'except' | 'allNamespaces' | 'atOnce'>,
     Pick<ExecutionRequest, 'keepFor' | 'keepFailedFor'> {
   readonly selector?: GroupSpec['matchLabels'];
@@ -143,7 +144,8 @@ export const withScenarioPatterns = (command: Command): Command =>
       '--except <scenarios>',
       'scenarios to leave out; their dependents start without them',
       patternList,
-    );
+    )
+    .option('--include-deleted', 'also applications that were deleted, if that is part of the disaster');
 
 function parseLabels(text: string): Record<string, string> {
   return Object.fromEntries(
@@ -179,7 +181,13 @@ function withRegion(
         readPolicies(objective, scope, cli.signal),
       ]);
       const facts = { ...read.value, now: cli.clock.now() };
-      const request = { kind, namespace, group: parsed.data, skipPreflight };
+      const request = {
+        kind,
+        namespace,
+        group: parsed.data,
+        skipPreflight,
+        includeDeleted: options.includeDeleted,
+      };
       if (
         ![...facts.scenarios, ...policies.value].some(
           ({ spec }) => spec.source.region === region || spec.recovery.region === region,
@@ -230,8 +238,10 @@ async function operate(
   } = request;
   const { at, keepFor, keepFailedFor } = options;
   const plan = planRegion(request, facts, policies);
-  if (plan.scenarios.length === 0)
+  if (plan.scenarios.length === 0) {
+    progressPrinter(options.output, cli)(leftOutText(plan.leftOut).trimStart());
     return problem(`no selected scenario of ${region} needs a ${kind}: see ${cli.name} status -A`);
+  }
   const point =
     at === undefined
       ? []

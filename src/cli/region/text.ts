@@ -1,6 +1,7 @@
 /** Renders the plan, the coverage and the audit of a region. Pure. */
 import { firstFew } from '../../domain/first-few.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
+import type { LeftOutScenario } from '../../domain/ownership/states.ts';
 import type { Audit } from '../../domain/region/audit.ts';
 import {
   coverageEntries,
@@ -14,7 +15,7 @@ import { section } from '../table.ts';
 import { line } from '../terminal-escape.ts';
 
 /** The summary comes last, where it stays visible below a long list. */
-export function planText({ summary, scenarios, unprotected }: RegionPlan): string {
+export function planText({ summary, scenarios, leftOut, unprotected }: RegionPlan): string {
   const returning = scenarios
     .filter(({ blocker }) => blocker === undefined)
     .map(({ key, readyMillis, lossMillis, after }) => [
@@ -46,10 +47,22 @@ export function planText({ summary, scenarios, unprotected }: RegionPlan): strin
         ...unprotected.map(({ name, message }) => [`namespace ${name}`, message] as const),
       ]),
     ),
+    leftOutText(leftOut),
     `\n${line(summary)}.\n`,
   ]
     .join('')
     .trimStart();
+}
+
+export function leftOutText(leftOut: readonly LeftOutScenario[]): string {
+  const choice = leftOut.some(({ isDeleted }) => isDeleted)
+    ? [
+        [
+          'If a deletion is part of the disaster, recover those applications too with --include-deleted, or some with --only NAME.',
+        ],
+      ]
+    : [];
+  return section('Left out', [...leftOut.map(({ key, message }) => [`${key}: ${message}`]), ...choice]);
 }
 
 export function coverageText(region: string, policies: readonly PolicyObject[]): string {

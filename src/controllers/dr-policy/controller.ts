@@ -17,13 +17,16 @@ import { activeRegionOf, type ScenarioObject } from '../../domain/overview/facts
 import { coverageOf } from '../../domain/policy/coverage.ts';
 import {
   generateScenarios,
+  hasScenario,
   isGeneratedBy,
+  type SourceNamespace,
   scenariosByNamespace,
   tierIndexOf,
   whyIgnored,
 } from '../../domain/policy/generate.ts';
 import type { PolicyObject } from '../../domain/region/plan.ts';
 import { type Clock, seconds } from '../../domain/time.ts';
+import { FENCE_READ_TIMEOUT } from '../../fencing/fence.ts';
 import type { Cluster, ScenarioClusters } from '../../kube/cluster.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -31,9 +34,10 @@ import { after, done, keyText, type Reconcile } from '../../kube/reconciler.ts';
 import { createSlots } from '../../kube/slots.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { regionFacts } from '../dr-execution/gather.ts';
+import { answerWithin } from '../optional-read.ts';
 import { parsedScenarios } from '../region-order.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
-import { type PolicySource, readPolicySource } from './read-source.ts';
+import { type PolicySource, readPolicySource, readUnfenced } from './read-source.ts';
 
 export interface DRPolicyDeps {
   readonly objective: Cluster;
@@ -115,23 +119,22 @@ async function enforcePolicy(
 ): Promise<Result> {
   const list = async (): Promise<readonly KubeObject[]> =>
     (await deps.cachedObjective.list(resourceOf(drScenarioKind), {}, signal)).items;
+  const known = parsedScenarios(await list());
   const source = await trustedSource(
     policy,
     metadata.annotations?.[SOURCE_CLUSTER_ANNOTATION],
-    parsedScenarios(await list()),
+    known,
     cache,
     deps,
     signal,
   );
+  const namespaces =
+    'reason' in source ? await unfencedApplications(policy, known, deps, signal) : source.namespaces;
   const objects = await list();
   const scenarios = parsedScenarios(objects);
   const live = new Map(objects.map((one) => [keyText(one.metadata), one.metadata]));
   const rejections: string[] = [];
-  for (const manifest of generateScenarios(
-    policy,
-    'reason' in source ? undefined : source.namespaces,
-    scenarios,
-  )) {
+  for (const manifest of generateScenarios(policy, namespaces, scenarios)) {
     const { name } = manifest.metadata;
     const before = live.get(keyText(manifest.metadata));
     const version = (of: ObjectMeta | undefined): string =>
@@ -173,11 +176,63 @@ async function trustedSource(
   const { namespace, name, spec, status } = policy;
   const { region } = spec.source;
   const own = scenarios.filter(isGeneratedBy(policy));
-  if (own.filter((one) => activeRegionOf(one) !== region).length * 2 > own.length)
-    return {
-      reason: 'SourceLeft',
-      message: `most applications have left ${region}, so new namespaces are not protected until they return`,
-    };
+  const hasLeft = own.filter((one) => activeRegionOf(one) !== region).length * 2 > own.length;
+  const source = await readSource(policy, scenarios, cache, deps, signal);
+  if (hasLeft) return sourceLeft(policy, 'reason' in source ? [] : source.namespaces, scenarios);
+  if ('reason' in source) return source;
+  const { clusterUid } = source;
+  return clusterUid === (status.sourceCluster ?? clusterUid) || clusterUid === confirmed
+    ? source
+    : {
+        reason: 'SourceRebuilt',
+        message: `${region} is a new cluster, so new namespaces are not protected. Once its applications are recovered, run: kubectl -n ${namespace} annotate --overwrite drp ${name} ${SOURCE_CLUSTER_ANNOTATION}=${clusterUid}`,
+      };
+}
+
+function sourceLeft(
+  { spec }: PolicyObject,
+  namespaces: readonly SourceNamespace[],
+  scenarios: readonly ScenarioObject[],
+): Cause {
+  const naming = scenariosByNamespace(spec.source.region, scenarios);
+  const names = namespaces
+    .filter((one) => !one.isEmpty && tierIndexOf(one, spec) >= 0 && !hasScenario(naming(one.name)))
+    .map(({ name }) => name);
+  const gaps =
+    names.length === 0
+      ? ''
+      : `. Without a scenario: ${firstFew(names, 10)}. If one of them has moved, it may run in both regions: get its scenario from the store with kubectl dr export, and apply it`;
+  return {
+    reason: 'SourceLeft',
+    message: `most applications have left ${spec.source.region}, so new namespaces are not protected until they return${gaps}`,
+  };
+}
+
+/** A policy that has never read its region may be in a new objective cluster, whose scenarios are yet to be applied. */
+async function unfencedApplications(
+  { namespace, name, spec, status }: PolicyObject,
+  scenarios: readonly ScenarioObject[],
+  { clusters, clock }: DRPolicyDeps,
+  signal: AbortSignal,
+): Promise<readonly SourceNamespace[] | undefined> {
+  const access = clusters.region(spec.recovery.region, { namespace, name });
+  if (status.sourceCluster === undefined || access.kind === 'unavailable') return undefined;
+  const naming = scenariosByNamespace(spec.source.region, scenarios);
+  // The RegionHealth reports why a region does not answer.
+  const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
+    readUnfenced(access.cluster, spec.source.region, (one) => !hasScenario(naming(one)), bounded),
+  );
+  return answer.kind === 'answered' ? answer.value : undefined;
+}
+
+async function readSource(
+  { namespace, name, spec }: PolicyObject,
+  scenarios: readonly ScenarioObject[],
+  cache: PolicyCache,
+  deps: DRPolicyDeps,
+  signal: AbortSignal,
+): Promise<PolicySource | Cause> {
+  const { region } = spec.source;
   const access = deps.clusters.region(region, { namespace, name });
   if (access.kind === 'unavailable') return { reason: 'SourceUnavailable', message: access.message };
   const { verdict } = await regionFacts(region, deps.cachedObjective, signal);
@@ -189,10 +244,12 @@ async function trustedSource(
       message: `RegionHealth ${region} has no access rule for scenarios in ${namespace}: the region's owner can add one to its spec.access`,
     };
   const owners = scenariosByNamespace(region, scenarios);
+  const isLocal = (one: ScenarioObject): boolean =>
+    [one.spec.source.region, activeRegionOf(one)].includes(region);
   const isKnown: Parameters<typeof readPolicySource>[1] = (one) =>
-    owners(one.name).length > 0 ||
+    hasScenario(owners(one.name).filter(isLocal)) ||
     whyIgnored(one, spec.namespaces?.ignore) !== undefined ||
-    (tierIndexOf(one, spec) < 0 && cache.inUse.has(one.name));
+    ((tierIndexOf(one, spec) < 0 || hasScenario(owners(one.name))) && cache.inUse.has(one.name));
   let source: PolicySource;
   try {
     source = await readPolicySource(access.cluster, isKnown, deps.clock.now(), signal);
@@ -201,13 +258,7 @@ async function trustedSource(
     return { reason: 'SourceUnavailable', message: error.message };
   }
   cache.inUse = new Set(source.namespaces.filter(({ isEmpty }) => !isEmpty).map((one) => one.name));
-  const { clusterUid } = source;
-  return clusterUid === (status.sourceCluster ?? clusterUid) || clusterUid === confirmed
-    ? source
-    : {
-        reason: 'SourceRebuilt',
-        message: `${region} is a new cluster, so new namespaces are not protected. Once its applications are recovered, run: kubectl -n ${namespace} annotate --overwrite drp ${name} ${SOURCE_CLUSTER_ANNOTATION}=${clusterUid}`,
-      };
+  return source;
 }
 
 function conditionsOf(

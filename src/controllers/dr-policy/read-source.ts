@@ -83,6 +83,34 @@ export async function readPolicySource(
   };
 }
 
+/**
+ * Finds the namespaces that have moved to this cluster and are not fenced in `source` yet. Only a scenario would do that.
+ * @returns them by their names in `source`. @throws KubeError
+ */
+export async function readUnfenced(
+  cluster: Cluster,
+  source: string,
+  isWanted: (namespace: string) => boolean,
+  signal: AbortSignal,
+): Promise<readonly SourceNamespace[]> {
+  const fences = await sharedClient(cluster).list(ADMISSION_POLICIES, { labelSelector: FENCE_LABEL }, signal);
+  const moved = fences.items
+    .flatMap((fence) => placementIn(fence) ?? [])
+    .flatMap(({ active, left, closedAt }) =>
+      active.region === cluster.name && left?.region === source && closedAt === undefined
+        ? left.namespaces.map((name, index) => [name, active.namespaces[index] ?? name] as const)
+        : [],
+    )
+    .filter(([name, here]) => isWanted(name) && allows(grantOf(cluster), toUse(here, 'into')));
+  const found = await inParallel(moved, 8, async ([name, here]) => {
+    const namespace = await cluster.get(NAMESPACES, { name: here }, signal);
+    return namespace === undefined
+      ? []
+      : [{ name, labels: namespace.metadata.labels ?? {}, isEmpty: false, isFenced: false }];
+  });
+  return found.flat();
+}
+
 async function contentOf(
   namespace: string,
   cluster: Cluster,

@@ -24,6 +24,8 @@ const PODLESS_KINDS: readonly Kind[] = [
   ...['Role', 'RoleBinding'].map((kind) => ({ group: 'rbac.authorization.k8s.io', kind })),
 ];
 
+export const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
+
 /** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
 export function selectsAll({
   labelSelector,
@@ -32,7 +34,6 @@ export function selectsAll({
   exclude = [],
 }: DRScenarioSpec['resources']): boolean {
   const excludedKinds = [...excludeKinds, ...exclude.map((name) => name.split('/')[0] ?? '')];
-  const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
   return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);
 }
 

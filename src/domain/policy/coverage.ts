@@ -1,5 +1,6 @@
 /** Classifies every namespace and PVC of a region as protected, ignored on purpose, or not protected. Pure. */
 import { refKey } from '../../api/object.ts';
+import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import {
   type DRPolicySpec,
   MAX_COVERAGE_ENTRIES,
@@ -7,12 +8,22 @@ import {
 } from '../../api/v1alpha1/dr-policy.ts';
 import { findCondition } from '../conditions.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
+import { adoptionPolicyOf } from '../gitops/adoption.ts';
 import { exclusionMatcher } from '../graph/exclusion.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import { decideOwners, isRejected, type Standing, standsForNamespace } from '../ownership/owners.ts';
 import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
-import { specOf } from '../region/order.ts';
+import { scenarioKeyOf, specOf } from '../region/order.ts';
 import type { PolicyObject } from '../region/plan.ts';
-import { type SourceNamespace, scenariosByNamespace, tierIndexOf, whyIgnored } from './generate.ts';
+import { replicatorsOf } from '../replicators/subjects.ts';
+import {
+  hasScenario,
+  isGeneratedBy,
+  type SourceNamespace,
+  scenariosByNamespace,
+  tierIndexOf,
+  whyIgnored,
+} from './generate.ts';
 
 type Verdict = { readonly state: 'Protected' } | Omit<RegionCoverage['entries'][number], 'name'>;
 
@@ -26,6 +37,35 @@ const best = (verdicts: readonly Verdict[]): Verdict | undefined =>
     verdicts.filter((one) => one.state === state),
   )[0];
 
+/** What a scenario that names a namespace of the policy's region does for it. `Incoming`: it would recover into it. */
+type Role = 'Owner' | 'Partial' | 'Suspended' | 'Replaced' | 'Incoming';
+
+function roleIn(
+  { spec: policy }: PolicyObject,
+  scenario: ScenarioObject,
+  standing: Standing | undefined,
+): Role {
+  const { source, suspend } = specOf(scenario);
+  if (![source.region, activeRegionOf(scenario)].includes(policy.source.region)) return 'Incoming';
+  if (standing?.owner !== undefined && standing.state !== 'RunsElsewhere') return 'Replaced';
+  if (suspend) return 'Suspended';
+  return standsForNamespace(scenario, policy.template?.resources) ? 'Owner' : 'Partial';
+}
+
+/** The name alone does not show that the namespace has a standby or the leftovers of that application. */
+function reservedFor(scenario: ScenarioObject, { isEmpty, isFenced, labels }: SourceNamespace): Verdict {
+  const spec = specOf(scenario);
+  const hasStandby =
+    scenario.status.standby !== undefined ||
+    adoptionPolicyOf(spec) !== 'Identical' ||
+    replicatorsOf(spec).length > 0;
+  return isEmpty || isFenced || hasStandby || labels[SCENARIO_LABEL] !== undefined
+    ? ignored(`its name is reserved for an application from ${spec.source.region}`)
+    : unprotected(
+        `an application from ${spec.source.region} would be recovered into it: map that to another namespace with a transform, or add this one to namespaces.ignore if it is its standby`,
+      );
+}
+
 /** @param pvcs the bound PVCs, as `namespace/name` */
 export function coverageOf(
   policy: PolicyObject,
@@ -34,11 +74,15 @@ export function coverageOf(
   scenarios: readonly ScenarioObject[],
 ): RegionCoverage {
   const { region } = policy.spec.source;
-  const owners = scenariosByNamespace(region, scenarios);
+  const naming = scenariosByNamespace(region, scenarios);
+  const { standings } = decideOwners(scenarios);
+  const roleOf = (scenario: ScenarioObject): Role =>
+    roleIn(policy, scenario, standings.get(scenarioKeyOf(scenario)));
+  const withRole = (namespace: string, ...roles: readonly Role[]) =>
+    naming(namespace).filter((scenario) => roles.includes(roleOf(scenario)));
+  const owners = (namespace: string) => withRole(namespace, 'Owner');
   const ofScenario = (scenario: ScenarioObject): Verdict => {
-    const { spec, status } = scenario;
-    if (spec.source.region !== region && activeRegionOf(scenario) !== region)
-      return ignored(`its name is reserved for an application from ${spec.source.region}`);
+    const [spec, { status }] = [specOf(scenario), scenario];
     const accepted = findCondition(status.conditions, 'Accepted');
     const cause =
       findCondition(status.conditions, 'Protected') ?? (accepted?.status === 'False' ? accepted : undefined);
@@ -49,18 +93,29 @@ export function coverageOf(
         : 'its scenario, in another namespace, does not meet its RPO',
     );
   };
-  const ofNamespaces = new Map(
-    namespaces.map((namespace) => {
-      const active = owners(namespace.name).filter(({ spec }) => !spec.suspend);
-      const isSuspended =
-        whyIgnored(namespace, policy.spec.namespaces?.ignore) === undefined && active.length === 0;
-      return [
-        namespace.name,
-        best((isSuspended ? owners(namespace.name) : active).map(ofScenario)) ??
-          withoutScenario(namespace, policy.spec),
-      ];
-    }),
+  const rejected = new Map(
+    scenarios
+      .filter((one) => isGeneratedBy(policy)(one) && isRejected(one))
+      .flatMap((one) => one.spec.resources.namespaces.map((name) => [name, [one]] as const)),
   );
+  const ofNamespace = (namespace: SourceNamespace): Verdict => {
+    const owned = best(owners(namespace.name).map(ofScenario));
+    if (owned !== undefined) return owned;
+    const why = whyIgnored(namespace, policy.spec.namespaces?.ignore);
+    if (why !== undefined) return ignored(why);
+    if (hasScenario(withRole(namespace.name, 'Partial')))
+      return unprotected(
+        'its scenarios select only some of its workloads: widen spec.resources of one, or add it to namespaces.ignore if the rest needs no protection',
+      );
+    const [incoming] = withRole(namespace.name, 'Incoming');
+    return (
+      best(
+        [...withRole(namespace.name, 'Suspended'), ...(rejected.get(namespace.name) ?? [])].map(ofScenario),
+      ) ??
+      (incoming === undefined ? withoutScenario(namespace, policy.spec) : reservedFor(incoming, namespace))
+    );
+  };
+  const ofNamespaces = new Map(namespaces.map((namespace) => [namespace.name, ofNamespace(namespace)]));
   const ofPvcs = new Map(
     pvcs.flatMap((pvc) => {
       const [namespace = ''] = pvc.split('/');
@@ -86,8 +141,7 @@ export function coverageOf(
 }
 
 function withoutScenario(namespace: SourceNamespace, spec: DRPolicySpec): Verdict {
-  const why = whyIgnored(namespace, spec.namespaces?.ignore);
-  if (why !== undefined || namespace.isEmpty) return ignored(why ?? 'it has no workload, PVC or settings');
+  if (namespace.isEmpty) return ignored('it has no workload, PVC or settings');
   if (namespace.isFenced)
     return unprotected(
       'it is fenced and has no scenario: get that from the store with kubectl dr export, and apply it',

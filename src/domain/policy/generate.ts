@@ -1,6 +1,6 @@
 /**
- * Decides which scenarios a policy keeps. It never deletes one, and never takes a namespace out of one: a deselected
- * application is suspended, and a deleted one keeps its scenario, so that it can be restored. Pure.
+ * Decides which scenarios a policy keeps. It never deletes one: a deselected application is suspended, and a deleted one
+ * keeps its scenario, so that it can be restored. Only another scenario that takes over ends its protection. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, isFields } from '../../api/fields.ts';
@@ -17,13 +17,13 @@ import { replicasOf } from '../graph/readiness/replicas.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import { decideOwners, isRejected, POLICY_LABEL, SUSPENDED_LABEL } from '../ownership/owners.ts';
+import { selectsOnlySettings } from '../ownership/selection.ts';
+import { scenarioKeyOf, specOf } from '../region/order.ts';
 import type { PolicyObject } from '../region/plan.ts';
 import { type Instant, minutes } from '../time.ts';
 
-const POLICY_LABEL = 'antipode.dev/policy';
 const TIER_LABEL = 'antipode.dev/tier';
-/** On a generated scenario: why the policy has suspended it. */
-const SUSPENDED_LABEL = 'antipode.dev/suspended-because';
 /** On namespaces. */
 const APPLICATION_LABEL = 'antipode.dev/application';
 const IGNORE_LABEL = 'antipode.dev/ignore';
@@ -90,12 +90,14 @@ export const isGeneratedBy =
     scenario.labels?.[POLICY_LABEL] === name &&
     scenario.spec.source.region === spec.source.region;
 
-/** The scenarios of each namespace of a region, including those that were recovered into it. */
+/** The scenarios of each namespace of a region, including those that recover into it. A rejected spec names none. */
 export function scenariosByNamespace(
   region: string,
   scenarios: readonly ScenarioObject[],
 ): (namespace: string) => readonly ScenarioObject[] {
-  const namespacesOf = ({ spec }: ScenarioObject): readonly string[] => {
+  const namespacesOf = (scenario: ScenarioObject): readonly string[] => {
+    if (isRejected(scenario)) return [];
+    const spec = specOf(scenario);
     if (spec.source.region === region) return spec.resources.namespaces;
     return spec.recovery.region === region ? spec.resources.namespaces.map(namespaceMapper(spec)) : [];
   };
@@ -106,6 +108,16 @@ export function scenariosByNamespace(
   return (namespace) => (pairs.get(namespace) ?? []).map(({ scenario }) => scenario);
 }
 
+/**
+ * A scenario with workloads keeps a policy out of its namespace, even if a user has suspended it or it has only some of
+ * them. One that another policy has given up does not.
+ */
+export const hasScenario = (naming: readonly ScenarioObject[]): boolean =>
+  naming.some(
+    (scenario) =>
+      scenario.labels?.[SUSPENDED_LABEL] !== 'deselected' && !selectsOnlySettings(specOf(scenario).resources),
+  );
+
 interface Application {
   readonly name: string;
   readonly namespaces: readonly string[];
@@ -113,15 +125,17 @@ interface Application {
   readonly suspendedBecause: string | undefined;
 }
 
-/** @param source undefined if the region cannot be trusted. Changes to the policy then reach only the existing scenarios. */
+/** @param source the namespaces that are known. The scenarios of others only follow changes to the policy. */
 export function generateScenarios(
   policy: PolicyObject,
   source: readonly SourceNamespace[] | undefined,
   scenarios: readonly ScenarioObject[],
 ): readonly KubeObject[] {
   const { spec } = policy;
-  const owners = scenariosByNamespace(spec.source.region, scenarios);
+  const naming = scenariosByNamespace(spec.source.region, scenarios);
+  const owners = decideOwners(scenarios);
   const own = scenarios.filter(isGeneratedBy(policy));
+  const written = new Set(own.flatMap((scenario) => scenario.spec.resources.namespaces));
   const taken = new Set(
     scenarios
       .filter((one) => one.namespace === policy.namespace && !isGeneratedBy(policy)(one))
@@ -133,7 +147,8 @@ export function generateScenarios(
       (one) =>
         !one.isEmpty &&
         one.isStarting !== true &&
-        owners(one.name).length === 0 &&
+        !written.has(one.name) &&
+        !hasScenario(naming(one.name)) &&
         tierIndexOf(one, spec) >= 0,
     ),
     (one) => {
@@ -147,45 +162,25 @@ export function generateScenarios(
     const {
       name,
       labels = {},
-      spec: { resources, objectives, priority },
+      spec: { objectives, priority },
     } = scenario;
     const tier = spec.tiers.find((one) => one.name === labels[TIER_LABEL]) ?? {
       name: labels[TIER_LABEL],
       objectives,
       priority,
     };
-    const unchanged = {
-      name,
-      namespaces: resources.namespaces,
-      tier,
-      suspendedBecause: labels[SUSPENDED_LABEL],
-    };
-    const seen = [
-      ...resources.namespaces.flatMap((one) => usable.get(one) ?? []),
-      ...(added.get(name) ?? []),
-    ];
-    if (
-      seen.length === 0 ||
-      activeRegionOf(scenario) !== spec.source.region ||
-      scenario.status.phase === 'FailingOver'
-    )
-      return unchanged;
-    const namespaces = [...new Set([...resources.namespaces, ...seen.map((one) => one.name)])];
-    const isHandwritten = namespaces.some((one) =>
-      owners(one).some(
-        (other) =>
-          other.labels?.[POLICY_LABEL] === undefined &&
-          !other.spec.suspend &&
-          other.status.recoveryPoint !== undefined,
-      ),
-    );
+    const kept = owners.namespacesOf(scenario);
+    const isHome = activeRegionOf(scenario) === spec.source.region && scenario.status.phase !== 'FailingOver';
+    const seen = isHome ? [...kept.flatMap((one) => usable.get(one) ?? []), ...(added.get(name) ?? [])] : [];
     const current = tierOf(seen);
-    const suspendedBecause = current === undefined ? 'deselected' : undefined;
+    const isDeselected = seen.length === 0 ? labels[SUSPENDED_LABEL] === 'deselected' : current === undefined;
+    const { state, owner } = owners.standings.get(scenarioKeyOf(scenario)) ?? {};
+    const isHandwritten = state === 'TakenOver' && owner?.labels?.[POLICY_LABEL] === undefined;
     return {
       name,
-      namespaces,
+      namespaces: [...new Set([...kept, ...seen.map((one) => one.name)])],
       tier: current ?? tier,
-      suspendedBecause: isHandwritten ? 'handwritten' : suspendedBecause,
+      suspendedBecause: isDeselected ? 'deselected' : isHandwritten ? 'handwritten' : undefined,
     };
   });
   const known = new Set([...taken, ...own.map(({ name }) => name)]);

@@ -3,7 +3,8 @@
  * failover only while its own is making progress. Every wait is for an earlier scenario, so none is circular. Pure.
  */
 import { activeRegionOf } from '../overview/facts.ts';
-import { type Dependency, lacksRoom, type Ordered, specOf } from './order.ts';
+import { isActive } from '../ownership/owners.ts';
+import { type Dependency, lacksRoom, type Ordered } from './order.ts';
 
 interface WaitFacts {
   readonly order: ReadonlyMap<string, Ordered>;
@@ -19,7 +20,10 @@ export function awaitedScenario(
   const isStillHere = (other: string): boolean => {
     const found = order.get(other)?.scenario;
     return (
-      found !== undefined && !specOf(found).suspend && activeRegionOf(found) === activeRegionOf(scenario)
+      found !== undefined &&
+      isActive(found) &&
+      found.status.ownership === undefined &&
+      activeRegionOf(found) === activeRegionOf(scenario)
     );
   };
   const needed = after

@@ -7,6 +7,8 @@ import { isPlannedMove } from '../execution/move-kinds.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { matches } from '../graph/labels.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import { duplicatesAmong } from '../ownership/owners.ts';
+import { type LeftOutScenario, type NotOwner, OWNERSHIP_STATES } from '../ownership/states.ts';
 import { type Instant, minutes, seconds } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
 import { lacksRoom, type Ordered, orderScenarios, scenarioKeyOf, specOf } from './order.ts';
@@ -15,6 +17,8 @@ export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPrefli
   /** Of the execution. */
   readonly namespace: string;
   readonly group: GroupSpec;
+  /** For a preview, whose confirmation then names these scenarios. */
+  readonly includeDeleted?: boolean | undefined;
 }
 
 export const DEFAULT_AT_ONCE = 10;
@@ -47,23 +51,60 @@ export function unknownPattern(
   return unknown && `no scenario matches ${unknown}: correct it, or choose the namespace`;
 }
 
-/** Scenarios that have already arrived are left out, so repeating a request continues it. */
-export function groupMembers(
+/** A pattern with a wildcard does not bring back a retired application. */
+export const namedExactly = (only: readonly string[] | undefined) => {
+  const names = new Set(only);
+  return (scenario: Pick<ScenarioObject, 'namespace' | 'name'>): boolean =>
+    names.has(scenarioKeyOf(scenario)) || names.has(scenario.name);
+};
+
+const isRetired = ({ status: { ownership } }: ScenarioObject): boolean =>
+  ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut;
+
+/** Divides the selected scenarios into one owner for each application, and the others. */
+export function selectOwners(
   request: GroupRequest,
   scenarios: readonly ScenarioObject[],
-): readonly Ordered[] {
+): { readonly owners: readonly ScenarioObject[]; readonly leftOut: readonly LeftOutScenario[] } {
   const { only, except = [], matchLabels = {} } = request.group;
-  const chosen = scenarios
+  const isNamed = namedExactly(only);
+  const selected = scenarios
     .filter(isInScope(request))
     .filter(
       (scenario) =>
-        (only?.some(isNamedBy(scenario)) ?? !specOf(scenario).suspend) &&
+        (only?.some(isNamedBy(scenario)) ?? (!specOf(scenario).suspend || isRetired(scenario))) &&
         !except.some(isNamedBy(scenario)) &&
-        matches({ matchLabels }, scenario.labels ?? {}) &&
-        isDueFor(request, scenario),
+        matches({ matchLabels }, scenario.labels ?? {}),
     );
-  return orderScenarios(chosen);
+  const retirementOf = (scenario: ScenarioObject): NotOwner | undefined => {
+    const { ownership } = scenario.status;
+    const isWanted =
+      isNamed(scenario) || (request.includeDeleted === true && ownership?.state === 'NamespaceDeleted');
+    return isRetired(scenario) && !isWanted ? ownership : undefined;
+  };
+  const duplicates = duplicatesAmong(selected.filter((scenario) => retirementOf(scenario) === undefined));
+  const causeOf = (scenario: ScenarioObject) => retirementOf(scenario) ?? duplicates.get(scenario);
+  const due = selected.filter((scenario) => isDueFor(request, scenario));
+  return {
+    owners: due.filter((scenario) => causeOf(scenario) === undefined),
+    leftOut: due.flatMap((scenario) => {
+      const cause = causeOf(scenario);
+      return cause === undefined
+        ? []
+        : {
+            key: scenarioKeyOf(scenario),
+            message: cause.message,
+            isDeleted: cause.state === 'NamespaceDeleted',
+          };
+    }),
+  };
 }
+
+/** Scenarios that have already arrived are left out, so repeating a request continues it. */
+export const groupMembers = (
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): readonly Ordered[] => orderScenarios(selectOwners(request, scenarios).owners);
 
 export function isDueFor(
   { kind, group: { region } }: Pick<GroupRequest, 'kind' | 'group'>,

@@ -29,15 +29,17 @@ import {
 } from '../overview/facts.ts';
 import { previewFailover } from '../overview/failover-preview.ts';
 import { isDown } from '../overview/returned-region.ts';
+import { isRejected, standsForNamespace } from '../ownership/owners.ts';
+import type { LeftOutScenario } from '../ownership/states.ts';
 import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
 import { formatDuration, type Millis, millis, seconds } from '../time.ts';
 import { heldByRefusals } from './connected.ts';
 import {
   DEFAULT_AT_ONCE,
   type GroupRequest,
-  groupMembers,
   isDueFor,
   isInScope,
+  selectOwners,
   slotTimeOf,
 } from './group.ts';
 import {
@@ -73,6 +75,7 @@ export interface RegionPlan {
   readonly summary: string;
   readonly totalMillis: Millis;
   readonly scenarios: readonly PlannedScenario[];
+  readonly leftOut: readonly LeftOutScenario[];
   /** Namespaces without a scenario. Empty for a selection. */
   readonly unprotected: readonly { readonly name: string; readonly message: string }[];
 }
@@ -88,7 +91,8 @@ export function planRegion(
   policies: readonly PolicyObject[],
 ): RegionPlan {
   const { kind, group } = request;
-  const members = groupMembers(request, facts.scenarios);
+  const { owners, leftOut } = selectOwners(request, facts.scenarios);
+  const members = orderScenarios(owners);
   const ready = readyTimes(members, request);
   const warningsOf = warningFinder(members, facts.scenarios, request);
   const held = isPlannedMove(kind)
@@ -116,9 +120,12 @@ export function planRegion(
   const unprotected = isWhole ? withoutScenario(request, facts.scenarios, policies) : [];
   const returning = scenarios.filter(({ blocker }) => blocker === undefined);
   const totalMillis = millis(Math.max(0, ...returning.map(({ readyMillis }) => readyMillis)));
-  const count = (some: readonly PlannedScenario[]): number =>
-    new Set(some.flatMap(({ namespaces }) => namespaces)).size;
-  const share = `${count(scenarios) - count(scenarios.filter(({ key }) => blocked.has(key)))} of ${counted(count(scenarios) + unprotected.length, 'namespace')}`;
+  const lost = [
+    ...scenarios.filter(({ key }) => blocked.has(key)).flatMap(({ namespaces }) => namespaces),
+    ...unprotected.map(({ name }) => name),
+  ];
+  const total = new Set([...scenarios.flatMap(({ namespaces }) => namespaces), ...lost]).size;
+  const share = `${total - new Set(lost).size} of ${counted(total, 'namespace')}`;
   const untested = members.filter(
     ({ scenario }) => (scenario.status.rto?.basis ?? 'prior') === 'prior',
   ).length;
@@ -130,7 +137,7 @@ export function planRegion(
     kind === 'Failover'
       ? `If ${group.region} fails over now, ${share} return${time}`
       : `${share} ${kind === 'Test' ? 'can be tested' : 'move'}${time}`;
-  return { summary, totalMillis, scenarios, unprotected };
+  return { summary, totalMillis, scenarios, leftOut, unprotected };
 }
 
 /** The keys of the scenarios that are not expected to pass the checks before a planned move. */
@@ -170,9 +177,9 @@ function warningFinder(
   request: GroupRequest,
 ): (scenario: ScenarioObject) => readonly string[] {
   const chosen = new Set(members.map(({ key }) => key));
-  const staying = orderScenarios(all.filter((scenario) => isDueFor(request, scenario))).filter(
-    ({ key }) => !chosen.has(key),
-  );
+  const staying = orderScenarios(
+    all.filter((scenario) => isDueFor(request, scenario) && scenario.status.ownership === undefined),
+  ).filter(({ key }) => !chosen.has(key));
   const arrived = request.kind === 'Test' ? [] : all.filter((scenario) => !isDueFor(request, scenario));
   const present = new Set(
     [...members.map(({ scenario }) => scenario), ...arrived].flatMap(currentNamespaces),
@@ -194,6 +201,7 @@ function warningFinder(
       request.kind === 'Test' ? [] : (leftBehind.get(scenarioKeyOf(scenario)) ?? []).map(([, key]) => key);
     return [
       ...(atRisk.length === 0 ? [] : [describeAtRisk(atRisk)]),
+      ...(scenario.status.ownership?.state === 'NamespaceDeleted' ? [scenario.status.ownership.message] : []),
       ...(absent.length === 0
         ? []
         : [`it calls the namespace ${firstFew([...new Set(absent)], 5)}, which is not included`]),
@@ -225,13 +233,19 @@ function withoutScenario(
   const { region } = request.group;
   const covered = new Set(
     scenarios
+      .filter((scenario) => !isRejected(scenario) && standsForNamespace(scenario))
       .map(specOf)
       .filter(({ suspend, source }) => !suspend && source.region === region)
       .flatMap(({ resources }) => resources.namespaces),
   );
   const suspended = scenarios
     .filter(isInScope(request))
-    .filter((scenario) => specOf(scenario).suspend && activeRegionOf(scenario) === region)
+    .filter(
+      (scenario) =>
+        specOf(scenario).suspend &&
+        activeRegionOf(scenario) === region &&
+        scenario.status.ownership === undefined,
+    )
     .flatMap((scenario) =>
       currentNamespaces(scenario).map((name) => ({
         name,

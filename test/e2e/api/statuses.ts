@@ -57,6 +57,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
     keptUntil: time,
   },
   movedBy: ['go'],
+  ownership: { state: 'TakenOver', since: '2026-01-01T00:00:00Z', message: 'taken over' },
   inheritedEpoch: 3,
   fencingState: 'Fenced',
   acceptedGeneration: 1,

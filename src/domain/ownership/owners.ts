@@ -1,0 +1,248 @@
+/**
+ * Decides which scenario owns an application that several name. Only a spec in effect counts, and a scenario gives way
+ * only to one that has been seen to recover everything that it would. Each scenario records the result in its status
+ * and in the store, for readers that cannot see the others. Pure.
+ */
+import { parseRefKey } from '../../api/object.ts';
+import { findCondition } from '../conditions.ts';
+import { selectsAll } from '../fencing/pod-membership.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { compareText } from '../graph/sorting.ts';
+import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import { isDataRequested } from '../protection/data-at-risk.ts';
+import { currentAsOf } from '../protection/point-age.ts';
+import { scenarioKeyOf, specOf } from '../region/order.ts';
+import { parseDuration } from '../time.ts';
+import { contains, selectsAllOf, selectsEveryWorkload } from './selection.ts';
+import { type NotOwner, OWNERSHIP_STATES } from './states.ts';
+
+export const POLICY_LABEL = 'antipode.dev/policy';
+/** On a generated scenario: why the policy has suspended it. */
+export const SUSPENDED_LABEL = 'antipode.dev/suspended-because';
+
+export interface Standing extends NotOwner {
+  /** The scenario that has the application instead. */
+  readonly owner?: ScenarioObject;
+}
+
+const isGenerated = ({ labels }: ScenarioObject): boolean => labels?.[POLICY_LABEL] !== undefined;
+const isAway = (scenario: ScenarioObject): boolean =>
+  activeRegionOf(scenario) !== specOf(scenario).source.region;
+const isRefused = ({ status }: ScenarioObject): boolean =>
+  findCondition(status.conditions, 'Accepted')?.status === 'False';
+
+/** No spec of it has ever been in effect. */
+export const isRejected = (scenario: ScenarioObject): boolean =>
+  scenario.status.acceptedSpec === undefined && isRefused(scenario);
+
+/** A rejected edit leaves the earlier spec in effect. A suspension for a successor ends when that is gone. */
+export function isActive(scenario: ScenarioObject): boolean {
+  const { acceptedGeneration, observedGeneration } = scenario.status;
+  if (isRejected(scenario) || (isRefused(scenario) && acceptedGeneration === observedGeneration))
+    return false;
+  return !specOf(scenario).suspend || scenario.labels?.[SUSPENDED_LABEL] === 'handwritten';
+}
+
+/** Whether its namespaces count as protected when it is. @param intended exclusions that a policy also has */
+export const standsForNamespace = (
+  scenario: ScenarioObject,
+  intended?: Parameters<typeof selectsEveryWorkload>[1],
+): boolean => isGenerated(scenario) || selectsEveryWorkload(specOf(scenario).resources, intended);
+
+function isAtRest(scenario: ScenarioObject): boolean {
+  const { phase, placement, attemptedPlacement } = scenario.status;
+  const isMoving =
+    phase === 'FailingOver' || attemptedPlacement !== undefined || placement?.state === 'Partial';
+  return !isAway(scenario) && !isMoving;
+}
+
+const asOf = ({ status: { recoveryPoint } }: ScenarioObject): number =>
+  (recoveryPoint && currentAsOf(recoveryPoint)) ?? 0;
+
+const copiedPvcs = ({ status: { volumes = [] } }: ScenarioObject): readonly string[] =>
+  volumes.filter(({ strategy }) => strategy !== 'Exclude').map(({ claim }) => claim);
+
+/** Whether `next` selects all that `current` does in these namespaces, with its data. */
+function covers(next: ScenarioObject, current: ScenarioObject, namespaces: readonly string[]): boolean {
+  const { resources, replication } = specOf(next);
+  return (
+    contains(resources, { ...specOf(current).resources, namespaces: [...namespaces] }) &&
+    copiedPvcs(current)
+      .filter((claim) => namespaces.includes(parseRefKey(claim)?.namespace ?? ''))
+      .every((claim) => isDataRequested(claim, replication.volumes))
+  );
+}
+
+/** Whether recovering with `next` would lose no PVC's data, and no more time than its RPO allows. */
+function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
+  if (isAway(next)) return true;
+  const needed = new Set(copiedPvcs(current));
+  return (
+    next.status.recoveryPoint !== undefined &&
+    asOf(current) - asOf(next) <= (parseDuration(specOf(next).objectives.rpo) ?? 0) &&
+    !(next.status.volumes ?? []).some(({ claim, strategy }) => strategy === 'Exclude' && needed.has(claim))
+  );
+}
+
+/** Finds the other scenarios that name one of a scenario's namespaces in its primary region, in the given order. */
+function rivalFinder(
+  scenarios: readonly ScenarioObject[],
+): (of: ScenarioObject) => readonly ScenarioObject[] {
+  const placesOf = (scenario: ScenarioObject): readonly string[] =>
+    specOf(scenario).resources.namespaces.map((name) => `${specOf(scenario).source.region}/${name}`);
+  const byPlace = groupBy(
+    scenarios.flatMap((scenario) => placesOf(scenario).map((place) => ({ place, scenario }))),
+    ({ place }) => place,
+  );
+  return (of) =>
+    placesOf(of)
+      .flatMap((place) => byPlace.get(place) ?? [])
+      .flatMap(({ scenario }) => (scenario === of ? [] : scenario));
+}
+
+/** A team does not learn the names of another team's scenarios. */
+export const nameFor = (
+  reader: Pick<ScenarioObject, 'namespace'>,
+  { namespace, name }: Pick<ScenarioObject, 'namespace' | 'name'>,
+): string => (reader.namespace === namespace ? `the scenario ${name}` : 'a scenario in another namespace');
+
+/** A generated scenario gives way to a handwritten one, and an inactive one to any. Neither does so during a move. */
+function successorOf(
+  scenario: ScenarioObject,
+  rivals: readonly ScenarioObject[],
+  namespaces = specOf(scenario).resources.namespaces,
+): ScenarioObject | undefined {
+  const { ownership, recoveryPoint, placement, fencingState = 'Fenced' } = scenario.status;
+  const hasGivenWay =
+    ownership?.state === 'TakenOver' || scenario.labels?.[SUSPENDED_LABEL] === 'handwritten';
+  const isPreview = !isGenerated(scenario) && (recoveryPoint ?? placement) === undefined;
+  if (isPreview || !isAtRest(scenario) || (!hasGivenWay && fencingState !== 'Fenced')) return undefined;
+  return rivals.find(
+    (next) =>
+      isActive(next) &&
+      (!isActive(scenario) || (isGenerated(scenario) && !isGenerated(next))) &&
+      covers(next, scenario, namespaces) &&
+      (hasGivenWay
+        ? (next.status.recoveryPoint ?? next.status.placement) !== undefined
+        : hasCaughtUp(next, scenario)),
+  );
+}
+
+function standingOf(scenario: ScenarioObject, rivals: readonly ScenarioObject[]): Standing | undefined {
+  const successor = successorOf(scenario, rivals);
+  if (successor !== undefined)
+    return {
+      state: 'TakenOver',
+      message: `${nameFor(scenario, successor)} has taken over its application`,
+      owner: successor,
+    };
+  // Between handwritten scenarios, which may share a namespace on purpose, only a fence shows this.
+  const mover = rivals.find(
+    (other) =>
+      isAway(other) &&
+      (isGenerated(other) || isGenerated(scenario)) &&
+      (selectsAll(specOf(other).resources) ||
+        selectsAllOf(specOf(other).resources, specOf(scenario).resources)),
+  );
+  if (mover !== undefined && isAtRest(scenario))
+    return {
+      state: 'RunsElsewhere',
+      message: `${nameFor(scenario, mover)} has moved its application to ${activeRegionOf(mover)}`,
+      owner: mover,
+    };
+  return scenario.labels?.[SUSPENDED_LABEL] === 'deselected' && specOf(scenario).suspend
+    ? { state: 'Ignored', message: 'its DRPolicy no longer selects its namespace' }
+    : undefined;
+}
+
+const duplicateOf = (scenario: ScenarioObject, owner: ScenarioObject): Standing => ({
+  state: 'Duplicate',
+  message: `${nameFor(scenario, owner)} recovers the same objects`,
+  owner,
+});
+
+const mayMove = ({ status: { ownership } }: ScenarioObject): boolean =>
+  ownership === undefined || OWNERSHIP_STATES[ownership.state].moves;
+
+/** Among scenarios that could replace each other, the first of these that differs decides. */
+const PREFERENCES: readonly ((scenario: ScenarioObject) => boolean)[] = [
+  (scenario) => !isGenerated(scenario),
+  ({ status }) => status.placement !== undefined,
+  (scenario) => specOf(scenario).dns.records.length > 0,
+];
+
+const byPreference = (a: ScenarioObject, b: ScenarioObject): number =>
+  PREFERENCES.map((has) => Number(has(b)) - Number(has(a))).find((difference) => difference !== 0) ??
+  compareText(scenarioKeyOf(a), scenarioKeyOf(b));
+
+/** The scenarios that would only restore again what another of these restores. One of each application remains. */
+export function duplicatesAmong(scenarios: readonly ScenarioObject[]): ReadonlyMap<ScenarioObject, Standing> {
+  const ranked = scenarios.toSorted(byPreference);
+  const rivalsOf = rivalFinder(ranked.filter((one) => isActive(one) && mayMove(one)));
+  const duplicates = new Map<ScenarioObject, Standing>();
+  for (const scenario of ranked.toReversed().filter(isAtRest)) {
+    const { namespaces } = specOf(scenario).resources;
+    const owner = rivalsOf(scenario).find(
+      (other) =>
+        !duplicates.has(other) &&
+        (isRejected(scenario) || (covers(other, scenario, namespaces) && hasCaughtUp(other, scenario))),
+    );
+    if (owner !== undefined) duplicates.set(scenario, duplicateOf(scenario, owner));
+  }
+  return duplicates;
+}
+
+/**
+ * Like {@link duplicatesAmong}, for scenarios that are known only by their newest stored point and their record. A
+ * store does not show which of them still exist, so the newest point of each namespace decides.
+ */
+export function storedDuplicates(
+  scenarios: readonly ScenarioObject[],
+): ReadonlyMap<ScenarioObject, Standing> {
+  const rankOf = ({ status }: ScenarioObject): number => (status.ownership === undefined ? 0 : 1);
+  const ranked = scenarios.toSorted((a, b) => rankOf(a) - rankOf(b) || asOf(b) - asOf(a));
+  const rivalsOf = rivalFinder(ranked);
+  const kept = new Set<ScenarioObject>();
+  const duplicates = new Map<ScenarioObject, Standing>();
+  for (const scenario of ranked) {
+    const before = rivalsOf(scenario).filter((other) => kept.has(other));
+    const [owner, ...others] = specOf(scenario).resources.namespaces.map((name) =>
+      before.find((other) => covers(other, scenario, [name])),
+    );
+    if (owner === undefined || others.includes(undefined)) kept.add(scenario);
+    else duplicates.set(scenario, duplicateOf(scenario, owner));
+  }
+  return duplicates;
+}
+
+export interface Owners {
+  /** By `namespace/name`. A scenario that owns its application has no entry. */
+  readonly standings: ReadonlyMap<string, Standing>;
+  /** Its namespaces, without those that others have taken. A fence cannot be divided, so it keeps them together. */
+  readonly namespacesOf: (scenario: ScenarioObject) => readonly string[];
+}
+
+export function decideOwners(scenarios: readonly ScenarioObject[]): Owners {
+  const accepted = scenarios.filter((scenario) => !isRejected(scenario));
+  const rivalsOf = rivalFinder(accepted);
+  const standings = new Map<string, Standing>();
+  for (const scenario of accepted) {
+    const standing = standingOf(scenario, rivalsOf(scenario));
+    if (standing !== undefined) standings.set(scenarioKeyOf(scenario), standing);
+  }
+  const remaining = accepted.filter((one) => isActive(one) && !standings.has(scenarioKeyOf(one)));
+  for (const [scenario, standing] of duplicatesAmong(remaining))
+    standings.set(scenarioKeyOf(scenario), standing);
+  return {
+    standings,
+    namespacesOf: (scenario) => {
+      const { namespaces } = scenario.spec.resources;
+      const rivals = rivalsOf(scenario);
+      if (scenario.status.placement !== undefined || successorOf(scenario, rivals) !== undefined)
+        return namespaces;
+      const kept = namespaces.filter((name) => successorOf(scenario, rivals, [name]) === undefined);
+      // A scenario needs a namespace. It is then taken over with that one.
+      return kept.length === 0 ? namespaces.slice(0, 1) : kept;
+    },
+  };
+}

@@ -1,0 +1,39 @@
+/** Compares what two scenarios select within a namespace. A selection that cannot be compared covers nothing. Pure. */
+import { ownsNoPods, selectsAll } from '../fencing/pod-membership.ts';
+import { kindMatcher } from '../graph/kind-names.ts';
+import type { Resources } from '../graph/select.ts';
+
+const kindIn = (name: string): string => name.split('/')[0] ?? '';
+
+/** Single settings, such as a Secret that differs by region, may be excluded without giving up the application. */
+export function selectsAllOf(wider: Resources, other: Resources): boolean {
+  const { labelSelector, includeKinds, excludeKinds = [], exclude = [] } = wider;
+  return (
+    (labelSelector === undefined || JSON.stringify(labelSelector) === JSON.stringify(other.labelSelector)) &&
+    (includeKinds === undefined ||
+      other.includeKinds?.every((kind) => includeKinds.includes(kind)) === true) &&
+    excludeKinds.every((kind) => other.excludeKinds?.includes(kind)) &&
+    exclude.every((name) => ownsNoPods(kindIn(name)) || other.exclude?.includes(name))
+  );
+}
+
+export const contains = (wider: Resources, other: Resources): boolean =>
+  other.namespaces.every((name) => wider.namespaces.includes(name)) && selectsAllOf(wider, other);
+
+export const selectsOnlySettings = ({ includeKinds }: Resources): boolean =>
+  includeKinds?.every(ownsNoPods) === true;
+
+/** @param intended the exclusions of the policy that asks. Excluded PVCs do not count, because coverage lists each. */
+export function selectsEveryWorkload(
+  resources: Resources,
+  intended: Pick<Resources, 'exclude' | 'excludeKinds'> = {},
+): boolean {
+  const isGap = (name: string): boolean =>
+    !kindMatcher([kindIn(name)])({ group: '', kind: 'PersistentVolumeClaim' }) &&
+    ![...(intended.exclude ?? []), ...(intended.excludeKinds ?? [])].includes(name);
+  return selectsAll({
+    ...resources,
+    exclude: resources.exclude?.filter(isGap),
+    excludeKinds: resources.excludeKinds?.filter(isGap),
+  });
+}
