@@ -71,3 +71,11 @@ test('finds the executions of a scenario when the CRD does not support the field
 
   expect(found.map(({ name }) => name)).toEqual(['shop-1']);
 });
+
+test('a requested capture does not hold up pruning, and a point chosen by time does', () => {
+  const running = execution('latest', 'Running');
+  expect(
+    pointsUsedBy([{ ...running, spec: { ...running.spec, kind: 'Capture' } }], []).undecided,
+  ).toBeUndefined();
+  expect(pointsUsedBy([execution('2026-11-23T12:00:00Z')], []).undecided).toBe('DRExecution shop-1');
+});

@@ -88,8 +88,12 @@ export function pointsUsedBy(executions: readonly ExecutionView[], offered: read
   for (const execution of executions) {
     if (hasEnded(execution)) continue;
     const { name, spec, status } = execution;
-    const chosen = status.plan?.recoveryPoint ?? spec.recoveryPoint;
-    if (status.plan === undefined && chosen === 'latest') undecided = `DRExecution ${name}`;
+    const chosen =
+      spec.kind === 'Capture' ? status.capturedPoint : (status.plan?.recoveryPoint ?? spec.recoveryPoint);
+    if (chosen === undefined) continue;
+    // A time has a colon, and no name has one.
+    if (status.plan === undefined && (chosen === 'latest' || chosen.includes(':')))
+      undecided = `DRExecution ${name}`;
     else inUse.set(chosen, `DRExecution ${name}`);
   }
   return { inUse, offered: new Set(offered), undecided };

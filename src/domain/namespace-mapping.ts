@@ -1,10 +1,14 @@
 /** Maps source namespaces to recovery namespaces according to a scenario's transforms. Pure and browser-safe. */
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { type TransformSpec } from '../api/v1alpha1/dr-scenario-transforms.ts';
 
 /** Returns a function that finds the name of a namespace in the recovery region. */
-export function namespaceMapper({ replication }: DRScenarioSpec): (name: string) => string {
+export const namespaceMapper = ({ replication }: DRScenarioSpec): ((name: string) => string) =>
+  mapperOfTransforms(replication.transforms);
+
+export function mapperOfTransforms(transforms: readonly TransformSpec[]): (name: string) => string {
   const to = new Map(
-    replication.transforms.flatMap(({ namespaces = [] }) =>
+    transforms.flatMap(({ namespaces = [] }) =>
       namespaces.map((mapping) => [mapping.from, mapping.to] as const),
     ),
   );

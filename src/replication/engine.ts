@@ -165,6 +165,8 @@ export interface RegionalCopies {
 export interface WantedCopies {
   readonly newest: string;
   readonly departure: string | undefined;
+  /** The point from before an unconfirmed loss. Its copy is kept, even if the store has lost the point. */
+  readonly lastGood?: string | undefined;
   /** The copy of any other point is removed. */
   readonly listed: ReadonlySet<string>;
 }

@@ -52,6 +52,8 @@ export interface PointUse {
 export interface ListedPoint {
   readonly name: string;
   readonly sequence?: number | undefined;
+  /** It is from before an unconfirmed loss, so its disappearance is reported even if it has no volume data. */
+  readonly isGuarded?: boolean;
   /** Undefined if unknown. */
   readonly claimsWithData?: number | undefined;
 }

@@ -7,6 +7,17 @@ interface Safeguard {
 }
 
 export const SAFEGUARDS: Record<string, Safeguard> = {
+  // Exposed by destroying the files of a volume before a capture or a planned move.
+  'last-good-data': {
+    description: 'Judging each new point, so that the copies from before a loss are kept',
+    edits: [
+      {
+        file: 'src/domain/protection/judge-point.ts',
+        from: 'losses.filter((loss) => !isOpen(loss))',
+        to: '[]',
+      },
+    ],
+  },
   // Exposed by damaging the newest point's archive, losing the active region and failing over.
   'damaged-point-fallback': {
     description: 'Falling back from a damaged point, and detecting and reporting the damage',

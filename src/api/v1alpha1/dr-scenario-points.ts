@@ -94,25 +94,39 @@ export const missingStatus = z
 
 export const MAX_VOLUME_FINDINGS = 200;
 
-const volumeFinding = z.object({
-  claim: z.string().max(600).describe('The PVC, as `PersistentVolumeClaim/namespace/name`.'),
-  point: objectName.describe('The retained recovery point with its last good data.'),
-  message: z.string().max(256).describe('What happened to its data.'),
+const claim = z.string().max(600).describe('The PVC, as `PersistentVolumeClaim/namespace/name`.');
+
+const finding = z.object({
+  point: objectName.describe('The retained recovery point from before the loss.'),
+  message: z.string().max(1024).describe('What was lost.'),
+  needsConfirmation: z.literal(true).optional().describe('Restoring the data does not clear this finding.'),
 });
 
 export const massDeletionStatus = z.object({
+  objects: finding.optional().describe('The mass deletion of objects, if there is one.'),
+  baselines: z
+    .array(
+      z.object({
+        claim: claim.optional(),
+        sequence: z.int().describe('Older points are no longer compared.'),
+      }),
+    )
+    .max(MAX_VOLUME_FINDINGS + 1)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe(
+      'Internal: the last confirmation or restore of each PVC. An entry without a PVC is for the objects.',
+    ),
   volumes: z
-    .array(volumeFinding)
+    .array(finding.extend({ claim }))
     .max(MAX_VOLUME_FINDINGS)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .optional()
     .describe('The PVCs whose data was destroyed. Their earlier copies are kept until that is confirmed.'),
   point: objectName
     .optional()
-    .describe(
-      'The retained recovery point that has the deleted objects. Absent when no confirmation is pending.',
-    ),
-  message: z.string().max(1024).optional().describe('Summary of the deleted objects.'),
+    .describe('The oldest recovery point that a finding retains. Absent when no confirmation is pending.'),
+  message: z.string().max(1024).optional().describe('Summary of all findings.'),
   marker: z
     .string()
     .max(64)
@@ -125,11 +139,11 @@ export const massDeletionStatus = z.object({
   isTold: z
     .boolean()
     .optional()
-    .describe('Whether the marker has been written to spec.keep of the RecoveryPoint.'),
+    .describe('Whether the marker has been written to spec.keep of each retained RecoveryPoint.'),
   accepted: z
     .int()
     .optional()
     .describe(
-      'Sequence number of the newest point when a deletion was last confirmed. Older points are no longer compared.',
+      'Sequence number of the newest point when a deletion that version 0.3.0 found was confirmed. Older points are no longer compared.',
     ),
 });

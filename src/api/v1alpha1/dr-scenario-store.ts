@@ -199,7 +199,7 @@ export const retention = z
     maxAge: durationText('1m')
       .optional()
       .describe(
-        'Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.',
+        'Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept. Ignored and reported if it is below the RPO or one configured period; `m` means minutes.',
       ),
     hourly: recentBuckets('hours (UTC)', 24),
     daily: recentBuckets('days (UTC)', 7),

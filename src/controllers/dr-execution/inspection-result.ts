@@ -7,7 +7,7 @@ import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/a
 import { type Choice, choosePoint, type PointFacts } from '../../domain/execution/choose-point.ts';
 import { whyNoFiles } from '../../domain/execution/pvc-restore.ts';
 import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
-import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import { oriented, transformsOfHistory } from '../../domain/fencing/reverse-replication.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import type { Offer } from '../../inspect/downloads.ts';
@@ -17,6 +17,7 @@ import { listFolder, readFile } from '../../inspect/read-files.ts';
 import { getOne } from '../../kube/requests.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { permittedPoint } from '../../replication/points/permitted-point.ts';
+import { wantedPoint } from '../../replication/points/wanted-point.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { connector, recoveryKeys } from '../../replication/volumes/mover/access.ts';
 import type { ExecutionDeps } from './deps.ts';
@@ -28,6 +29,7 @@ type Deps = ExecutionDeps & Required<Pick<ExecutionDeps, 'inspection'>>;
 interface Reading {
   readonly identity: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
+  readonly historyTransforms: DRScenarioSpec['replication']['transforms'];
   readonly deps: Deps;
 }
 
@@ -63,7 +65,12 @@ export function inspectionOffer(
   if (chosen.kind === 'none') return refuse('NoVerifiedRecoveryPoint', chosen.message);
   if (other?.kind === 'none') return refuse('NoVerifiedRecoveryPoint', other.message);
   const { point } = chosen;
-  const reading = { identity: scenarioIdentity(execution, { scenarioUid: scenario.uid }), spec, deps };
+  const reading = {
+    identity: scenarioIdentity(execution, { scenarioUid: scenario.uid }),
+    spec,
+    historyTransforms: transformsOfHistory(scenario.status),
+    deps,
+  };
   const offer = { uid: execution.object.metadata.uid ?? '', recipient };
   return action === 'Diff'
     ? {
@@ -80,16 +87,22 @@ export function inspectionOffer(
 
 async function open(
   { name, digest, store }: PointFacts,
-  { spec, deps }: Reading,
+  { spec, historyTransforms, deps }: Reading,
   signal: AbortSignal,
 ): Promise<OpenPoint> {
   const point = await deps.engine(inStoreOf(spec, store)).open(name, signal);
   if (point.digest !== digest)
     throw new InspectError(`recovery point ${name} was changed after it was verified: choose another one`);
-  return permittedPoint(
-    { ...point, access: point.access && { ...point.access, target: spec.source.region } },
-    new Map(),
-  );
+  const stored = { ...point, access: point.access && { ...point.access, target: spec.source.region } };
+  if (point.manifest.sourceRegion === spec.source.region || historyTransforms.length === 0)
+    return permittedPoint(stored, new Map());
+  // A point from before a move is shown as a restore would create it in the active region.
+  const moved = wantedPoint(stored, {}, historyTransforms);
+  const objects = moved.manifest.objects.map((entry) => ({
+    ...entry,
+    digest: moved.objectDigest(entry.key) ?? entry.digest,
+  }));
+  return { ...moved, manifest: { ...moved.manifest, objects } };
 }
 
 const denialOf = ({ manifest: { leftOut, lacks = [] } }: OpenPoint, key: string): string | undefined =>

@@ -9,6 +9,7 @@ import { firstFew } from '../../domain/first-few.ts';
 import { rpoState } from '../../domain/protection/capture-schedule.ts';
 import type { PvcDataSummary } from '../../domain/protection/data-at-risk.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
+import { retentionProblem } from '../../domain/protection/retention.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/time.ts';
 import { copyErrorsOf } from '../../domain/volumes/carry-forward.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
@@ -289,4 +290,10 @@ function startedCondition(name: string, phase: string, message: string | undefin
   return phase === 'Refused'
     ? condition('AutomaticFailover', 'False', 'FailoverDenied', text)
     : condition('AutomaticFailover', phase === 'Failed' ? 'False' : 'True', 'FailoverStarted', text);
+}
+
+/** Undefined unless the settings contradict each other. Rejecting the spec would leave a new scenario unprotected. */
+export function retentionCondition(spec: DRScenarioSpec): ConditionUpdate | undefined {
+  const problem = retentionProblem(spec);
+  return problem === undefined ? undefined : condition('RetentionValid', 'False', 'MaxAgeTooShort', problem);
 }

@@ -133,6 +133,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     throw new Error('not part of this test');
   };
   const engine = partialEngine({
+    manifest: async (name) => stored.find((point) => point.manifest.name === name)?.manifest,
     capture: async () => {
       if (inputs.isDead) throw new KubeError('Unreachable', 'eu-west: no answer', { cluster: 'eu-west' });
       if (inputs.absent.length > 0) return { kind: 'nothing-selected', missingNamespaces: inputs.absent };

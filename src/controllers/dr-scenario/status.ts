@@ -34,6 +34,7 @@ import {
   operatorCondition,
   protectedCondition,
   replicatedCondition,
+  retentionCondition,
   unlessInDoubt,
   volumesCondition,
 } from './conditions.ts';
@@ -174,6 +175,7 @@ function applicableConditions(
   updates: readonly ConditionUpdate[],
 ): readonly Condition[] {
   const unused = [
+    ...(updates.some(({ type }) => type === 'RetentionValid') ? [] : ['RetentionValid']),
     ...(updates.some(({ type }) => type === 'RegionalCopyReady') ? [] : ['RegionalCopyReady']),
     ...(decision.effectiveSpec?.replication.store.s3?.objectLock === undefined ? ['Immutable'] : []),
     ...((decision.effectiveSpec?.replication.replicators ?? []).length === 0 ? ['ReplicatorsReady'] : []),
@@ -248,7 +250,8 @@ function conditionUpdates(
     dnsCondition(inputs, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
-    sourceIntactCondition(inputs, vanished),
+    sourceIntactCondition(inputs, vanished, points),
+    retentionCondition(effectiveSpec),
   ];
   return [
     ...accepted,

@@ -50,12 +50,20 @@ export function admissionCaseOf(
     );
   const before = isNamed ? undefined : unfinished && pointToResumeWith(unfinished, scenario.points);
   const resumed = before === undefined ? undefined : choose(before);
-  const beforeDeletion = asked.kind === 'Restore' && !isNamed ? scenario.vanishedFrom : undefined;
+  const beforeDeletion = asked.kind === 'Restore' && !isNamed ? pointBeforeLoss(asked, scenario) : undefined;
   const choice = resumed?.kind === 'chosen' ? resumed : choose(beforeDeletion ?? asked.recoveryPoint);
-  const placed =
-    asked.kind === 'Restore' ? inRegion(spec, scenario.activeRegion ?? spec.source.region) : spec;
+  const placed = asked.kind === 'Restore' ? inRegion(spec, scenario, choice) : spec;
   const isLatest = !isNamed && choice !== resumed;
   return { ...facts, asked, scenario, spec, placed, isResuming, unfinished, choice, isLatest };
+}
+
+/** PVCs that were destroyed at different times each have their own last good point. */
+function pointBeforeLoss(
+  { objects = [] }: DRExecutionSpec,
+  { lostVolumes = [], vanishedFrom }: ScenarioFacts,
+): string | undefined {
+  const named = lostVolumes.filter(({ claim }) => objects.includes(claim));
+  return (named.length === objects.length ? named[0]?.point : undefined) ?? vanishedFrom;
 }
 
 /** Nobody reviews what an automatic failover restores, and a DR test of an unverified point shows little. */
@@ -63,12 +71,15 @@ export const mayUseUnverified = ({ automatic, spec }: AdmissionFacts): boolean =
   !automatic && !(spec.kind === 'Test' && spec.recoveryPoint === 'latest');
 
 /**
- * Makes the region both source and target. No DNS record is switched, no hook runs, and transforms apply only in the
- * recovery region.
+ * Makes the region both source and target. No DNS record is switched, no hook runs, and transforms apply only to a
+ * point of the other region.
  */
-function inRegion(spec: DRScenarioSpec, region: string): DRScenarioSpec {
+function inRegion(spec: DRScenarioSpec, scenario: ScenarioFacts, choice: Choice): DRScenarioSpec {
   const { replication } = spec;
-  const transforms = region === spec.recovery.region ? replication.transforms : [];
+  const { activeRegion: region = spec.source.region, historyTransforms = [] } = scenario;
+  const { sourceRegion = spec.source.region } = choice.kind === 'chosen' ? choice.point : {};
+  const across = region === spec.recovery.region ? replication.transforms : historyTransforms;
+  const transforms = sourceRegion === region ? [] : across;
   return {
     ...spec,
     source: { ...spec.source, region },

@@ -4,7 +4,7 @@ import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthSpec, RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { type Executed, placementAfter } from '../fencing/placement.ts';
-import { effectiveSpec, reversalOf } from '../fencing/reverse-replication.ts';
+import { effectiveSpec, reversalOf, transformsOfHistory } from '../fencing/reverse-replication.ts';
 import { describeAttempt } from '../fencing/state.ts';
 import { isUnused } from '../health/takeover.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
@@ -41,6 +41,8 @@ export function scenarioFactsOf(
     hasRun: status.movedBy?.some((name) => name === request.name) === true,
     moveObstacle: moveObstacleOf(status, request.skipPreflight === true),
     points: status.recoveryPoints ?? [],
+    lostVolumes: status.vanished?.volumes,
+    historyTransforms: transformsOfHistory(status),
   };
 }
 

@@ -11,6 +11,7 @@ import { firstFew } from '../first-few.ts';
 import { canTakeOver } from '../health/takeover.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
+import { intactPointUpTo } from '../protection/last-good-data.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { isVerified } from '../protection/point-data.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
@@ -289,7 +290,14 @@ function latestIsExpected(request: AdmissionCase): Violation | undefined {
   const { point } = request.choice;
   const { vanished, vanishedFrom = point.name, damaged = [] } = request.scenario;
   if (!request.automatic && vanished !== undefined && vanishedFrom !== point.name)
-    return { rule: 'MuchVanished', message: describePointChoice(vanished, vanishedFrom, point.name) };
+    return {
+      rule: 'MuchVanished',
+      message: describePointChoice(
+        vanished,
+        intactPointUpTo(vanishedFrom, request.scenario.points),
+        point.name,
+      ),
+    };
   const isWithinBudget =
     (lossOf(point, request) ?? Number.POSITIVE_INFINITY) <= allowedDataLoss(request.spec);
   if (damaged.length === 0 || isWithinBudget) return undefined;

@@ -77,6 +77,10 @@ export interface ScenarioFacts {
   readonly vanished?: string | undefined;
   /** The recovery point that still contains the deleted objects. */
   readonly vanishedFrom?: string | undefined;
+  /** The last good point of each PVC with an unconfirmed loss. */
+  readonly lostVolumes?: readonly { readonly claim: string; readonly point: string }[] | undefined;
+  /** See `transformsOfHistory`. */
+  readonly historyTransforms?: DRScenarioSpec['replication']['transforms'];
   /** The scenario's last move, if any. */
   readonly moved?: EndedMove | undefined;
   /** Returns why the access rules deny a spec. Only the operator knows the installation's policy. */

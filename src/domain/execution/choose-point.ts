@@ -20,6 +20,7 @@ export interface PointFacts {
   /** When the source was last confirmed to match this point, in RFC 3339. */
   readonly confirmedAt?: string | undefined;
   readonly verifiedAt?: string | undefined;
+  readonly damage?: string | undefined;
   readonly historyOnly?: true | undefined;
   readonly sourceRegion?: string | undefined;
   readonly digest: string;

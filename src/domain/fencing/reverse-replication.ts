@@ -41,6 +41,12 @@ export function oriented(spec: DRScenarioSpec, placement: Direction): DRScenario
 export const effectiveSpec = ({ acceptedSpec, placement }: DRScenarioStatus): DRScenarioSpec | undefined =>
   acceptedSpec && oriented(acceptedSpec, placement);
 
+/** The transforms for a point of the current recovery region, from before a move, that is used in the current source. */
+export function transformsOfHistory({ acceptedSpec: spec, placement }: DRScenarioStatus): TransformSpec[] {
+  if (spec === undefined) return [];
+  return (reversalOf(spec, placement) === undefined ? reversedSpec(spec, []) : spec).replication.transforms;
+}
+
 /** User-defined expressions are not rewritten. */
 export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[]): DRScenarioSpec {
   const { resources, dependencies, replication, dns, verification } = spec;
@@ -79,6 +85,7 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
           mover: {
             ...mover,
             allowLiveCopy: (mover.allowLiveCopy ?? []).map(mapName),
+            ...(mover.volatile && { volatile: mover.volatile.map(mapName) }),
             ...(mover.exclude && {
               exclude: mover.exclude.map((entry) => ({ ...entry, claim: mapName(entry.claim) })),
             }),

@@ -239,6 +239,13 @@ const volumeDataUnprotected: Rule = (facts) => {
     : undefined;
 };
 
+const retentionIgnored: Rule = (facts) => {
+  const valid = conditionOf(facts, 'RetentionValid');
+  return valid?.status === 'False'
+    ? { urgency: 'Look', state: 'Invalid retention', why: valid.message }
+    : undefined;
+};
+
 const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
   const next = { next: 'run a DR test', remedy: 'Test' } as const;
@@ -288,6 +295,7 @@ const RULES: readonly Rule[] = [
   drTestFailed,
   splitBrainRisk,
   volumeDataUnprotected,
+  retentionIgnored,
   notTested,
   moveRolledBack,
 ];

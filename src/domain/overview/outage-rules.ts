@@ -4,6 +4,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import { findCondition } from '../conditions.ts';
 import { isFailoverBlocked } from '../execution/blocked.ts';
 import { firstFew } from '../first-few.ts';
+import { intactPointUpTo } from '../protection/last-good-data.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
@@ -173,11 +174,19 @@ export function automaticFailoverBlocker(facts: ScenarioFacts): string | undefin
 }
 
 function failoverAdvice(facts: ScenarioFacts): string {
-  const intact = facts.scenario.status.vanished?.point;
-  const point =
-    intact === undefined ? '' : `; name a recovery point, because only ${intact} has the deleted objects`;
   const left = timeToDecide(facts);
   const inTime =
     left > 0 ? `within ${formatDuration(left)} to meet the RTO` : 'now: the RTO can no longer be met';
-  return `fail over to ${directionOf(facts.scenario).to} ${inTime}${point}`;
+  return `fail over to ${directionOf(facts.scenario).to} ${inTime}${pointAdvice(facts)}`;
+}
+
+function pointAdvice({ scenario: { status } }: ScenarioFacts): string {
+  const { vanished, recoveryPoint, recoveryPoints = [] } = status;
+  if (vanished?.point === undefined) return '';
+  const before = intactPointUpTo(vanished.point, recoveryPoints);
+  if (before !== undefined) return `; name a recovery point, because only ${before} has the deleted objects`;
+  const newest = recoveryPoint && intactPointUpTo(recoveryPoint.name, recoveryPoints);
+  return newest === undefined
+    ? `; name a recovery point: all are damaged in the store, but the pre-filled volumes may have ${recoveryPoint?.name ?? vanished.point}`
+    : `; name a recovery point: those from before the deletion are damaged, and the newest intact one is ${newest}`;
 }

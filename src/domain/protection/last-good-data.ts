@@ -3,7 +3,11 @@
  * copies from before it may be all that is left. Whatever overwrites, repairs or removes a copy asks here first. Pure.
  */
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { MAX_VOLUME_FINDINGS } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { MAX_VOLUME_FINDINGS, type PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { pvcNameFromKey } from '../volumes/unprotected.ts';
+import { isIntact, wasVerified } from './point-data.ts';
+import { newestFirst } from './point-order.ts';
+import { openLosses, pointsOf } from './source-losses.ts';
 
 /** The part of a scenario's status that the guard reads. It is published together with the point that has the loss. */
 export type Guard = Pick<DRScenarioStatus, 'vanished'>;
@@ -17,4 +21,64 @@ export function lastGoodPoint({ vanished }: Guard, claim: string): string | unde
   // Version 0.3.0 did not record which PVCs were affected.
   const isComplete = volumes !== undefined && volumes.length < MAX_VOLUME_FINDINGS;
   return volumes?.find((finding) => finding.claim === claim)?.point ?? (isComplete ? undefined : point);
+}
+
+/** The points from before the unconfirmed losses, oldest first. */
+export const keptPoints = ({ vanished }: Guard): readonly string[] => [
+  ...new Set([vanished?.point ?? [], pointsOf(openLosses(vanished))].flat()),
+];
+
+/** Whether copies that belong to no point may be removed: a standby's objects, or the volumes that a move replaced. */
+export const mayRemoveCopies = (guard: Guard): boolean => keptPoints(guard).length === 0;
+
+/** A prune deletes the packs that no snapshot uses, such as those that a user has put back to rescue a damaged point. */
+export const mayPruneRepositories = (guard: Guard, points: readonly PointStatus[]): boolean =>
+  keptPoints(guard).every((point) => intactPointUpTo(point, points) === point);
+
+type Listed = Omit<PointStatus, 'objects' | 'bytes'>;
+
+function upTo(point: string, points: readonly Listed[]): readonly Listed[] {
+  const ordered = newestFirst(points);
+  const index = ordered.findIndex(({ name }) => name === point);
+  // Only the time in its name dates a point that is missing from the store.
+  return index < 0 ? ordered.filter(({ name }) => name < point) : ordered.slice(index);
+}
+
+/**
+ * Returns the point that advice may name in place of this one: itself, or else the last intact one before it.
+ * @param claim the refKey of the only PVC whose data is needed
+ */
+export const intactPointUpTo = (
+  point: string,
+  points: readonly Listed[],
+  claim?: string,
+): string | undefined =>
+  upTo(point, points).find(
+    (other) =>
+      (wasVerified(other) || (other.name === point && other.damage === undefined)) &&
+      (other.damage === undefined ||
+        (claim !== undefined && other.damagedClaims?.includes(pvcNameFromKey(claim)) === false)),
+  )?.name;
+
+/**
+ * Returns the points that retention must keep whatever its settings are: those from before a loss and, where they or
+ * the newest point are damaged, the last undamaged point of each PVC.
+ * @param kept see {@link keptPoints}
+ */
+export function indispensablePoints(
+  kept: readonly string[],
+  points: readonly PointStatus[],
+): ReadonlySet<string> {
+  const newest = newestFirst(points).find(wasVerified)?.name ?? [];
+  const substitutes = [kept, newest].flat().flatMap((name) => {
+    const candidates = upTo(name, points).filter(wasVerified);
+    const [first] = candidates;
+    const perPvc = (first?.damagedClaims ?? []).map((pvc) =>
+      candidates.find((point) => isIntact(point) || point.damagedClaims?.includes(pvc) === false),
+    );
+    return [first, candidates.find(isIntact), ...perPvc].flatMap((point) =>
+      point === undefined || point.name === name ? [] : point.name,
+    );
+  });
+  return new Set([...kept, ...substitutes]);
 }

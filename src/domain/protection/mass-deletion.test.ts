@@ -1,9 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
-import { instant, toRfc3339 } from '../time.ts';
 import {
-  comparedWith,
   detectMassDeletion,
   hasDeletionMarker,
   MASS_DELETION_MARKER,
@@ -13,8 +11,6 @@ import {
 } from './mass-deletion.ts';
 import type { PointManifest } from './point.ts';
 
-const NOW = Date.parse('2026-03-01T12:00:00Z');
-const HOUR = 3_600_000;
 const resources = { namespaces: ['shop'] };
 
 const objectsOf = (keys: readonly string[], more: object = {}): PointManifest['objects'] =>
@@ -32,31 +28,29 @@ const volume = (claim: string, name: string) => ({
 
 describe('a mass deletion in the source', () => {
   test('is reported for at least half of the objects and more than a few', () => {
-    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), resources)).toEqual({
+    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), resources)[0]).toEqual({
       point: 'p1',
       message:
         'since recovery point p1, 3 of 4 objects were deleted: ConfigMap/shop/a, ConfigMap/shop/b, Secret/shop/c',
     });
-    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(2)), resources)).toBeUndefined();
+    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(2)), resources)).toEqual([]);
   });
 
   test('ignores deselected objects and their dependencies', () => {
     const all = pointWith([...shop, 'ConfigMap/bank/a', 'ConfigMap/bank/b', 'ConfigMap/bank/c']);
-    expect(detectMassDeletion(all, pointWith(shop), resources)).toBeUndefined();
+    expect(detectMassDeletion(all, pointWith(shop), resources)).toEqual([]);
     const excluded = { ...resources, excludeKinds: ['ConfigMap', 'Secret'] };
-    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), excluded)).toBeUndefined();
+    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), excluded)).toEqual([]);
     const chosen = { ...resources, includeKinds: ['Deployment'] };
-    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), chosen)).toBeUndefined();
+    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), chosen)).toEqual([]);
     const why = { by: 'Deployment.apps/shop/web', rule: 'r', field: 'f' };
     const supporting = outlineOf({ ...manifestOf({}), objects: objectsOf(shop, { why }) });
-    expect(detectMassDeletion(supporting, pointWith([]), resources)).toBeUndefined();
+    expect(detectMassDeletion(supporting, pointWith([]), resources)).toEqual([]);
   });
 
   test('ignores objects that exist but are omitted', () => {
     const leftOut = shop.slice(0, 3).map((key) => ({ key, reason: 'NotChosen' }));
-    expect(
-      detectMassDeletion(pointWith(shop), pointWith(shop.slice(3), { leftOut }), resources),
-    ).toBeUndefined();
+    expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3), { leftOut }), resources)).toEqual([]);
   });
 
   test('includes a PVC that was recreated with a different volume, as a StatefulSet does', () => {
@@ -65,37 +59,19 @@ describe('a mass deletion in the source', () => {
     const before = pointWith(keys, { volumes: [volume(claim, 'pv-1')] });
     const after = (name: string) => pointWith(keys, { volumes: [volume(claim, name)] });
 
-    expect(detectMassDeletion(before, after('pv-2'), resources)?.message).toBe(
+    expect(detectMassDeletion(before, after('pv-2'), resources)[0]?.message).toBe(
       `since recovery point p1, 1 PVC was bound to a different volume: ${claim}`,
     );
-    expect(detectMassDeletion(before, after('pv-1'), resources)).toBeUndefined();
-    expect(detectMassDeletion(before, pointWith(shop), resources)?.message).toContain(claim);
+    expect(detectMassDeletion(before, after('pv-1'), resources)).toEqual([]);
+    expect(detectMassDeletion(before, pointWith(shop), resources)[0]?.message).toContain(claim);
   });
 
   test('fits into the status, however long the names are', () => {
     const long = Array.from({ length: 9 }, (_, index) => `ConfigMap/shop/${'x'.repeat(250)}${index}`);
-    expect(detectMassDeletion(pointWith(long), pointWith([]), resources)?.message.length).toBeLessThanOrEqual(
-      1024,
-    );
+    expect(
+      detectMassDeletion(pointWith(long), pointWith([]), resources)[0]?.message.length,
+    ).toBeLessThanOrEqual(1024);
   });
-});
-
-const known = (name: string, objects: number, hours: number, sequence: number) => ({
-  name,
-  objects,
-  sequence,
-  capturedAt: toRfc3339(instant(NOW - hours * HOUR)),
-  verifiedAt: 'then',
-});
-
-test('a new point is compared with the previous one, the largest of the last day, and the unconfirmed one', () => {
-  const points = [known('d', 4, 1, 4), known('c', 9, 5, 3), known('b', 7, 23, 2), known('a', 20, 25, 1)];
-  const compared = (accepted: number, asked?: string) => comparedWith(points, accepted, asked, instant(NOW));
-
-  expect(compared(0)).toEqual(['c', 'd']);
-  expect(compared(0, 'a')).toEqual(['a', 'c', 'd']);
-  expect(compared(3)).toEqual(['d']);
-  expect(compared(4)).toEqual([]);
 });
 
 test("the marker is appended to the user's text, and only the marker is removed", () => {

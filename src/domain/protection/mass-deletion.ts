@@ -1,24 +1,22 @@
 /**
  * Detects mass deletions in the source, such as a deleted namespace or a failed upgrade. Captures continue regardless,
- * so the last point that contains the objects would soon be pruned. Each new point is compared with the previous one and,
- * because a deletion can span several captures, with the largest point of the last day. Pure.
+ * so the last point that contains the objects would soon be pruned. judge-point.ts chooses the points to compare. Pure.
  */
 
 import { type ObjectRef, parseRefKey } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { type PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { exclusionMatcher } from '../graph/exclusion.ts';
 import { selectedKindMatcher } from '../graph/select.ts';
-import { elapsed, fromRfc3339, type Instant, instant, minutes } from '../time.ts';
-import { pvcNameFromKey } from '../volumes/unprotected.ts';
-import { matchesWildcard } from '../wildcard.ts';
+import { fromRfc3339 } from '../time.ts';
 import type { PointManifest } from './point.ts';
 import { isVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
-import { largestRecentPoint } from './retention.ts';
-import { describeDestruction, type VolumeContent } from './volume-destruction.ts';
+import type { Loss } from './source-losses.ts';
+import type { VolumeContent } from './volume-destruction.ts';
 
 /** The subset of a point's manifest that is compared. */
 export interface PointOutline {
@@ -31,14 +29,8 @@ export interface PointOutline {
   readonly volumes: ReadonlyMap<string, string | undefined>;
   /** For the PVCs that the mover has sampled. */
   readonly contents: ReadonlyMap<string, VolumeContent>;
-}
-
-export interface MassDeletion {
-  /** The point that still contains the deleted objects. */
-  readonly point: string;
-  readonly message: string;
-  /** Later points cannot show that the data is back. */
-  readonly needsConfirmation?: true;
+  /** Everything but `contents` was dropped to save memory. */
+  readonly isFilesOnly?: true;
 }
 
 export function outlineOf({ name, objects, leftOut, volumes = [] }: PointManifest): PointOutline {
@@ -68,69 +60,19 @@ export const withoutPvcs = (outline: PointOutline, keys: readonly string[]): Poi
   contents: new Map([...outline.contents].filter(([key]) => !keys.includes(key))),
 });
 
-interface Comparable {
-  readonly name: string;
-  readonly sequence?: number | undefined;
-  readonly capturedAt: string;
-  readonly objects: number;
-  readonly verifiedAt?: string | undefined;
-}
-
-const comparable = (points: readonly Comparable[], accepted: number) =>
-  newestFirst(points.filter((point) => isVerified(point) && (point.sequence ?? 0) > accepted)).map(
-    (point) => ({
-      name: point.name,
-      objects: point.objects,
-      verified: true,
-      capturedAt: fromRfc3339(point.capturedAt) ?? instant(0),
-    }),
-  );
-
-/**
- * Returns the names of the points that a new point is compared with.
- * @param accepted the sequence number up to which deletions have been confirmed as intentional
- * @param unconfirmed the point whose deletion is still unconfirmed
- */
-export function comparedWith(
-  points: readonly Comparable[],
-  accepted: number,
-  unconfirmed: string | undefined,
-  now: Instant,
-): readonly string[] {
-  const candidates = comparable(points, accepted);
-  const [newest] = candidates;
-  const names = [unconfirmed, largestRecentPoint(candidates, now)?.name, newest?.name];
-  return [...new Set(names.filter((name) => name !== undefined))];
-}
-
-/** Deleting or encrypting a large volume spans many captures, so it is also compared with its state an hour earlier. */
-export function volumesComparedWith(
-  points: readonly Comparable[],
-  accepted: number,
-  now: Instant,
-): readonly string[] {
-  const candidates = comparable(points, accepted);
-  const earlier =
-    candidates.find(({ capturedAt }) => elapsed(capturedAt, now) >= minutes(60)) ?? candidates.at(-1);
-  return [...new Set([candidates[0], earlier])].flatMap((point) => point?.name ?? []);
-}
-
-/** @param volatile patterns of the PVCs whose files may come and go */
-export function detectDestroyedVolumes(
-  earlier: PointOutline,
-  now: PointOutline,
-  volatile: readonly string[] = [],
-): MassDeletion | undefined {
-  const findings = [...now.contents].flatMap(([claim, content]) => {
-    const [before, name] = [earlier.contents.get(claim), pvcNameFromKey(claim)];
-    const finding = before && describeDestruction(before, content);
-    return finding === undefined || volatile.some((pattern) => matchesWildcard(pattern, name))
-      ? []
-      : [`PVC ${name} ${finding}`];
-  });
-  if (findings.length === 0) return undefined;
-  const message = `since recovery point ${earlier.name}, ${firstFew(findings, MAX_LISTED_OBJECTS, '; ')}`;
-  return { point: earlier.name, message: truncate(message, MAX_MESSAGE_LENGTH), needsConfirmation: true };
+/** The point as a move has restored it: on new volumes, in renamed namespaces and without some objects. */
+export function afterMove(
+  outline: PointOutline,
+  rename: (key: string) => string,
+  leaveOut: readonly string[] = [],
+): PointOutline {
+  const omitted = new Set(leaveOut.map(rename));
+  return {
+    ...outline,
+    objects: new Set([...outline.objects].map(rename).filter((key) => !omitted.has(key))),
+    volumes: new Map([...outline.volumes.keys()].map((key) => [rename(key), undefined])),
+    contents: new Map([...outline.contents].map(([key, content]) => [rename(key), content])),
+  };
 }
 
 /** Appended to `spec.keep` of the last point before a mass deletion, and recorded in `status.vanished.marker`. */
@@ -156,12 +98,12 @@ const MIN_DELETED_OBJECTS = 3;
 const MAX_MESSAGE_LENGTH = 1024;
 const MAX_LISTED_OBJECTS = 5;
 
-/** @returns undefined if the new point still has most of the earlier point's objects that are still selected */
+/** @returns the loss of the objects and of each PVC among them, unless most of those that are still selected remain */
 export function detectMassDeletion(
   earlier: PointOutline,
   now: PointOutline,
   { namespaces, includeKinds, excludeKinds, exclude }: DRScenarioSpec['resources'],
-): MassDeletion | undefined {
+): readonly Loss[] {
   const selected = new Set(namespaces);
   const isExcluded = exclusionMatcher({ excludeKinds, exclude });
   const isChosen = selectedKindMatcher({ includeKinds });
@@ -178,7 +120,7 @@ export function detectMassDeletion(
   const emptied = pvcs.filter((key) => isDifferentVolume(earlier.volumes.get(key), now.volumes.get(key)));
   const lostPvcs = pvcs.filter((key) => !isThere(key) || emptied.includes(key));
   const isMassDeletion = gone.length >= MIN_DELETED_OBJECTS && gone.length * 2 >= expected.length;
-  if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length * 2 < pvcs.length)) return undefined;
+  if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length * 2 < pvcs.length)) return [];
   const parts = [
     ...(gone.length === 0
       ? []
@@ -192,7 +134,14 @@ export function detectMassDeletion(
         ]),
   ];
   const message = `since recovery point ${earlier.name}, ${parts.join('; ')}`;
-  return { point: earlier.name, message: truncate(message, MAX_MESSAGE_LENGTH) };
+  return [
+    { point: earlier.name, message: truncate(message, MAX_MESSAGE_LENGTH) },
+    ...lostPvcs.map((claim) => ({
+      claim,
+      point: earlier.name,
+      message: isThere(claim) ? 'has lost its volume' : 'is gone',
+    })),
+  ];
 }
 
 const isDifferentVolume = (before: string | undefined, now: string | undefined): boolean =>
@@ -201,22 +150,19 @@ const isDifferentVolume = (before: string | undefined, now: string | undefined):
 /**
  * Detects that the source is another cluster than the one that an earlier point came from. A cluster that is rebuilt
  * from Git has objects of the same names, but none of their earlier state.
- * @param accepted see {@link comparedWith}
  */
 export function detectRebuiltSource(
-  points: readonly (Comparable & { readonly sourceCluster?: string | undefined })[],
-  accepted: number,
+  points: readonly PointStatus[],
   cluster: string | undefined,
-): MassDeletion | undefined {
-  const last = newestFirst(
-    points.filter((point) => isVerified(point) && (point.sequence ?? 0) > accepted),
-  ).find(
-    ({ sourceCluster }) => sourceCluster !== undefined && cluster !== undefined && sourceCluster !== cluster,
-  );
-  return (
-    last && {
-      point: last.name,
-      message: `since recovery point ${last.name}, the source cluster was replaced by a new one`,
-    }
-  );
+): readonly Loss[] {
+  return newestFirst(points.filter(isVerified))
+    .filter(
+      ({ sourceCluster }) =>
+        sourceCluster !== undefined && cluster !== undefined && sourceCluster !== cluster,
+    )
+    .slice(0, 1)
+    .map(({ name }) => ({
+      point: name,
+      message: `since recovery point ${name}, the source cluster was replaced by a new one`,
+    }));
 }

@@ -18,6 +18,8 @@ interface InstantPoint extends SequencedPoint {
 interface TextPoint extends SequencedPoint {
   /** RFC 3339. A time that cannot be parsed sorts as the oldest. */
   readonly capturedAt: string;
+  readonly historyOnly?: true | undefined;
+  readonly store?: unknown;
 }
 
 /** A comparator. Points without a sequence are older than all points that have one. */
@@ -25,7 +27,13 @@ export const byNewest = (a: InstantPoint, b: InstantPoint): number =>
   sequenceOf(b) - sequenceOf(a) || b.capturedAt - a.capturedAt || (a.name < b.name ? 1 : -1);
 
 export const newestFirst = <Point extends TextPoint>(points: readonly Point[]): Point[] =>
-  points.toSorted((a, b) => byNewest(dated(a), dated(b)));
+  points.toSorted(
+    (a, b) => Number(isLeftBehind(a)) - Number(isLeftBehind(b)) || byNewest(dated(a), dated(b)),
+  );
+
+/** The sequence numbers of a previous store are unrelated to those of the current one. */
+const isLeftBehind = ({ historyOnly, store }: TextPoint): boolean =>
+  historyOnly === true && store !== undefined;
 
 const dated = ({ name, sequence, capturedAt }: TextPoint): InstantPoint => ({
   name,

@@ -69,7 +69,22 @@ export const isCaptureRequested = (
 ): boolean =>
   executions.some(
     ({ spec, status }) =>
-      spec.kind === 'Capture' &&
-      status.phase === 'Running' &&
-      captureProgress(instant(timeOf(status.startedAt)), scenario, now).kind === 'waiting',
+      hasJustFailedToCapture(status, scenario, now) ||
+      (spec.kind === 'Capture' &&
+        status.phase === 'Running' &&
+        captureProgress(instant(timeOf(status.startedAt)), scenario, now).kind === 'waiting'),
+  );
+
+/** A move's final capture may have found a loss, which only a capture of the scenario can put into its status. */
+const hasJustFailedToCapture = (
+  { steps = [] }: DRExecutionStatus,
+  { replication }: DRScenarioStatus,
+  now: Instant,
+): boolean =>
+  steps.some(
+    ({ kind, phase, finishedAt }) =>
+      kind === 'Capture' &&
+      phase === 'Failed' &&
+      timeOf(finishedAt) > timeOf(replication?.lastFinishedAt) &&
+      timeOf(finishedAt) <= now,
   );

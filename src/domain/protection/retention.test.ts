@@ -360,3 +360,20 @@ test('by default, files can be restored from every ten minutes of the last hour'
   ]);
   expect(keptOf(points, { hourly: 24 })).toHaveLength(1);
 });
+
+test.each([
+  [{ daily: 30, maxAge: '1m' }, undefined],
+  [{ monthly: 6, maxAge: '180h' }, undefined],
+  [{ maxAge: '12m' }, undefined],
+  [{ daily: 0, maxAge: '2h' }, 2 * HOUR],
+  [{ monthly: 1, maxAge: '720h' }, 720 * HOUR],
+])('the retention %j with an RPO of an hour has the maximum age %s', (retention, maxAge) => {
+  const spec = drScenarioSpec.parse({
+    source: { region: 'west' },
+    recovery: { region: 'north' },
+    objectives: { rpo: '1h', rto: '1h' },
+    resources: { namespaces: ['shop'] },
+    replication: { retention },
+  });
+  expect(retentionPolicy(spec).maxAge).toBe(maxAge);
+});

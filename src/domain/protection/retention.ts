@@ -82,8 +82,29 @@ export interface Retention {
 
 export type Period = 'hour' | 'day' | 'week' | 'month';
 
-export function retentionPolicy({ replication }: DRScenarioSpec): RetentionPolicy {
-  const { keep, retention } = replication;
+const PERIOD_HOURS = [
+  ['monthly', 28 * 24],
+  ['weekly', 7 * 24],
+  ['daily', 24],
+  ['hourly', 1],
+] as const;
+
+/** Explains a `maxAge` that would delete the history which the other settings ask for. In restic, `1m` is a month. */
+export function retentionProblem({
+  replication: { retention },
+  objectives: { rpo },
+}: DRScenarioSpec): string | undefined {
+  const maxAge = parseDuration(retention.maxAge ?? '');
+  if (maxAge === undefined) return undefined;
+  const [period] =
+    PERIOD_HOURS.find(([field, hours]) => (retention[field] ?? 0) > 0 && maxAge < hours * 3_600_000) ?? [];
+  if (period === undefined && maxAge >= (parseDuration(rpo) ?? 0)) return undefined;
+  const other = period === undefined ? `the RPO of ${rpo}` : `one period of ${period}: ${retention[period]}`;
+  return `replication.retention.maxAge is ignored, because ${retention.maxAge} is shorter than ${other} and would delete the history. Raise or remove it in the DRScenario or its DRPolicy: m means minutes, and 30 days are 720h`;
+}
+
+export function retentionPolicy(spec: DRScenarioSpec): RetentionPolicy {
+  const { keep, retention } = spec.replication;
   const { maxAge, hourly, daily, ...counts } = retention;
   return {
     keep,
@@ -91,7 +112,7 @@ export function retentionPolicy({ replication }: DRScenarioSpec): RetentionPolic
     daily: daily ?? 0,
     deduplicated: { ...(hourly === undefined && { hour: 24 }), ...(daily === undefined && { day: 7 }) },
     ...counts,
-    maxAge: maxAge === undefined ? undefined : parseDuration(maxAge),
+    maxAge: maxAge === undefined || retentionProblem(spec) !== undefined ? undefined : parseDuration(maxAge),
   };
 }
 

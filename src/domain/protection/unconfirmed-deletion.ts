@@ -10,5 +10,7 @@ export const describeUnconfirmedDeletion = (vanished: string): string =>
   `${vanished}, and the deletion has not been confirmed: check the DRScenario's SourceIntact condition`;
 
 /** Explains that a failover must name its point while a mass deletion is unconfirmed. */
-export const describePointChoice = (deletion: string, before: string, newest: string): string =>
-  `${deletion}. Choose the recovery point (spec.recoveryPoint): --point ${before} has the deleted objects, and --point ${newest} is the newest`;
+export function describePointChoice(deletion: string, intact: string | undefined, newest: string): string {
+  const before = intact === undefined ? 'no intact point' : `--point ${intact}`;
+  return `${deletion}. Choose the recovery point (spec.recoveryPoint): ${before} has the deleted objects, and --point ${newest} is the newest`;
+}

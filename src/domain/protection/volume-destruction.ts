@@ -19,6 +19,35 @@ const MIN = { files: 10, bytes: 2 ** 20 };
 /** Fewer sampled files than this say little about a large volume. */
 const MIN_COMPARED = 8;
 
+/**
+ * @param copies the volume's earlier copies, newest first
+ * @returns the last one from before the destruction began, and what has happened since
+ */
+export function findDestruction(
+  copies: readonly (VolumeContent & { readonly point: string })[],
+  now: VolumeContent,
+): { readonly point: string; readonly message: string } | undefined {
+  const [newest, ...older] = copies.flatMap((copy) => {
+    const message = describeDestruction(copy, now);
+    return message === undefined ? [] : { ...copy, message };
+  });
+  if (newest === undefined) return undefined;
+  // A copy that was made during the destruction still has far more than is left, but not everything.
+  let start = newest;
+  for (const copy of older) {
+    if (copy.at === start.at) continue;
+    if (readableFiles(copy) <= readableFiles(start)) break;
+    start = copy;
+  }
+  const { point, message } = readableFiles(start) > USUAL_VARIATION * readableFiles(newest) ? start : newest;
+  return { point, message };
+}
+
+const USUAL_VARIATION = 1.1;
+
+const readableFiles = (content: VolumeContent): number =>
+  content.sample.files * (encryptedShare(content) < 0.75 ? 1 - encryptedShare(content) : 0.25);
+
 /** @returns what happened, to follow the PVC's name */
 export function describeDestruction(before: VolumeContent, after: VolumeContent): string | undefined {
   if (after.excludedPaths?.some((path) => !before.excludedPaths?.includes(path))) return undefined;

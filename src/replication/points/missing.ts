@@ -30,7 +30,8 @@ export async function missingPoints(
   const markers = await store.list(`${OWNERSHIP_MARKERS}${nameStem(scenario)}`, signal);
   const withMarker = new Set(markers.map(nameOfKey));
   const names = lost
-    .filter(({ name, claimsWithData }) => {
+    .filter(({ name, claimsWithData, isGuarded = false }) => {
+      if (isGuarded) return true;
       const manifest = withoutArchive.get(name);
       if ((manifest ?? { claimsWithData }).claimsWithData !== 0) return true;
       // Without volume data, only the point's files can remain. Keep them in case the manifest returns.

@@ -68,7 +68,16 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   missingPoints: [point],
   failoverDeniedBy: 'MaxDataLoss',
   vanished: {
-    volumes: [{ claim: 'PersistentVolumeClaim/shop/data', point: 'p1', message: 'was deleted' }],
+    volumes: [
+      {
+        claim: 'PersistentVolumeClaim/shop/data',
+        point: 'p1',
+        message: 'was deleted',
+        needsConfirmation: true,
+      },
+    ],
+    objects: { point: 'p1', message: 'much', needsConfirmation: true },
+    baselines: [{ claim: 'PersistentVolumeClaim/shop/data', sequence: 3 }],
     point: point.name,
     message: 'much',
     marker: 'deleted by mistake?',

@@ -24,7 +24,7 @@ interface Case {
 }
 
 function failOver({ world, scenario, row }: Case): Promise<unknown> {
-  const point = /only (\S+) has the deleted/.exec(row.next ?? '')?.[1];
+  const point = /name a recovery point.* (?:only|may have|intact one is) (\S+)/.exec(row.next ?? '')?.[1];
   return dr(world, `failover ${named(scenario)} ${point ? `--point ${point}` : ''} --yes --no-wait`);
 }
 

@@ -702,7 +702,7 @@ spec:
                           type: object
                           properties:
                             maxAge:
-                              description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.
+                              description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept. Ignored and reported if it is below the RPO or one configured period; `m` means minutes.
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                                   message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d

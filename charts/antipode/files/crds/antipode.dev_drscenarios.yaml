@@ -716,7 +716,7 @@ spec:
                       type: object
                       properties:
                         maxAge:
-                          description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.
+                          description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept. Ignored and reported if it is below the RPO or one configured period; `m` means minutes.
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                               message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -4155,7 +4155,7 @@ spec:
                           type: object
                           properties:
                             maxAge:
-                              description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.
+                              description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept. Ignored and reported if it is below the RPO or one configured period; `m` means minutes.
                               type: string
                               minLength: 2
                               maxLength: 16
@@ -6630,8 +6630,28 @@ spec:
                   description: 'Internal: a mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.'
                   type: object
                   properties:
-                    volumes:
-                      description: The PVCs whose data was destroyed. Their earlier copies are kept until that is confirmed.
+                    objects:
+                      description: The mass deletion of objects, if there is one.
+                      type: object
+                      properties:
+                        point:
+                          description: The retained recovery point from before the loss.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        message:
+                          description: What was lost.
+                          type: string
+                          maxLength: 1024
+                        needsConfirmation:
+                          description: Restoring the data does not clear this finding.
+                          type: boolean
+                      required:
+                        - point
+                        - message
+                    baselines:
+                      description: 'Internal: the last confirmation or restore of each PVC. An entry without a PVC is for the objects.'
                       type: array
                       items:
                         type: object
@@ -6640,30 +6660,51 @@ spec:
                             description: The PVC, as `PersistentVolumeClaim/namespace/name`.
                             type: string
                             maxLength: 600
+                          sequence:
+                            description: Older points are no longer compared.
+                            type: integer
+                            format: int64
+                        required:
+                          - sequence
+                      maxItems: 201
+                      x-kubernetes-list-type: atomic
+                    volumes:
+                      description: The PVCs whose data was destroyed. Their earlier copies are kept until that is confirmed.
+                      type: array
+                      items:
+                        type: object
+                        properties:
                           point:
-                            description: The retained recovery point with its last good data.
+                            description: The retained recovery point from before the loss.
                             type: string
                             minLength: 1
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           message:
-                            description: What happened to its data.
+                            description: What was lost.
                             type: string
-                            maxLength: 256
+                            maxLength: 1024
+                          needsConfirmation:
+                            description: Restoring the data does not clear this finding.
+                            type: boolean
+                          claim:
+                            description: The PVC, as `PersistentVolumeClaim/namespace/name`.
+                            type: string
+                            maxLength: 600
                         required:
-                          - claim
                           - point
                           - message
+                          - claim
                       maxItems: 200
                       x-kubernetes-list-type: atomic
                     point:
-                      description: The retained recovery point that has the deleted objects. Absent when no confirmation is pending.
+                      description: The oldest recovery point that a finding retains. Absent when no confirmation is pending.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     message:
-                      description: Summary of the deleted objects.
+                      description: Summary of all findings.
                       type: string
                       maxLength: 1024
                     marker:
@@ -6674,10 +6715,10 @@ spec:
                       description: Files on a volume were destroyed. Restoring them does not clear this state.
                       type: boolean
                     isTold:
-                      description: Whether the marker has been written to spec.keep of the RecoveryPoint.
+                      description: Whether the marker has been written to spec.keep of each retained RecoveryPoint.
                       type: boolean
                     accepted:
-                      description: Sequence number of the newest point when a deletion was last confirmed. Older points are no longer compared.
+                      description: Sequence number of the newest point when a deletion that version 0.3.0 found was confirmed. Older points are no longer compared.
                       type: integer
                       format: int64
                 failoverDeniedBy:

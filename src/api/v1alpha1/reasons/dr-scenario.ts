@@ -54,6 +54,10 @@ export const conditionReasons = {
     NeverProven:
       'No DR test has passed in the current recovery region, although one is scheduled or passed in another.',
   },
+  RetentionValid: {
+    MaxAgeTooShort:
+      '`retention.maxAge` is shorter than the RPO or than one configured period, so it is ignored. Raise or remove it.',
+  },
   SourceIntact: {
     NothingVanished: 'No unconfirmed mass deletion was detected in the source region.',
     MuchVanished:

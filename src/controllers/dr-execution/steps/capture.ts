@@ -5,12 +5,15 @@ import { counted } from '../../../domain/counted.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import { describeLosses, lossesIn } from '../../../domain/protection/source-losses.ts';
 import { millis, seconds } from '../../../domain/time.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
 import { outcomeOf } from '../../../request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
+import { judgeCapture } from '../../dr-scenario/capture/hold-deleted-objects.ts';
+import { executionsOf } from '../../executions.ts';
 import type { FinalCapture } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
@@ -75,7 +78,8 @@ async function takeFinalCapture(
   { world, cache, deps }: StepContext,
   signal: AbortSignal,
 ): Promise<FinalCapture> {
-  const { acceptedSpec, placement } = cache.scenario?.status ?? {};
+  const { status = {} } = cache.scenario ?? {};
+  const { acceptedSpec, placement, recoveryPoints: points = [] } = status;
   const record = acceptedSpec && { spec: acceptedSpec, placement };
   const engine = engineFor(world, deps);
   const spec = inStoreOf(world.acceptedSpec, world.plan.store);
@@ -92,6 +96,19 @@ async function takeFinalCapture(
   const verification = await engine.verify(result.point, spec, regions, signal);
   if (verification.kind === 'mismatch')
     return { kind: 'failed', message: verification.differences.slice(0, 5).join('; ') };
+  const history = { status, points, executions: await executionsOf(scenario, deps.objective, signal) };
+  const { judgement } = await judgeCapture(
+    result.point.manifest,
+    history,
+    { spec, engine, now: deps.clock.now() },
+    signal,
+  );
+  const losses = lossesIn(judgement);
+  if (losses.length > 0)
+    return {
+      kind: 'failed',
+      message: `${describeLosses(losses)}. The move would overwrite the good copies in ${world.plan.recoveryRegion}. Resolve the DRScenario's SourceIntact condition first or, if the application empties a PVC when it stops, list that in spec.replication.volumes.mover.volatile`,
+    };
   // With several API servers, another one may have loaded the fence later than the one that was probed.
   const [pod] = await livePods(cluster, side, signal);
   if (pod !== undefined)

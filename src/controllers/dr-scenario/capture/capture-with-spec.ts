@@ -1,13 +1,14 @@
 /** Captures a recovery point with one spec, verifies it against the source and prunes. capture.ts chooses the spec. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
-import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { pointData } from '../../../domain/protection/point-data.ts';
-import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
+import { inStoreOf, pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
+import { type Judgement, lossesIn } from '../../../domain/protection/source-losses.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { copyErrorsOf } from '../../../domain/volumes/carry-forward.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -51,7 +52,7 @@ export type CaptureAttempt =
       /** Checks that verification could not perform. */
       readonly warnings: readonly string[];
       readonly stored: StoreContents;
-      readonly vanished: MassDeletion | undefined;
+      readonly vanished: Judgement;
       readonly sourceCluster: string | undefined;
     };
 
@@ -97,7 +98,7 @@ async function captureAndVerify(
   const engine = deps.engine(spec, identityOf(inputs));
 
   const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
-  const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>
+  const prune = (verifiedPoint?: PublishedPoint, vanished?: Judgement) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
   const record = { spec: written, placement: inputs.parsed.status.placement };
   const result = await engine
@@ -123,9 +124,18 @@ async function captureAndVerify(
   const { at: verifiedAt, warnings, restored } = verification;
   const sourceCluster = await sourceClusterOf(access.cluster, signal);
   const comparison = { inputs, spec, engine, sourceCluster, outlines: deps.outlines, now: verifiedAt };
-  const vanished = await holdOnMassDeletion(point.manifest, comparison, signal);
+  const isAdopting = inputs.points.offered.length === 0 && (point.manifest.sequence ?? 0) > 1;
+  const elsewhere = {
+    unlisted: isAdopting ? await engine.points(scenario, signal) : undefined,
+    engineIn: (store: StoreSpec) => deps.engine(inStoreOf(spec, store), scenario),
+    // Captures must continue while the recovery region is down.
+    copies: ['Failed', 'Unreachable'].includes(inputs.regions.get(spec.recovery.region)?.verdict ?? '')
+      ? undefined
+      : regions.recovery && engine.regionalCopies?.(scenario, regions.recovery),
+  };
+  const vanished = await holdOnMassDeletion(point.manifest, { ...comparison, ...elsewhere }, signal);
   // An objective cluster that has lost its status would not know that this point lacks the deleted objects.
-  if (vanished === undefined && inputs.parsed.status.vanished?.point === undefined)
+  if (lossesIn(vanished).length === 0)
     await engine.recordVerification(
       point.manifest.name,
       { at: toRfc3339(verifiedAt), digest: point.digest, sourceCluster },

@@ -1,97 +1,185 @@
-/** Detects a mass deletion by comparing a new recovery point with earlier ones, and keeps the point from before it. */
+/** Reads the earlier points that a new one is judged against, and holds those from before a loss in the store. */
 
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { pvcsReplacedSince } from '../../../domain/execution/pvc-restore.ts';
+import { comparedWith, type JudgedFacts, judgePoint } from '../../../domain/protection/judge-point.ts';
 import {
-  comparedWith,
-  detectDestroyedVolumes,
-  detectMassDeletion,
-  detectRebuiltSource,
+  hasDeletionMarker,
   MASS_DELETION_MARKER,
-  type MassDeletion,
   outlineOf,
   type PointOutline,
-  volumesComparedWith,
-  withoutPvcs,
 } from '../../../domain/protection/mass-deletion.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
+import { lineageOf } from '../../../domain/protection/point-lineage.ts';
+import { nextSequence } from '../../../domain/protection/point-order.ts';
+import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
+import { type Judgement, pointsOf } from '../../../domain/protection/source-losses.ts';
 import type { Instant } from '../../../domain/time.ts';
-import type { Engine } from '../../../replication/engine.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Engine, RegionalCopies } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
+import type { ExecutionView } from '../../executions.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 /** Outlines of the points that the next one is likely to be compared with, by `namespace/name` of the scenario. */
 export type Outlines = Map<string, readonly PointOutline[]>;
 
-interface Comparison {
-  readonly inputs: ScenarioInputs;
+interface Source {
   readonly spec: DRScenarioSpec;
   readonly engine: Pick<Engine, 'manifest' | 'hold'>;
-  readonly outlines: Outlines;
+  /** Reads a previous store. Default: its points are not compared. */
+  readonly engineIn?: (store: StoreSpec) => Pick<Engine, 'manifest'>;
+  /** They stand in for the points that the store has lost. */
+  readonly copies?: Pick<RegionalCopies, 'open'> | undefined;
   /** The UID of the cluster that the new point was captured from. */
   readonly sourceCluster?: string | undefined;
   readonly now: Instant;
 }
 
-/** Must run before the prune that follows a capture, which might remove the last point with the deleted objects. */
+interface History {
+  readonly status: DRScenarioStatus;
+  readonly points: readonly (PointStatus & { readonly held?: string | undefined })[];
+  readonly executions: readonly ExecutionView[];
+  readonly cached?: readonly PointOutline[] | undefined;
+}
+
+interface Comparison extends Source {
+  readonly inputs: ScenarioInputs;
+  readonly outlines: Outlines;
+  /** The points in the store, if the scenario lists none yet. */
+  readonly unlisted?: History['points'] | undefined;
+}
+
+/**
+ * Must run before the prune that follows a capture, which might remove the last good point.
+ * @throws KubeError, StoreError, because a point that could not be judged must not replace any copy
+ */
 export async function holdOnMassDeletion(
   manifest: PointManifest,
-  { inputs, spec, engine, outlines, sourceCluster, now }: Comparison,
+  { inputs, outlines, unlisted, ...source }: Comparison,
   signal: AbortSignal,
-): Promise<MassDeletion | undefined> {
+): Promise<Judgement> {
   const { namespace, name } = identityOf(inputs);
   const key = `${namespace}/${name}`;
-  const known = outlines.get(key) ?? [];
-  const outline = outlineOf(manifest);
-  const {
-    accepted = 0,
-    point: flaggedPoint,
-    message = '',
-    needsConfirmation,
-  } = inputs.parsed.status.vanished ?? {};
-  if (flaggedPoint !== undefined && needsConfirmation)
-    return { point: flaggedPoint, message, needsConfirmation };
-  const earlier = inputs.points.offered.filter((point) => point.name !== manifest.name);
-  const compared = new Map<string, PointOutline>();
-  const outlinesOf = async (names: readonly string[]): Promise<readonly PointOutline[]> => {
-    for (const wanted of names.filter((one) => !compared.has(one))) {
-      const found =
-        known.find((candidate) => candidate.name === wanted) ?? (await readOutline(wanted, engine, signal));
-      if (found !== undefined) compared.set(wanted, found);
+  const { status } = inputs.parsed;
+  const placed = pointStoreUpdater(status.acceptedSpec, source.spec);
+  const points =
+    unlisted ??
+    inputs.points.offered.map((point) => ({
+      ...placed(point),
+      held: inputs.points.objects?.get(point.name)?.keep,
+    }));
+  const history = { status, points, executions: inputs.executions, cached: outlines.get(key) };
+  const { judgement, read } = await judgeCapture(manifest, history, source, signal);
+  outlines.set(key, read);
+  for (const point of pointsOf(judgement.found))
+    if (points.find((listed) => listed.name === point)?.store === undefined)
+      await source.engine.hold(point, MASS_DELETION_MARKER, signal);
+  return judgement;
+}
+
+/** Changes nothing. @returns also the outlines that the next call may need. @throws KubeError, StoreError */
+export async function judgeCapture(
+  manifest: PointManifest,
+  history: History,
+  source: Source,
+  signal: AbortSignal,
+): Promise<{ readonly judgement: Judgement; readonly read: readonly PointOutline[] }> {
+  let facts = factsOf(manifest, history, source);
+  const known = new Map(history.cached?.map((outline) => [outline.name, outline]));
+  for (;;) {
+    const { objects, files } = comparedWith(facts);
+    const filledFrom = new Set(facts.replaced.values());
+    const outlines = new Map<string, PointOutline>();
+    const unreadable = new Set<string>();
+    for (const point of [...objects, ...files, ...facts.points.filter(({ name }) => filledFrom.has(name))]) {
+      const { name } = point;
+      const needsObjects = objects.some((other) => other.name === name);
+      const cached = needsObjects && known.get(name)?.isFilesOnly ? undefined : known.get(name);
+      const outline = cached ?? (await readOutline(point, source, signal));
+      if (outline === undefined) unreadable.add(name);
+      else {
+        const needed = needsObjects ? outline : withoutObjects(outline);
+        known.set(name, needed);
+        outlines.set(name, needed);
+      }
     }
-    return names
-      .flatMap((one) => compared.get(one) ?? [])
-      .map((found) => {
-        const capturedAt = earlier.find((point) => point.name === found.name)?.capturedAt;
-        return withoutPvcs(
-          found,
-          capturedAt === undefined ? [] : pvcsReplacedSince(capturedAt, inputs.executions),
-        );
-      });
-  };
-  let vanished = detectRebuiltSource(earlier, accepted, sourceCluster);
-  try {
-    for (const before of await outlinesOf(comparedWith(earlier, accepted, flaggedPoint, now)))
-      vanished ??= detectMassDeletion(before, outline, spec.resources);
-    if (outline.contents.size > 0)
-      for (const before of await outlinesOf(volumesComparedWith(earlier, accepted, now)))
-        vanished ??= detectDestroyedVolumes(before, outline, spec.replication.volumes.mover?.volatile);
-    if (vanished !== undefined) await engine.hold(vanished.point, MASS_DELETION_MARKER, signal);
-  } catch (error) {
-    // The new point is still valid. Retention keeps the largest point of each day, and the next capture compares again.
-    if (!(error instanceof StoreError)) throw error;
-    // An incomplete comparison does not show that deleted objects are back.
-    if (flaggedPoint !== undefined) vanished ??= { point: flaggedPoint, message };
+    // Older points take the place of those that cannot be read.
+    const lineage = facts.lineage.filter(({ name }) => !unreadable.has(name));
+    if (lineage.length === facts.lineage.length)
+      return { judgement: judgePoint(facts, outlines), read: [facts.outline, ...outlines.values()] };
+    facts = { ...facts, lineage };
   }
-  outlines.set(key, [outline, ...compared.values()]);
-  return vanished;
+}
+
+/** A day has dozens of points, each with thousands of keys. */
+const withoutObjects = (outline: PointOutline): PointOutline => ({
+  ...outline,
+  isFilesOnly: true,
+  objects: new Set(),
+  others: new Set(),
+  volumes: new Map(),
+});
+
+function factsOf(
+  manifest: PointManifest,
+  history: History,
+  { spec, sourceCluster, now }: Source,
+): JudgedFacts {
+  const { placement, vanished } = history.status;
+  const points = history.points.filter(({ name }) => name !== manifest.name);
+  const arrival = placement?.active.region === spec.source.region ? placement : undefined;
+  const lineage = lineageOf(points, spec.source.region, arrival);
+  const [previous] = lineage;
+  // A PVC that could not be copied still has its earlier data, whose time is `confirmedAt`.
+  const { capturedAt = '', confirmedAt = capturedAt } = previous ?? {};
+  const oldestData = confirmedAt < capturedAt ? confirmedAt : capturedAt;
+  const since = arrival !== undefined && previous?.isBeforeMove ? arrival.startedAt : oldestData;
+  const carried = new Set(
+    manifest.volumes?.filter(({ carriedFrom }) => carriedFrom).map(({ claim }) => claim),
+  );
+  const replaced = history.executions
+    .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
+    .flatMap((execution) => {
+      const from = execution.spec.undo === undefined ? execution.status.plan?.recoveryPoint : undefined;
+      return pvcsReplacedSince(since, [execution]).map(
+        (claim) => [claim, carried.has(claim) ? undefined : from] as const,
+      );
+    });
+  return {
+    outline: outlineOf(manifest),
+    sequence: manifest.sequence ?? nextSequence(points),
+    sourceCluster,
+    spec,
+    state: vanished,
+    points,
+    lineage,
+    arrival,
+    marked: new Set(
+      points.filter(({ held }) => hasDeletionMarker(held, MASS_DELETION_MARKER)).map(({ name }) => name),
+    ),
+    replaced: new Map(replaced),
+    now,
+  };
 }
 
 async function readOutline(
-  name: string,
-  engine: Pick<Engine, 'manifest'>,
+  { name, store }: Pick<PointStatus, 'name' | 'store'>,
+  { engine, engineIn, copies }: Source,
   signal: AbortSignal,
 ): Promise<PointOutline | undefined> {
-  const manifest = await engine.manifest(name, signal);
-  return manifest && outlineOf(manifest);
+  try {
+    const reader = store === undefined ? engine : engineIn?.(store);
+    const manifest = (await reader?.manifest(name, signal)) ?? (await copies?.open(name, signal))?.manifest;
+    return manifest && outlineOf(manifest);
+  } catch (error) {
+    // A region without the mover has no copies, and does not let Antipode look for them.
+    if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
+    // A previous store or a retired recovery key may never return, and must not end the protection.
+    if (error instanceof StoreError && (store !== undefined || error.code === 'StoreMisconfigured'))
+      return undefined;
+    throw error;
+  }
 }

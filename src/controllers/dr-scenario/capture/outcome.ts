@@ -1,6 +1,6 @@
 /** The outcome of one capture of a scenario. */
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
+import type { Judgement } from '../../../domain/protection/source-losses.ts';
 import type { Instant, Millis, Tick } from '../../../domain/time.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
 import type { StoreContents } from '../points/store-contents.ts';
@@ -33,8 +33,8 @@ type CaptureResultByKind =
       readonly restored?: readonly string[];
       /** Whether the point has the data of more PVCs than the previous one. */
       readonly isInitialCopy?: boolean;
-      /** A mass deletion since an earlier point, if one was detected. */
-      readonly vanished?: MassDeletion | undefined;
+      /** What the source has lost since earlier points. */
+      readonly vanished?: Judgement | undefined;
       /** The UID of the source cluster, if it can be read. */
       readonly sourceCluster?: string | undefined;
       readonly stored: StoreContents;

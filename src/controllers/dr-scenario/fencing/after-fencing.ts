@@ -123,7 +123,8 @@ export async function removeExpiredLeftovers(
   deps: FencingDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  const { scenario, spec } = request;
+  const { scenario, spec, keepsLeftovers = false } = request;
+  if (keepsLeftovers) return;
   try {
     for (const { place, denied } of (await readFences(request, deps, signal)).values())
       if (denied === undefined) await releaseVolumes(place, deps.clock.now(), signal);

@@ -1,6 +1,5 @@
 /** The request and result types of the fence reconciler. Pure. */
 import type { MoveRecord } from '../../../api/move-record.ts';
-
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import {
@@ -17,6 +16,7 @@ import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/fencing/state.ts';
 import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
+import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { ExecutionView } from '../../executions.ts';
@@ -49,6 +49,8 @@ export interface FencingRequest {
   readonly recorded?: readonly MoveRecord[] | undefined;
   /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
   readonly createdAt?: Instant | undefined;
+  /** The volumes that a move replaced may have the last good data, so they do not expire. */
+  readonly keepsLeftovers?: boolean;
   readonly inheritedEpoch?: number | undefined;
 }
 
@@ -129,6 +131,7 @@ export function fencingRequestOf(
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
     movedBy: parsed.status.movedBy,
+    keepsLeftovers: !mayRemoveCopies(parsed.status),
     inheritedEpoch: parsed.status.inheritedEpoch,
     point: isReplicated && needsObjects ? recoveryPoint?.name : undefined,
     requestedRegion: metadata.annotations?.[RUNS_IN_ANNOTATION],

@@ -96,7 +96,7 @@ export function fencingView(
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
   const parsed = {
     ...inputs.parsed,
-    status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
+    status: { ...status, recoveryPoint: undefined, conditions: remaining },
   };
   return { inputs: { ...inputs, doubt, parsed, points }, hasReversed: true, fence, conditions };
 }
@@ -123,7 +123,7 @@ export const isFencedIn = ({ gates = [] }: DRScenarioStatus, region: string): bo
   gates.some((gate) => gate.region === region && (gate.state === 'Closed' || gate.state === 'Closing'));
 
 /** Conditions that depend on the direction of replication. The first capture after a reversal sets them again. */
-const DIRECTIONAL_CONDITIONS = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
+const DIRECTIONAL_CONDITIONS = ['Replicated', 'VolumeDataProtected'];
 
 const CHECKING = inProgress('checking the fences after the execution');
 

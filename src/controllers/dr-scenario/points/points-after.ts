@@ -11,9 +11,11 @@ import {
   type PointStatus,
 } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/protection/mass-deletion.ts';
 import { currentAsOf, isAhead } from '../../../domain/protection/point-age.ts';
-import { isVerified } from '../../../domain/protection/point-data.ts';
+import { asHistory, isVerified } from '../../../domain/protection/point-data.ts';
 import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/protection/point-store.ts';
+import { lossesIn, pointsOf } from '../../../domain/protection/source-losses.ts';
 import { elapsed, type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import { oldestDataOf } from '../../../domain/volumes/carry-forward.ts';
 import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
@@ -52,7 +54,8 @@ export function pointsAfter(
     missing: known.missing.map(placed),
   };
   if (capture?.stored !== undefined) {
-    const offered = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
+    const listed = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
+    const offered = [...listed, ...without(keptInFormerStore(before.offered, known, capture), listed)];
     const missing = missingAfter(before, capture.stored);
     return { offered: withoutDeleted(offered, known.objects), missing };
   }
@@ -67,6 +70,21 @@ export function pointsAfter(
   );
   const offered = [...without(found, before.offered), ...before.offered];
   return { ...before, offered: withoutDeleted(offered, known.objects) };
+}
+
+/** The last good data stays available, although the new store has replaced the other points of the previous one. */
+function keptInFormerStore(
+  points: readonly PointStatus[],
+  { objects }: KnownPoints,
+  capture: CaptureOutcome,
+): readonly PointStatus[] {
+  const kept = capture.kind === 'succeeded' ? pointsOf(lossesIn(capture.vanished)) : [];
+  return points
+    .filter(isFormer)
+    .filter(
+      ({ name }) => kept.includes(name) || hasDeletionMarker(objects?.get(name)?.keep, MASS_DELETION_MARKER),
+    )
+    .map(asHistory);
 }
 
 function offeredAfter(

@@ -10,10 +10,11 @@ import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scena
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { newestDrTestResult } from '../../../domain/dr-test/results.ts';
-import { MASS_DELETION_MARKER, type MassDeletion } from '../../../domain/protection/mass-deletion.ts';
+import { indispensablePoints, keptPoints } from '../../../domain/protection/last-good-data.ts';
 import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { retentionPolicy } from '../../../domain/protection/retention.ts';
+import { type Judgement, lossesIn, pointsOf } from '../../../domain/protection/source-losses.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -33,8 +34,8 @@ export interface PruneInput {
   readonly spec: DRScenarioSpec;
   readonly engine: Engine;
   readonly objective: Cluster;
-  /** A mass deletion that was just detected. The point from before it is kept from now on. */
-  readonly vanished: MassDeletion | undefined;
+  /** The judgement of the new point, which the status does not have yet. */
+  readonly vanished: Judgement | undefined;
 }
 
 /** @param verifiedPoint the point that was just captured or confirmed; undefined if it failed verification */
@@ -46,12 +47,13 @@ export async function storedAfterPrune(
   const { scenario, spec, engine, objective } = input;
   const { store } = spec.replication;
   const { known, awaited, lostBefore, verified } = listedPoints(input);
+  const guarded = [...keptPoints(input.inputs.parsed.status), ...pointsOf(lossesIn(input.vanished))];
   try {
     const request = {
       listed: [
         ...known.filter(({ foreign }) => foreign !== true),
         ...awaited.filter(({ isGone }) => !isGone),
-      ],
+      ].map((point) => (guarded.includes(point.name) ? { ...point, isGuarded: true } : point)),
       policy: retentionPolicy(spec),
       verified: new Set(verifiedPoint === undefined ? verified : [...verified, verifiedPoint.name]),
       justVerified: verifiedPoint?.name,
@@ -107,7 +109,7 @@ const isBefore = ({ sequence = 0 }: PointStatus, verifiedPoint: PointInStore | u
 
 /** Reads from the objective cluster which points are in use now. @throws KubeError */
 async function pointUse(
-  { inputs: { object }, vanished }: PruneInput,
+  { inputs: { object, points }, vanished }: PruneInput,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<PointUse> {
@@ -121,10 +123,12 @@ async function pointUse(
   const listed = (storedScenario(scenario).status?.recoveryPoints ?? []).map((point) => point.name ?? '');
   const offered = [...listed, ...objects.filter(isNotDeleted).map(({ metadata }) => metadata.name)];
   const holds = new Map(objects.map((point) => [point.metadata.name, storedPoint(point).spec?.keep]));
-  if (vanished !== undefined) holds.set(vanished.point, MASS_DELETION_MARKER);
   const executions = await executionsOf(key, objective, signal);
   const use = pointsUsedBy(executions, offered);
   const status = drScenarioStatus.safeParse(scenario['status']).data ?? {};
+  const kept = [...keptPoints(status), ...pointsOf(lossesIn(vanished))];
+  for (const point of indispensablePoints(kept, status.recoveryPoints ?? points.offered))
+    holds.set(point, 'the last good data');
   const departure = departurePoint(status);
   return {
     ...use,

@@ -15,6 +15,8 @@ import { withSecondAttempt } from '../../../request-outcome.ts';
 import { StoreError } from '../../../store/store.ts';
 
 export interface CopyRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'point' | 'listed'> {
+  /** The point from before an unconfirmed loss. */
+  readonly lastGood?: string | undefined;
   /** Set once the application has moved. */
   readonly departurePoint?: string | undefined;
 }
@@ -40,7 +42,7 @@ export const isCopyCheckDue = (last: CopyResult | undefined, now: Tick): boolean
 
 /** @returns undefined if the scenario's engine or recovery region has no regional copies */
 export async function syncRegionalCopy(
-  { scenario, spec, point: newest, listed, departurePoint: departure }: CopyRequest,
+  { scenario, spec, point: newest, listed, lastGood, departurePoint: departure }: CopyRequest,
   { engine, clusters, clock }: CopyDeps,
   signal: AbortSignal,
 ): Promise<CopyResult | undefined> {
@@ -52,7 +54,7 @@ export async function syncRegionalCopy(
     access.kind === 'unavailable'
       ? { problem: access.message }
       : await regionalCopies(scenario, access.cluster)
-          .sync({ newest, departure, listed }, signal)
+          .sync({ newest, departure, lastGood, listed }, signal)
           .catch(asProblem);
   signal.throwIfAborted();
   return state && { ...state, region, at: clock.now(), tick: clock.tick() };

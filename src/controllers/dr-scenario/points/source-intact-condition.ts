@@ -1,56 +1,48 @@
 /**
- * Tracks a mass deletion in the source until an administrator confirms it, by removing or changing the marker in
- * `spec.keep` of the point from before the deletion, or by deleting that point. Pure.
+ * Tracks each loss in the source until an administrator confirms it, by removing or changing the marker in `spec.keep`
+ * of the point from before the loss, or by deleting that point. Pure.
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { ConditionUpdate } from '../../../domain/conditions.ts';
-import { findCondition } from '../../../domain/conditions.ts';
-import {
-  hasDeletionMarker,
-  MASS_DELETION_MARKER,
-  withoutDeletionMarker,
-} from '../../../domain/protection/mass-deletion.ts';
-import { nextSequence } from '../../../domain/protection/point-order.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
+import { intactPointUpTo, keptPoints } from '../../../domain/protection/last-good-data.ts';
+import { hasDeletionMarker, withoutDeletionMarker } from '../../../domain/protection/mass-deletion.ts';
+import { afterConfirmation, afterJudgement, openLosses } from '../../../domain/protection/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
-type MassDeletionState = NonNullable<DRScenarioStatus['vanished']>;
+type State = DRScenarioStatus['vanished'];
 
 export function massDeletionAfter(
   { parsed, points }: ScenarioInputs,
   capture: CaptureOutcome | undefined,
-): MassDeletionState | undefined {
+): State {
   const { vanished: before } = parsed.status;
-  const { accepted } = before ?? {};
-  const kept = accepted === undefined ? undefined : { accepted };
-  if (before?.point !== undefined && isConfirmed(before, points))
-    return { accepted: nextSequence(points.offered) - 1 };
-  if (capture?.kind !== 'succeeded') return before;
-  const { vanished } = capture;
-  if (vanished === undefined) return kept;
-  if (vanished.point === before?.point) return before;
-  // Ignore a detection from a capture that started before the confirmation.
-  const sequence = points.offered.find(({ name }) => name === vanished.point)?.sequence ?? 0;
-  return accepted !== undefined && sequence <= accepted
-    ? before
-    : { ...kept, ...vanished, marker: MASS_DELETION_MARKER };
+  const state = afterConfirmation(before, (point) => isConfirmed(point, before, points), points.offered);
+  return capture?.kind === 'succeeded' && capture.vanished !== undefined
+    ? afterJudgement(state, capture.vanished, points.offered)
+    : state;
 }
 
-function isConfirmed(vanished: MassDeletionState, { objects }: ScenarioInputs['points']): boolean {
-  const { point = '', isTold = false } = vanished;
+function isConfirmed(
+  point: string,
+  state: State,
+  { objects, offered, missing }: ScenarioInputs['points'],
+): boolean {
   const object = objects?.get(point);
+  // Nothing is left of such a point, not even an object to confirm the loss on.
+  if (object === undefined) return ![...offered, ...missing].some(({ name }) => name === point);
   return (
-    isTold &&
-    object !== undefined &&
-    (object.isDeleted || !hasDeletionMarker(object.keep, massDeletionMarker(vanished)))
+    object.isDeleted || (state?.isTold === true && !hasDeletionMarker(object.keep, massDeletionMarker(state)))
   );
 }
 
 /** Builds the `SourceIntact` condition. Undefined if no mass deletion has ever been detected. */
 export function sourceIntactCondition(
   { object, parsed, points }: ScenarioInputs,
-  vanished: MassDeletionState | undefined,
+  vanished: State,
+  listed: readonly PointStatus[],
 ): ConditionUpdate | undefined {
   const { namespace = '' } = object.metadata;
   if (vanished?.point !== undefined) {
@@ -58,14 +50,30 @@ export function sourceIntactCondition(
       withoutDeletionMarker(points.objects?.get(vanished.point)?.keep, massDeletionMarker(vanished)) ?? null;
     const patch = JSON.stringify({ spec: { keep } }).replaceAll("'", String.raw`\u0027`);
     const confirmCommand = `kubectl -n ${namespace} patch recoverypoint ${vanished.point} --type=merge -p '${patch}'`;
-    const advice = vanished.needsConfirmation
-      ? 'If the files are needed, restore the PVC from that point or fail over to it by name. If this is routine, list the PVC in spec.replication.volumes.mover.volatile. Then confirm'
-      : 'If the deletion was a mistake, restore the objects with a DRExecution of kind Restore or, if the region is also lost, fail over to that point by name. If it was intended, confirm it';
-    const message = `${vanished.message}. That recovery point is exempt from retention. ${advice}: ${confirmCommand}`;
+    const message = `${vanished.message}. ${adviceFor(vanished, listed)}: ${confirmCommand}`;
     return { type: 'SourceIntact', status: 'False', reason: 'MuchVanished', message };
   }
   const known = findCondition(parsed.status.conditions ?? [], 'SourceIntact');
   if (known === undefined) return undefined;
   const message = 'the source has the objects of the recent recovery points, or their deletion was confirmed';
   return { type: 'SourceIntact', status: 'True', reason: 'NothingVanished', message };
+}
+
+function adviceFor(vanished: NonNullable<State>, listed: readonly PointStatus[]): string {
+  const kept =
+    keptPoints({ vanished }).length === 1
+      ? 'That recovery point is exempt from retention'
+      : 'These recovery points are exempt from retention, and each is confirmed separately';
+  for (const { point, claim } of openLosses(vanished)) {
+    const intact = intactPointUpTo(point, listed, claim);
+    if (intact === point) continue;
+    const remedy =
+      intact === undefined
+        ? 'no earlier point is intact'
+        : `${intact} is the last intact point to restore from`;
+    return `${kept}, but ${point} is damaged or missing in the store, and ${remedy}. A pre-filled volume may still have the files: see status.volumes. To give up the remaining copies, confirm the deletion`;
+  }
+  return vanished.needsConfirmation
+    ? `${kept}. If the files are needed, restore the PVC from that point or fail over to it by name. If this is routine, list the PVC in spec.replication.volumes.mover.volatile. Then confirm`
+    : `${kept}. If the deletion was a mistake, restore the objects with a DRExecution of kind Restore or, if the region is also lost, fail over to that point by name. If it was intended, confirm it`;
 }

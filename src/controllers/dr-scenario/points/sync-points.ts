@@ -2,6 +2,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
+import { keptPoints } from '../../../domain/protection/last-good-data.ts';
 import {
   hasDeletionMarker,
   withDeletionMarker,
@@ -61,7 +62,7 @@ export async function syncRecoveryPoints(
   return { ...status, vanished: await syncMassDeletionMarker(inputs, status.vanished, deps, signal) };
 }
 
-/** Writes the mass deletion marker to `spec.keep` of the last complete point, and clears it once that is resolved. */
+/** Writes the mass deletion marker to `spec.keep` of each point from before a loss, and clears it once that is resolved. */
 async function syncMassDeletionMarker(
   { points, object, parsed }: ScenarioInputs,
   vanished: DRScenarioStatus['vanished'],
@@ -85,18 +86,17 @@ async function syncMassDeletionMarker(
     }
   };
   const { vanished: before } = parsed.status;
-  const markedPoint = before?.point;
-  const isResolved = markedPoint !== undefined && markedPoint !== vanished?.point;
+  const kept = keptPoints({ vanished });
   const keepOf = (name: string) => points.objects?.get(name)?.keep;
   const previousMarker = massDeletionMarker(before);
-  if (isResolved && hasDeletionMarker(keepOf(markedPoint), previousMarker))
-    await setKeep(markedPoint, withoutDeletionMarker(keepOf(markedPoint), previousMarker) ?? null);
-  if (vanished?.point === undefined || vanished.isTold === true) return vanished;
-  return {
-    ...vanished,
-    isTold: await setKeep(
-      vanished.point,
-      withDeletionMarker(keepOf(vanished.point), massDeletionMarker(vanished)),
-    ),
-  };
+  for (const name of keptPoints({ vanished: before }))
+    if (!kept.includes(name) && hasDeletionMarker(keepOf(name), previousMarker))
+      await setKeep(name, withoutDeletionMarker(keepOf(name), previousMarker) ?? null);
+  // A RecoveryPoint that was just recreated lacks the marker, which must not pass for a confirmation.
+  const isMarked = vanished?.isTold === true && kept.every((name) => points.objects?.has(name));
+  if (vanished?.point === undefined || isMarked) return vanished;
+  const written = await Promise.all(
+    kept.map((name) => setKeep(name, withDeletionMarker(keepOf(name), massDeletionMarker(vanished)))),
+  );
+  return { ...vanished, isTold: written.every(Boolean) };
 }

@@ -6,8 +6,10 @@
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
 import { currentAsOf } from '../../../domain/protection/point-age.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
+import { lossesIn } from '../../../domain/protection/source-losses.ts';
 import { between, type Instant, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { EventRecorder } from '../../../kube/events.ts';
@@ -108,12 +110,12 @@ export function standbyRequestOf(
       ? specToRead(recoveryPoint ?? {}, status.acceptedSpec, effectiveSpec)
       : effectiveSpec;
   // A mass deletion in the source may be a mistake, so keep the standby's copies.
-  const isPruning = status.vanished?.point === undefined && massDeletionIn(captured) === undefined;
+  const isPruning = mayRemoveCopies(status) && lossesIn(judgementOf(captured)).length === 0;
   const common = { spec, generation: acceptedGeneration ?? 0, point, asOf, isPruning };
   return { kind: 'keep', ...wanted(effectiveSpec.recovery.region), ...common };
 }
 
-const massDeletionIn = (captured: CaptureOutcome | undefined) =>
+const judgementOf = (captured: CaptureOutcome | undefined) =>
   captured?.kind === 'succeeded' ? captured.vanished : undefined;
 
 /** Requires the native engine. Velero never updates existing objects, so it could not activate a standby. */

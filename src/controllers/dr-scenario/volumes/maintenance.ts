@@ -5,6 +5,7 @@ import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { pruneIntervalOf } from '../../../domain/mover/expired-snapshots.ts';
 import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
+import { keptPoints, mayPruneRepositories } from '../../../domain/protection/last-good-data.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import { between, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -32,6 +33,7 @@ interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'>, CopyR
   /** Instant of the recovery point (RFC 3339). */
   readonly asOf: string;
   readonly departure: Departure | undefined;
+  readonly mayPrune: boolean;
 }
 
 export interface MaintenanceResult {
@@ -83,6 +85,8 @@ export function maintenanceRequestOf(
     point: point.name,
     asOf: point.capturedAt,
     listed,
+    mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
+    lastGood: keptPoints(inputs.parsed.status)[0],
     departurePoint: inputs.parsed.status.placement?.departure?.recoveryPoint,
     departure: departureToRevert(inputs.parsed.status),
   };
@@ -143,10 +147,11 @@ function nextTask(
     last.point !== request.point || isRereadDue || (hasFailed(last) && sinceRestore >= RETRY_DELAY);
   const hasRepositories = last.restoredAt !== undefined || last.restores.size > 0;
   const checkAt = hasRepositories ? (last.checkedAt ?? -pause) + pause : Number.POSITIVE_INFINITY;
-  const isUpkeepDue = now.tick >= Math.min(last.pruneAt, checkAt);
+  const pruneAt = request.mayPrune ? last.pruneAt : Number.POSITIVE_INFINITY;
+  const isUpkeepDue = now.tick >= Math.min(pruneAt, checkAt);
   if (isRestoreDue && !(isUpkeepDue && last.task === 'Restore')) return 'Restore';
   if (!isUpkeepDue) return undefined;
-  return last.pruneAt <= checkAt ? 'Prune' : 'Check';
+  return pruneAt <= checkAt ? 'Prune' : 'Check';
 }
 
 const hasFailed = ({ problem, restores }: MaintenanceResult): boolean =>

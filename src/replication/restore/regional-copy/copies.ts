@@ -40,9 +40,9 @@ interface Copy extends PublishedPoint {
   readonly index: number;
 }
 
-/** One each for the newest point, the point that the pre-filled volumes hold, and the departure point. */
+/** One each for the newest point, the point that the pre-filled volumes hold, the departure point and the last good one. */
 const slotsOf = ({ region, maker: { owner } }: Context): readonly Slot[] =>
-  [0, 1, 2].map((index) => ({ region, owner, index }));
+  [0, 1, 2, 3].map((index) => ({ region, owner, index }));
 
 export const regionalCopies = (context: Context): RegionalCopies => ({
   sync: (wanted, signal) => sync(wanted, context, signal),
@@ -105,7 +105,7 @@ async function completeAmong(copies: readonly Copy[], context: Context, signal: 
 }
 
 async function sync(
-  { newest, departure, listed }: WantedCopies,
+  { newest, departure, lastGood, listed }: WantedCopies,
   context: Context,
   signal: AbortSignal,
 ): Promise<CopyState | undefined> {
@@ -114,7 +114,7 @@ async function sync(
   const copyOf = (name: string | undefined) => copies.find(({ files }) => files.name === name);
   const known = copies.filter(({ files }) => listed.has(files.name));
   const [fallback] = await completeAmong(known, context, signal);
-  const needed = new Set([newest, departure, fallback?.name].map((name) => copyOf(name)?.index));
+  const needed = new Set([newest, departure, lastGood, fallback?.name].map((name) => copyOf(name)?.index));
   const free = slotsOf(context).filter(({ index }) => !needed.has(index));
   const ensure = async (name: string): Promise<PublishedPoint | string> => {
     const existing = copyOf(name);
@@ -133,6 +133,10 @@ async function sync(
     context.log.warn({ problem: departed }, 'the departure point has no regional copy');
   // Without the store, a copy that only lacks its recovery key could not be made again.
   if (typeof point === 'string') return { problem: point };
+  const kept =
+    lastGood === undefined || [newest, departure].includes(lastGood) ? undefined : await ensure(lastGood);
+  if (typeof kept === 'string')
+    context.log.warn({ problem: kept }, 'the last good point has no regional copy');
   for (const slot of free) await clearSlot(slot, signal);
   const lacking = await notPrefilled(point.manifest, context, signal);
   return {

@@ -1,0 +1,49 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { indispensablePoints, intactPointUpTo, mayPruneRepositories } from './last-good-data.ts';
+
+const TIME = '2026-03-01T12:00:00Z';
+
+/** The points p0, p1, … with these damaged PVCs. */
+const pointsWith = (...damaged: string[][]): PointStatus[] =>
+  damaged.map((damagedClaims, sequence) => ({
+    name: `p${sequence}`,
+    sequence,
+    capturedAt: TIME,
+    verifiedAt: TIME,
+    objects: 1,
+    bytes: 1,
+    digest: '',
+    ...(damagedClaims.length > 0 && { damage: 'packs are missing', damagedClaims }),
+  }));
+
+test('retention keeps the last undamaged point of every PVC', () => {
+  const pvcs = ['shop/a', 'shop/b', 'shop/c'];
+  fc.assert(
+    fc.property(fc.array(fc.subarray(pvcs), { minLength: 1 }), (damaged) => {
+      const points = pointsWith(...damaged);
+      const needed = pvcs.flatMap(
+        (pvc) => points.findLast(({ damagedClaims = [] }) => !damagedClaims.includes(pvc))?.name ?? [],
+      );
+      expect([...indispensablePoints([], points), points.at(-1)?.name]).toEqual(
+        expect.arrayContaining(needed),
+      );
+    }),
+  );
+});
+
+test('the intact point before a damaged kept one is advised and kept, and repositories are not pruned', () => {
+  const points = pointsWith([], [], ['shop/a'], []);
+  expect(intactPointUpTo('p2', points)).toBe('p1');
+  expect(intactPointUpTo('p2', points, 'PersistentVolumeClaim/shop/b')).toBe('p2');
+  expect(indispensablePoints(['p2'], points)).toEqual(new Set(['p1', 'p2']));
+  expect(['p1', 'p2'].map((point) => mayPruneRepositories({ vanished: { point } }, points))).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test('a point from after the loss never stands in for a missing one', () => {
+  expect(intactPointUpTo('p0', pointsWith([], []).slice(1))).toBeUndefined();
+});
