@@ -2491,6 +2491,11 @@ spec:
                   description: The source region when it was last read, as far as the access rules show it.
                   type: object
                   properties:
+                    observedAt:
+                      description: When the region was last read, to the minute.
+                      type: string
+                      format: date-time
+                      maxLength: 40
                     namespaces:
                       description: Numbers of namespaces.
                       type: object

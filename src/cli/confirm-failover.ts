@@ -4,8 +4,11 @@ import { counted } from '../domain/counted.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { expectedRefusal } from '../domain/overview/admission-preview.ts';
 import { type ScenarioFacts } from '../domain/overview/facts.ts';
-import { type FailoverPreview, previewFailover } from '../domain/overview/failover-preview.ts';
-import { unverifiedData } from '../domain/overview/volume-lines.ts';
+import {
+  type FailoverPreview,
+  failoverWarnings,
+  previewFailover,
+} from '../domain/overview/failover-preview.ts';
 import { dependencyWarnings } from '../domain/region/order.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
@@ -25,10 +28,9 @@ export async function confirmFailover(
   const { from, to, source } = preview;
   const refusal = expectedRefusal(facts, { ...options, kind: 'Failover', recoveryPoint });
   if (refusal?.rule === 'MuchVanished') return problem(`${name} cannot fail over: ${refusal.message}`);
-  const unverified = unverifiedData(facts.scenario);
   const lines = [
     ...describeLoss(preview),
-    ...(unverified === undefined ? [] : [unverified]),
+    ...failoverWarnings(facts, preview).map((warning) => `warning: ${warning}`),
     `source: ${preview.closes === true && source !== 'Left' ? describeFencing(preview) : SOURCE_STATES[source](from)}`,
     ...dependencyWarnings(facts.scenario),
     // The cause may be gone by the time the user confirms, so the operator decides.

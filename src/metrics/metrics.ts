@@ -43,7 +43,7 @@ export function createMetrics(clock: Clock): Metrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, prefix: 'antipode_' });
   const scenarios = scenarioMetrics(registry, clock);
-  const states = stateMetrics(registry);
+  const states = stateMetrics(registry, clock);
   const drTests = drTestMetrics(registry, clock);
   const regions = regionMetrics(registry);
   const regionConditions = conditionMetrics(registry, 'antipode_region_condition', 'region');
@@ -65,7 +65,7 @@ export function createMetrics(clock: Clock): Metrics {
       regions.forgetRegion(region);
       regionConditions.forget(region);
     },
-    policy: policyMetrics(registry),
+    policy: policyMetrics(registry, clock),
     ...executionMetrics(registry),
     ...machineryMetrics(registry),
   };

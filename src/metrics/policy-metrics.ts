@@ -1,12 +1,15 @@
 /** The coverage and the conditions of each DRPolicy. */
 import type { Registry } from 'prom-client';
 import type { DRPolicyStatus, RegionCoverage } from '../api/v1alpha1/dr-policy.ts';
+import { isOutdated } from '../domain/policy/coverage-age.ts';
+import { type Clock } from '../domain/time.ts';
 import { collectedGauges } from './collected-gauge.ts';
 import { conditionMetrics } from './condition-metrics.ts';
 
 /** @returns a function that records a policy's status, or forgets the policy without one */
 export function policyMetrics(
   registry: Registry,
+  clock: Pick<Clock, 'now'>,
 ): (policy: string, status: DRPolicyStatus | undefined) => void {
   const known = new Map<string, RegionCoverage>();
   collectedGauges(registry)(
@@ -14,7 +17,7 @@ export function policyMetrics(
     "Namespaces and PVCs of a policy's region, by whether they are protected.",
     ['policy', 'kind', 'state'],
     (set) => {
-      for (const [policy, coverage] of known)
+      for (const [policy, coverage] of [...known].filter(([, one]) => !isOutdated(one, clock.now())))
         for (const kind of ['namespaces', 'pvcs'] as const)
           for (const [state, count] of Object.entries(coverage[kind])) set({ policy, kind, state }, count);
     },

@@ -1,6 +1,8 @@
 /** Scenario state metrics, which let alerts distinguish a new or failed-over scenario from one at risk. */
 import type { Registry } from 'prom-client';
 import { type DRScenarioStatus, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
+import { type Gap } from '../domain/protection/verdict.ts';
+import { type Clock, type Instant } from '../domain/time.ts';
 import { collectedGauges } from './collected-gauge.ts';
 import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
 
@@ -11,15 +13,34 @@ export interface ScenarioState {
   /** The newest move or restore, as long as its DRExecution exists. */
   readonly lastExecution: { readonly kind: string; readonly phase: string } | undefined;
   readonly conditions: readonly ConditionState[];
+  readonly gaps?: readonly Gap['kind'][];
+  /** When the recovery point exceeds the RPO. */
+  readonly expiresAt?: Instant | undefined;
 }
 
-export function stateMetrics(registry: Registry) {
+/** The state is recorded only after a reconcile, and those can keep failing. */
+const stateAt = (state: ScenarioState, now: Instant): ScenarioState =>
+  state.phase === 'Protected' && now > (state.expiresAt ?? now)
+    ? { ...state, phase: 'AtRisk', gaps: ['Expired'] }
+    : state;
+
+export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
   const known = new Map<string, ScenarioState>();
   const gauge = collectedGauges(registry);
   gauge('antipode_scenario_phase', '1 for the phase the scenario is in.', ['scenario', 'phase'], (set) => {
+    const now = clock.now();
     for (const [scenario, state] of known)
-      for (const phase of PHASES) set({ scenario, phase }, phase === state.phase ? 1 : 0);
+      for (const phase of PHASES) set({ scenario, phase }, phase === stateAt(state, now).phase ? 1 : 0);
   });
+  gauge(
+    'antipode_protection_gap',
+    '1 for each cause for which the scenario is not protected.',
+    ['scenario', 'kind'],
+    (set) => {
+      for (const [scenario, state] of known)
+        for (const kind of stateAt(state, clock.now()).gaps ?? []) set({ scenario, kind }, 1);
+    },
+  );
   gauge(
     'antipode_last_execution',
     '1 for the kind and phase of the latest failover, switchover, failback or restore.',

@@ -56,6 +56,7 @@ export interface ListedPoint {
   readonly isGuarded?: boolean;
   /** Undefined if unknown. */
   readonly claimsWithData?: number | undefined;
+  readonly unmetNeeds?: string | undefined;
 }
 
 export interface PruneRequest {

@@ -38,6 +38,17 @@ test.each<[string, DRExecutionStatus, string, string]>([
     'Unknown',
     'not confirmed to be down',
   ],
+  [
+    'a PVC that was not verified',
+    {
+      report: {
+        ...report,
+        claims: [{ claim: 'PersistentVolumeClaim/shop/db', state: 'Waiting', message: '' }],
+      },
+    },
+    'Unknown',
+    '1 PVC',
+  ],
   ['more data loss than allowed', { report: { ...report, achievedRpoMillis: 301_000 } }, 'Missed', ''],
 ])('the objective for %s is evaluated with its reason', (_, status, result, why) => {
   const { rpo } = recordOf(anEnded(status), '1').objectives;

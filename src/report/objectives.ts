@@ -50,6 +50,15 @@ function rpoOf(target: string, report: Report): ReportObjective {
           : "the recovery point's timestamp is ahead of the operator's clock",
     };
   if (achieved > limitOf(target)) return { ...known, result: 'Missed' };
+  const unverified = (report.claims ?? []).filter(
+    ({ state }) => state === 'Waiting' || state === 'Wrong',
+  ).length;
+  if (unverified > 0)
+    return {
+      ...known,
+      result: 'Unknown',
+      why: `the data of ${counted(unverified, 'PVC')} was not seen in the recovery region`,
+    };
   if (!isLossGrowing(report)) return { ...known, result: 'Met' };
   const why = 'the previous region was not confirmed to be down, and its later writes were not replicated';
   return { ...known, result: 'Unknown', why };

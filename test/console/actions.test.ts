@@ -137,7 +137,9 @@ it('shows a copy that was never restored as not protected, with its transfer, an
   const page = await open('#/failover/dr/wiki');
 
   await page.waitForSelector('dialog .loss');
-  expect(await page.locator('dialog').textContent()).toContain('not known to be restorable: wiki/pages');
+  expect(await page.locator('dialog').textContent()).toContain(
+    'PVC wiki/pages: eu-north has not yet restored',
+  );
   const row = await page.locator('tr', { hasText: 'Mover, not protected' }).textContent();
   expect(row).toMatch(/not protected.*Crash-consistent.*256.0 MiB of 1.0 GiB, 8.0 MiB\/s, 1m36s left/);
 });

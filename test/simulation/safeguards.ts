@@ -18,6 +18,17 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'one-verdict': {
+    description: "Comparing the workloads' needs with the newest point, and letting the result expire",
+    edits: [
+      {
+        file: 'src/domain/protection/verdict.ts',
+        from: 'const expired = whyExpired(evidence);',
+        to: 'const expired = undefined;',
+      },
+      { file: 'src/domain/protection/verdict.ts', from: 'point?.unmetNeeds', to: 'undefined' },
+    ],
+  },
   // Exposed by damaging the newest point's archive, losing the active region and failing over.
   'damaged-point-fallback': {
     description: 'Falling back from a damaged point, and detecting and reporting the damage',

@@ -100,6 +100,24 @@ groups:
           summary: "{{ $labels.scenario }}: the copies of {{ $value }} PVCs may not be restorable"
           description: "The recovery region has not restored them, a restore failed, or they were copied while in use. kubectl dr status names each PVC with the cause and the fix."
           runbook: docs/runbooks/AntipodeVolumeDataUnprotected.md
+      - alert: AntipodeAtRisk
+        # The other kinds have their own alerts.
+        expr: |
+          (
+            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|NoUsablePoint"})
+            or (
+              max without (instance, pod, kind) (antipode_protection_gap{kind=~"VolumeDataDamaged|CheckOverdue"})
+              unless max without (instance, pod, pvc, reason) (antipode_volume_unprotected)
+            )
+          )
+          and max without (instance, pod, phase) (antipode_scenario_phase{phase="AtRisk"}) == 1
+        for: 15m
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.scenario }}: the newest recovery point would not recover the application"
+          description: "It meets the RPO, but lacks something that a workload needs, or cannot be used. Run kubectl dr status for the cause and the fix."
+          runbook: docs/runbooks/AntipodeAtRisk.md
       - alert: AntipodePredictedRTOMissed
         expr: |
           max without (instance, pod, kind) (antipode_rto_seconds{kind="predicted"})

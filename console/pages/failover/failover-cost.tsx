@@ -2,9 +2,12 @@
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/overview/facts.ts';
-import { type FailoverPreview, previewFailover } from '../../../src/domain/overview/failover-preview.ts';
+import {
+  type FailoverPreview,
+  failoverWarnings,
+  previewFailover,
+} from '../../../src/domain/overview/failover-preview.ts';
 import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
-import { unverifiedData } from '../../../src/domain/overview/volume-lines.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
@@ -22,6 +25,7 @@ interface Props {
 export function FailoverCost({ facts, point, onPoint }: Props) {
   const { status } = facts.scenario;
   const preview = previewFailover(facts, point);
+  const warnings = failoverWarnings(facts, preview);
   const denied = findCondition(status.conditions ?? [], 'AutomaticFailover');
   return (
     <>
@@ -46,7 +50,16 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
           ))}
         </select>
       </label>
-      <EmptyPvcs preview={preview} scenario={facts.scenario} />
+      {warnings.map((warning) => (
+        <Notice key={warning} mark="warn">
+          <p>
+            <bdi>{formatMessage(warning)}</bdi>
+          </p>
+        </Notice>
+      ))}
+      {(warnings.length === 0 || preview.emptyClaims > 0) && (
+        <EmptyPvcs preview={preview} scenario={facts.scenario} />
+      )}
       <ExpectedRecoveryTime scenario={facts.scenario} />
     </>
   );
@@ -120,12 +133,8 @@ function EmptyPvcs({
 }: Pick<PartProps, 'preview'> & { readonly scenario: ScenarioObject }) {
   if (noPoint !== undefined) return null;
   const claims = scenario.status.volumes ?? [];
-  const unverified = unverifiedData(scenario);
-  const warning = unverified === undefined ? undefined : <p>PVCs that are {unverified}.</p>;
   if (emptyClaims === 0)
-    return claims.length === 0
-      ? null
-      : (warning ?? <p>All replicated PVCs will be restored with their data.</p>);
+    return claims.length === 0 ? null : <p>All replicated PVCs will be restored with their data.</p>;
   const reasons = new Map(claims.map(({ claim, reason }) => [claim, reason]));
   return (
     <div>
@@ -137,7 +146,6 @@ function EmptyPvcs({
           </li>
         ))}
       </ul>
-      {warning}
     </div>
   );
 }

@@ -1,5 +1,5 @@
 /** The overview page: the protection status of all scenarios and, during an outage, its impact and next actions. */
-import { isLost } from '../../../src/domain/overview/facts.ts';
+import { gatherScenarioFacts, isLost, type OverviewFacts } from '../../../src/domain/overview/facts.ts';
 import { type AssessedScenario, assessAll } from '../../../src/domain/overview/overview.ts';
 import { isRecoverable } from '../../../src/domain/overview/region-failure-impact.ts';
 import { useWorld } from '../../live/use-live.ts';
@@ -18,7 +18,7 @@ export function Overview() {
   const regions = <Regions key="regions" world={world} />;
   return (
     <>
-      {lost.length === 0 && <Summary lines={lines} />}
+      {lost.length === 0 && <Summary facts={world} lines={lines} />}
       {lost.map((region, i) => (
         <LostRegion key={region.name} region={region} lines={lines} now={world.now} isFirst={i === 0} />
       ))}
@@ -29,8 +29,10 @@ export function Overview() {
   );
 }
 
-function Summary({ lines }: { lines: readonly AssessedScenario[] }) {
-  const recoverable = lines.filter(({ scenario }) => isRecoverable(scenario)).length;
+function Summary({ lines, facts }: { lines: readonly AssessedScenario[]; facts: OverviewFacts }) {
+  const recoverable = lines.filter(({ scenario }) =>
+    isRecoverable(gatherScenarioFacts(scenario, facts)),
+  ).length;
   const [act, broken, moved] = (['Act', 'Broken', 'Moved'] as const).map(
     (urgency) => lines.filter(({ line }) => line.urgency === urgency).length,
   );

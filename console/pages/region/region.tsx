@@ -67,7 +67,7 @@ export function Region({ name }: { name: string }) {
       <Section id="coverage" title="Coverage">
         <Problem id="policies" text={problem} />
         {problem === undefined &&
-          describeCoverageOf(name, policies).map((text) => (
+          describeCoverageOf(name, policies, world.now).map((text) => (
             <p key={text}>
               <bdi>{formatMessage(text)}</bdi>
             </p>

@@ -63,7 +63,10 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
 }
 
 function PvcsWithData({ scenario: { spec, status } }: { scenario: ScenarioObject }) {
-  const { copied, atRisk, unprotected } = summarizePvcData(status, oriented(spec, status.placement));
+  const { copied, atRisk, unprotected } = summarizePvcData(
+    status,
+    oriented(status.acceptedSpec ?? spec, status.placement),
+  );
   const all = status.recoveryPoint === undefined ? 0 : copied + atRisk.length;
   const caveat = unprotected.length === 0 ? '' : `; ${unprotected.length} not protected, see Volumes`;
   return (

@@ -1,6 +1,6 @@
 /** DRPolicy: keeps a DRScenario for each application of a region, and reports what is not protected. */
 import { z } from 'zod';
-import { conditions, dnsLabel } from './common.ts';
+import { conditions, dnsLabel, timestamp } from './common.ts';
 import { drScenarioKind, drScenarioSpec } from './dr-scenario.ts';
 import { labelSelector, resources } from './dr-scenario-selection.ts';
 import type { KindDefinition } from './kind-definition.ts';
@@ -82,6 +82,7 @@ const counts = z.object({
 });
 
 const coverage = z.object({
+  observedAt: timestamp.optional().describe('When the region was last read, to the minute.'),
   namespaces: counts.describe('Numbers of namespaces.'),
   pvcs: counts.describe('Numbers of PVCs.'),
   entries: z

@@ -58,6 +58,11 @@ export const pointStatus = z.object({
   digest: z.string().max(80).describe('Digest of the manifest, `sha256:<hex>`.'),
   claimsWithData: z.int().optional().describe('Number of PVCs whose data is included.'),
   claims: z.int().optional().describe('Number of PVCs, not counting those excluded on purpose.'),
+  unmetNeeds: messageText
+    .optional()
+    .describe(
+      'A PVC, Secret or ConfigMap that a workload needs and the point lacks, with the cause and the fix.',
+    ),
   dataRegion: z
     .string()
     .max(253)

@@ -4,7 +4,9 @@ import { anObject } from '../../../test/support/objects.ts';
 import { toCrd } from '../../api/crd.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
+import { KubeError } from '../../kube/errors.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
+import { runCheck } from './finding.ts';
 
 const crds = kinds.flatMap((kind): readonly KubeObject[] => {
   const generated = toCrd(kind);
@@ -99,6 +101,12 @@ describe('antipode doctor', () => {
       'has not renewed its lease for 1h2m',
       "the operator's log",
     ],
+    [
+      'no operator has worked on a scenario',
+      [...without('DRScenario'), scenario({ status: {} })],
+      'no recovery point',
+      'kubectl dr status shop',
+    ],
     ['there are no regions', without('RegionHealth'), 'there is no RegionHealth', 'region add'],
     [
       'a region is unreachable',
@@ -152,6 +160,19 @@ describe('antipode doctor', () => {
 
     expect(code).toBe(0);
     expect(stdout).toMatch(/^warn .*operator 9\.9\.9/m);
+  });
+
+  it('does not pass a comparison that lacks its other side', async () => {
+    const { stdout } = await run(['doctor'], { objective: without('Deployment') });
+
+    expect(stdout).toMatch(/^\? +versions/m);
+    expect(stdout).toMatch(/^\? +clocks/m);
+  });
+
+  it('fails a check whose request failed', async () => {
+    const error = new KubeError('Unavailable', 'etcd is down', { cluster: 'objective' });
+
+    expect(await runCheck('operator', () => Promise.reject(error))).toMatchObject([{ state: 'Wrong' }]);
   });
 
   it('continues past forbidden resources, and reports the missing RBAC permission', async () => {

@@ -68,7 +68,7 @@ async function examineAll(
       return [
         ...notes.map((message): Finding => ({ state: 'Unknown', about: 'reading', message })),
         ...(value.regions.length === 0 && notes.length > 0 ? [] : checkRegions(value.regions)),
-        ...checkScenarios(value.scenarios),
+        ...checkScenarios({ ...value, now: clock.now() }),
       ];
     }),
   ]);

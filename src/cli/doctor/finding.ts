@@ -12,7 +12,7 @@ export interface Finding {
 
 export const good = (about: string, message: string): Finding => ({ state: 'Good', about, message });
 
-/** Turns a KubeError into an `Unknown` finding. Other errors are rethrown. */
+/** A missing permission is `Unknown`, because teams lack some by design. Any other KubeError fails the check. */
 export async function runCheck(
   about: string,
   check: () => Promise<readonly Finding[]>,
@@ -21,9 +21,10 @@ export async function runCheck(
     return await check();
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    const remedy =
-      error.code === 'Forbidden' ? 'ask a cluster administrator for this RBAC permission' : 'try again';
-    return [{ state: 'Unknown', about, message: error.message, remedy }];
+    const { code, message } = error;
+    return code === 'Forbidden'
+      ? [{ state: 'Unknown', about, message, remedy: 'ask a cluster administrator for this RBAC permission' }]
+      : [{ state: 'Wrong', about, message: `the check could not run: ${message}`, remedy: 'try again' }];
   }
 }
 

@@ -97,7 +97,16 @@ export async function checkClock(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   const serverTime = await objective.time(signal);
-  return serverTime === undefined ? [] : checkSkew('of the API server', elapsed(serverTime, clock.now()));
+  return serverTime === undefined
+    ? [
+        {
+          state: 'Unknown',
+          about: 'clocks',
+          message: 'the API server did not report its time',
+          remedy: 'compare the clocks manually',
+        },
+      ]
+    : checkSkew('of the API server', elapsed(serverTime, clock.now()));
 }
 
 /** Compares with the version label of the chart's Deployment. @throws KubeError */
@@ -116,6 +125,15 @@ export async function checkVersion(
   const kubernetes = textAt(JSON.parse(await objective.raw('/version', signal)), 'gitVersion') ?? 'unknown';
   const about = 'versions';
   const all = `CLI ${ANTIPODE_VERSION}, operator ${versions.join(', ') || 'unknown'}, Kubernetes ${kubernetes}`;
+  if (versions.length === 0)
+    return [
+      {
+        state: 'Unknown',
+        about,
+        message: all,
+        remedy: 'if the chart is installed in another namespace, pass --operator-namespace',
+      },
+    ];
   return versions.every((version) => version === ANTIPODE_VERSION)
     ? [good(about, all)]
     : [{ state: 'Look', about, message: all, remedy: 'install the CLI version that matches the operator' }];

@@ -4,9 +4,11 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { fencingStateOf } from '../../domain/fencing/state.ts';
-import type { ScenarioObject } from '../../domain/overview/facts.ts';
+import { gatherScenarioFacts, type OverviewFacts, type ScenarioObject } from '../../domain/overview/facts.ts';
 import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
 import { fencingAdvice, reprotectionAdvice } from '../../domain/overview/moves.ts';
+import { gapsOf } from '../../domain/overview/scenario-verdict.ts';
+import { type Gap } from '../../domain/protection/verdict.ts';
 import { type Finding, good } from './finding.ts';
 
 const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> = {
@@ -25,15 +27,20 @@ const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> =
   DNSReady: () => 'correct the DNS record, or allow the operator to query the DNS servers',
 };
 
-export function checkScenarios(scenarios: readonly ScenarioObject[]): readonly Finding[] {
-  const findings = scenarios.flatMap((scenario) =>
-    Object.entries(REMEDIES).flatMap(([type, remedy]) => {
+export function checkScenarios(facts: OverviewFacts): readonly Finding[] {
+  const { scenarios } = facts;
+  const findings = scenarios.flatMap((scenario) => {
+    const ofConditions = Object.entries(REMEDIES).flatMap(([type, remedy]) => {
       const condition = findCondition(scenario.status.conditions ?? [], type);
       return condition === undefined || isHealthyCondition(condition)
         ? []
         : [findingOf(scenario, condition, remedy(scenario))];
-    }),
-  );
+    });
+    const ofGaps = gapsOf(gatherScenarioFacts(scenario, facts))
+      .filter((gap) => !ofConditions.some(({ message }) => message.endsWith(gap.message)))
+      .map((gap) => gapFinding(scenario, gap));
+    return [...ofConditions, ...ofGaps];
+  });
   const unhealthy = new Set(findings.map(({ about }) => about)).size;
   const healthy = scenarios.length - unhealthy;
   return [
@@ -56,4 +63,14 @@ const findingOf = (
   about: `scenario ${namespace}/${name}`,
   message: `${type}: ${message}`,
   remedy,
+});
+
+/** These are intended, or end without any action. */
+const WARNINGS: readonly Gap['kind'][] = ['Suspended', 'RestoreNotVerified'];
+
+const gapFinding = ({ namespace, name }: ScenarioObject, { kind, message }: Gap): Finding => ({
+  state: WARNINGS.includes(kind) ? 'Look' : 'Wrong',
+  about: `scenario ${namespace}/${name}`,
+  message,
+  remedy: `see kubectl dr status ${name} -n ${namespace}`,
 });

@@ -85,7 +85,7 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
         const text =
           options.output === 'json'
             ? json({ ...plan, coverage: coverageEntries(region, policies) })
-            : `${planText(plan)}${coverageText(region, policies)}`;
+            : `${planText(plan)}${coverageText(region, policies, cli.clock.now())}`;
         return { kind: 'done', text, notes: [] };
       }),
     ),
@@ -106,7 +106,7 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
           const text =
             options.output === 'json'
               ? json({ ...audit, coverage: coverageEntries(region, policies) })
-              : `${auditText(audit)}${coverageText(region, policies)}`;
+              : `${auditText(audit)}${coverageText(region, policies, cli.clock.now())}`;
           return { kind: 'done', text, notes: [] };
         }),
       ),

@@ -9,6 +9,7 @@ import {
   type PolicyObject,
   type RegionPlan,
 } from '../../domain/region/plan.ts';
+import { type Instant } from '../../domain/time.ts';
 import { moment } from '../../report/text.ts';
 import { span } from '../durations.ts';
 import { section } from '../table.ts';
@@ -65,14 +66,14 @@ export function leftOutText(leftOut: readonly LeftOutScenario[]): string {
   return section('Left out', [...leftOut.map(({ key, message }) => [`${key}: ${message}`]), ...choice]);
 }
 
-export function coverageText(region: string, policies: readonly PolicyObject[]): string {
+export function coverageText(region: string, policies: readonly PolicyObject[], now: Instant): string {
   const rows = (wanted: string) =>
     coverageEntries(region, policies)
       .filter(({ state }) => state === wanted)
       .map(({ name, message }) => [`${name.includes('/') ? 'PVC' : 'namespace'} ${name}`, message]);
   return `${section(
     'Coverage',
-    describeCoverageOf(region, policies).map((text) => [text]),
+    describeCoverageOf(region, policies, now).map((text) => [text]),
   )}${section('Not protected', rows('Unprotected'))}${section('Ignored', rows('Ignored'))}`;
 }
 

@@ -11,10 +11,12 @@ import {
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
+import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { activeRegionOf, type ScenarioObject } from '../../domain/overview/facts.ts';
+import { activeRegionOf, type RegionObject, type ScenarioObject } from '../../domain/overview/facts.ts';
 import { coverageOf } from '../../domain/policy/coverage.ts';
+import { dated } from '../../domain/policy/coverage-age.ts';
 import {
   generateScenarios,
   hasScenario,
@@ -161,8 +163,26 @@ async function enforcePolicy(
   return {
     problem,
     sourceCluster: source.clusterUid,
-    coverage: coverageOf(policy, source.namespaces, source.pvcs, scenarios),
+    coverage: dated(
+      coverageOf(
+        policy,
+        source.namespaces,
+        source.pvcs,
+        scenarios,
+        deps.clock.now(),
+        await readRegions(deps.cachedObjective, signal),
+      ),
+      deps.clock.now(),
+    ),
   };
+}
+
+async function readRegions(objective: Cluster, signal: AbortSignal): Promise<readonly RegionObject[]> {
+  const { items } = await objective.list(resourceOf(regionHealthKind), {}, signal);
+  return items.map((object) => ({
+    name: object.metadata.name,
+    status: parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus }).status,
+  }));
 }
 
 async function trustedSource(

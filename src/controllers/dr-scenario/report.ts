@@ -7,7 +7,8 @@ import { isSummaryCondition } from '../../domain/gitops/summary-conditions.ts';
 import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
 import { summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
-import { type Millis, millis, parseDuration } from '../../domain/time.ts';
+import { pointExpiry } from '../../domain/region/rpo-history.ts';
+import { type Clock, type Millis, millis, parseDuration } from '../../domain/time.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
 import { type Key, keyText } from '../../kube/reconciler.ts';
@@ -16,11 +17,13 @@ import type { CaptureOutcome } from './capture/outcome.ts';
 import { type Decision } from './decide.ts';
 import { drTestFacts } from './dr-test/schedule.ts';
 import { type ScenarioInputs } from './inputs.ts';
+import { gapsIn } from './phase.ts';
 import type { StoreContents } from './points/store-contents.ts';
 import { stateForMetrics } from './state-for-metrics.ts';
 
 export interface ReportDeps {
   readonly log: Log;
+  readonly clock: Clock;
   readonly events: EventRecorder;
   readonly metrics: Pick<Metrics, 'drTest' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
 }
@@ -35,7 +38,11 @@ export function report(
 ): void {
   const name = keyText(key);
   const fields = { scenario: name, cluster: decision.effectiveSpec?.source.region };
-  deps.metrics.scenarioState(name, stateForMetrics(inputs.executions, status));
+  deps.metrics.scenarioState(name, {
+    ...stateForMetrics(inputs.executions, status),
+    gaps: gapsIn(status, inputs, decision, deps.clock.now()).map(({ kind }) => kind),
+    expiresAt: pointExpiry(status),
+  });
   if (decision.effectiveSpec !== undefined) {
     deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status));
     deps.metrics.drTest(name, drTestFacts(decision.effectiveSpec, status));

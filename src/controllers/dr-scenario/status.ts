@@ -12,7 +12,6 @@ import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicator
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { hasSteps } from '../../domain/execution/move-kinds.ts';
-import { scenarioSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
 import { isVerifiedFor, wasVerified } from '../../domain/protection/point-data.ts';
@@ -43,6 +42,7 @@ import { type DnsOutcome, dnsCondition } from './dns/dns-condition.ts';
 import { drTestView } from './dr-test/schedule.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/view.ts';
 import type { ScenarioInputs } from './inputs.ts';
+import { withVerdict } from './phase.ts';
 import type { Discovered } from './points/discovery.ts';
 import type { IntegrityResult } from './points/integrity.ts';
 import { unlessDamaged } from './points/object-lock.ts';
@@ -138,7 +138,6 @@ export function statusFor(
     acceptedGeneration: decision.acceptedGeneration,
     acceptedSpec: decision.accepted,
     activeRegion: decision.activeRegion,
-    phase: phaseOf(inputs, decision, updates, { claims, vanished, recoveryPoint }),
     recoveryPoint,
     recoveryPoints: points,
     recoveryKey: keyStateOf(inputs, outcome.capture).key,
@@ -164,8 +163,7 @@ export function statusFor(
     ...lastExecution(inputs, { ...before, rto }),
     conditions: withConditions(applicableConditions(inputs, decision, updates), updates, generation, now),
   };
-  const conditions = withSummary(status.conditions, scenarioSummary(status), generation, now);
-  return truncateToSchema(drScenarioStatus, { ...status, conditions });
+  return truncateToSchema(drScenarioStatus, withVerdict(status, inputs, decision, now));
 }
 
 /** Drops the conditions of settings that are no longer used. */
@@ -289,28 +287,6 @@ const ageOf = (point: PointStatus | undefined, now: Instant) => {
   const current = point === undefined ? undefined : currentAsOf(point);
   return current === undefined ? undefined : elapsed(current, now);
 };
-
-function phaseOf(
-  { regions }: ScenarioInputs,
-  decision: Decision,
-  updates: readonly ConditionUpdate[],
-  { claims, vanished, recoveryPoint }: Pick<Points, 'claims' | 'vanished' | 'recoveryPoint'>,
-): DRScenarioStatus['phase'] {
-  if (decision.effectiveSpec === undefined) return 'Pending';
-  if (decision.running !== undefined) return 'FailingOver';
-  if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
-  if (decision.effectiveSpec.suspend) return 'Suspended';
-  const protection = updates.find(({ type }) => type === 'Protected');
-  // The Protected phase also requires volume data and a region to fail over to. The Protected condition only describes the recovery point.
-  const isFullyProtected =
-    claims?.atRisk.length === 0 &&
-    claims.unprotected.length === 0 &&
-    recoveryPoint?.damage === undefined &&
-    vanished?.point === undefined &&
-    regions.get(decision.effectiveSpec.recovery.region)?.verdict !== 'Failed';
-  if (protection?.status === 'True') return isFullyProtected ? 'Protected' : 'AtRisk';
-  return protection?.reason === 'NoRecoveryPoint' ? 'Protecting' : 'AtRisk';
-}
 
 /** Undefined if no PVC has data that should be copied. */
 function dataOf(claims: PvcDataSummary | undefined): string | undefined {

@@ -49,7 +49,17 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
 
 export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
 
-function preflightObstacle({ conditions, replication }: DRScenarioStatus): Violation | undefined {
+function preflightObstacle({
+  conditions,
+  replication,
+  recoveryPoint,
+}: DRScenarioStatus): Violation | undefined {
+  // If the source lacks the object too, not even a rollback could start the stopped Pods again.
+  if (recoveryPoint?.unmetNeeds !== undefined)
+    return {
+      rule: 'PreflightFailed',
+      message: `${recoveryPoint.unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`,
+    };
   const [replicated, dns] = ['Replicated', 'DNSReady'].map((type) => findCondition(conditions, type));
   if (replicated?.reason === 'CaptureFailed' || replicated?.reason === 'VerificationFailed') {
     const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;

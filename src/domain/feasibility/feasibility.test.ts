@@ -49,6 +49,13 @@ describe('feasibility', () => {
     expect(message).toContain('predicted RTO 1m median, 2m p95 (measured');
   });
 
+  it('is Unknown if the capacity could not be checked, until a DR test passes', () => {
+    const recovery = { ...dryRun(), isCapacityUnchecked: true };
+
+    expect(decideFeasibility(facts({ recovery })).reason).toBe('CapacityUnknown');
+    expect(decideFeasibility(facts({ recovery, isTested: true })).status).toBe('True');
+  });
+
   it.each([
     [3, false, 'True', 'Feasible'],
     [2, false, 'Unknown', 'MostObjectsUnchecked'],

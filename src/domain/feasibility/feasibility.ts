@@ -34,6 +34,8 @@ export type RecoveryDryRun =
       readonly findings: readonly Finding[];
       /** The cluster has no nodes, so its capacity depends on an autoscaler. */
       readonly hasNoNodes?: boolean;
+      /** Its nodes, Pods or quotas may not be listed. */
+      readonly isCapacityUnchecked?: boolean;
       /** The region declares an autoscaler, which must add nodes for a recovery. */
       readonly needsNewNodes?: boolean;
     }
@@ -110,6 +112,13 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   if (!facts.isTested && skippedCount(recovery) > recovery.accepted) {
     const message = [MOSTLY_UNCHECKED, ...parts].join('; ');
     return { status: 'Unknown', reason: 'MostObjectsUnchecked', message, findings };
+  }
+  if (!facts.isTested && recovery.isCapacityUnchecked === true) {
+    const message = [
+      'the capacity could not be checked: grant the missing permission, or run a DR test',
+      ...parts,
+    ].join('; ');
+    return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
   }
   return { status: 'True', reason: 'Feasible', message: parts.join('; '), findings };
 }

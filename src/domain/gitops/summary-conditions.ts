@@ -52,12 +52,10 @@ const rejection = (accepted: Cause): readonly ConditionUpdate[] =>
   WAITING_REASONS.includes(accepted.reason) ? reconciling(accepted) : stalled(accepted);
 
 /** A suspended scenario has no summary: it is as its spec asks, but it protects nothing. */
-export function scenarioSummary({
-  phase,
-  conditions,
-  observedGeneration,
-  acceptedGeneration,
-}: DRScenarioStatus): readonly ConditionUpdate[] {
+export function scenarioSummary(
+  { phase, conditions, observedGeneration, acceptedGeneration }: DRScenarioStatus,
+  risk = 'see kubectl dr status',
+): readonly ConditionUpdate[] {
   const accepted = findCondition(conditions, 'Accepted');
   if (accepted?.status === 'False') return rejection(accepted);
   const progressing = (message: string) =>
@@ -83,7 +81,7 @@ export function scenarioSummary({
   }
   const atRisk = {
     reason: 'AtRisk' satisfies DRScenarioReason,
-    message: 'a failover would not recover everything: see kubectl dr status',
+    message: `a failover would not recover everything: ${risk}`,
   };
   return [ready('False', failing(['Protected', 'VolumeDataProtected', 'SourceIntact']) ?? atRisk)];
 }

@@ -12,7 +12,7 @@ import { claimNamesOf } from '../mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { VOLSYNC_API } from '../volumes/volsync.ts';
 import { isAccountToken, isGeneratedToken, tokenServiceAccountOf } from './account-token.ts';
-import { aggregatedVersionOf } from './inventory.ts';
+import { aggregatedVersionOf, cachedInventory } from './inventory.ts';
 import { kindName, kindOf } from './kinds.ts';
 import { hasPodEndpoints, isLeaderElection } from './leader-election.ts';
 import { isClusterSpecificKind } from './operators/cluster-specific.ts';
@@ -21,6 +21,7 @@ import { GENERATED_BY_OPERATORS } from './operators.ts';
 import { platformReason } from './platform-objects.ts';
 import { conditionOf } from './readiness/verdict.ts';
 import type { LeftOutReason } from './types.ts';
+import { needsOf } from './workload-needs.ts';
 
 const VOLSYNC_GROUP = groupOf(VOLSYNC_API);
 
@@ -79,7 +80,7 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
     groupOf(object.apiVersion) === GROUP ||
     isOwnVolSyncObject(object) ||
     isInMoverNamespace(object) ||
-    (kind === 'PersistentVolumeClaim' && object.metadata.labels?.[COPY_LABEL] !== undefined) ||
+    (kind === 'PersistentVolumeClaim' && isUnusedCopy(object, neighbours)) ||
     isFence
   )
     return 'Bookkeeping';
@@ -94,6 +95,28 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
   if (isGenerated(object, kind) || isImportHelper(object)) return 'GeneratedByController';
   if (isFinished(object)) return 'Completed';
   return VOLUME_KINDS.has(kind) ? 'CopiedSeparately' : undefined;
+}
+
+const neededKeys = new WeakMap<Neighbours, ReadonlySet<string>>();
+
+/**
+ * A PVC from `--copy-to` is application data once a workload names it. Generated Pods do not count, because a move
+ * stops them before its final capture. An object without listed neighbours was reached through a reference.
+ */
+function isUnusedCopy(pvc: KubeObject, neighbours: Neighbours): boolean {
+  if (pvc.metadata.labels?.[COPY_LABEL] === undefined || neighbours.values === undefined) return false;
+  const needed = neededKeys.get(neighbours) ?? keysNeededBy([...neighbours.values()]);
+  neededKeys.set(neighbours, needed);
+  return !needed.has(objectKey(pvc));
+}
+
+function keysNeededBy(objects: readonly KubeObject[]): ReadonlySet<string> {
+  const inventory = cachedInventory(objects);
+  return new Set(
+    objects
+      .filter((object) => !isGenerated(object, kindOf(object)) && !isFinished(object))
+      .flatMap((object) => needsOf(object, inventory).map(({ to }) => refKey(to))),
+  );
 }
 
 /**

@@ -6,6 +6,7 @@
 import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
 import { fencingStateOf } from '../fencing/state.ts';
 import { firstFew } from '../first-few.ts';
+import { type Gap } from '../protection/verdict.ts';
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { directionOf, isLost, isReversed, type ScenarioFacts } from './facts.ts';
@@ -19,6 +20,7 @@ import {
 } from './moves.ts';
 import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
 import { describeReturn } from './returned-region.ts';
+import { gapsOf } from './scenario-verdict.ts';
 
 const MAX_LISTED_POINTS = 5;
 const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
@@ -219,15 +221,46 @@ const testOrRestoreRunning: Rule = ({ running }) =>
   running &&
   assessRunningExecution(running, running.spec.kind === 'Test' ? 'Being tested' : 'Being restored');
 
-const volumeDataUnprotected: Rule = (facts) => {
+const NOT_VERIFIED = { urgency: 'Look', state: 'Data not verified' } as const;
+
+/** The messages already end with the remedy. Other rules explain the gaps that are not listed. */
+const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
+  Expired: { urgency: 'Broken', state: 'RPO exceeded', jsonState: 'RPO not held' },
+  UnmetNeeds: {
+    urgency: 'Broken',
+    state: 'Recovery point incomplete',
+    next: 'fix the cause, or list the object in spec.resources.exclude if the recovery region has its own',
+  },
+  PointIncomplete: NOT_VERIFIED,
+  RestoreFailed: { urgency: 'Broken', state: 'Data restore failed' },
+  VolumeDataDamaged: { urgency: 'Broken', state: 'Data damaged' },
+  VolumeDataStale: { urgency: 'Broken', state: 'Data out of date' },
+  RestoreNotVerified: NOT_VERIFIED,
+  CheckOverdue: NOT_VERIFIED,
+  LiveCopyNotAllowed: NOT_VERIFIED,
+  DatabaseNotFlushed: NOT_VERIFIED,
+};
+
+const assessGap = ({ kind, message }: Gap): Assessment => ({
+  ...(GAP_STATES[kind] ?? { urgency: 'Look', state: 'Protection unconfirmed' }),
+  why: message,
+});
+
+const pointUnusable: Rule = (facts) => {
+  const gap = gapsOf(facts).find(({ kind }) => kind === 'Expired' || kind === 'UnmetNeeds');
+  return gap && assessGap(gap);
+};
+
+/** No scenario with a gap gets past this rule. */
+const notProtected: Rule = (facts) => {
+  const [gap] = gapsOf(facts);
+  const uncopied =
+    gap === undefined || gap.kind === 'VolumeDataNotCopied' ? volumeDataNotCopied(facts) : undefined;
+  return uncopied ?? (gap && assessGap(gap));
+};
+
+const volumeDataNotCopied: Rule = (facts) => {
   const volumes = conditionOf(facts, 'VolumeDataProtected');
-  // These messages already end with the remedy, so `next` is not set.
-  const why = volumes?.message ?? '';
-  if (hasReason(volumes, 'RestoreFailed')) return { urgency: 'Broken', state: 'Data restore failed', why };
-  if (hasReason(volumes, 'VolumeDataDamaged')) return { urgency: 'Broken', state: 'Data damaged', why };
-  if (hasReason(volumes, 'VolumeDataStale')) return { urgency: 'Broken', state: 'Data out of date', why };
-  if (hasReason(volumes, 'RestoreNotVerified', 'CheckOverdue', 'LiveCopyNotAllowed', 'DatabaseNotFlushed'))
-    return { urgency: 'Look', state: 'Data not verified', why };
   return volumes?.status === 'False'
     ? {
         urgency: 'Look',
@@ -286,6 +319,7 @@ const RULES: readonly Rule[] = [
   noPointYet,
   rpoExceeded,
   protectionUnknown,
+  pointUnusable,
   // Without a current recovery point, the remains of a missing one may be the last copy of the data.
   pointsMissing,
   notFeasible,
@@ -294,7 +328,7 @@ const RULES: readonly Rule[] = [
   testOrRestoreRunning,
   drTestFailed,
   splitBrainRisk,
-  volumeDataUnprotected,
+  notProtected,
   retentionIgnored,
   notTested,
   moveRolledBack,

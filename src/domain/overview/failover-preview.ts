@@ -9,6 +9,7 @@ import { conditionOf } from './assessment.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from './facts.ts';
 import { lossWith } from './figures.ts';
 import { isDown } from './returned-region.ts';
+import { gapWarnings } from './scenario-verdict.ts';
 
 export interface FailoverPreview {
   readonly from: string;
@@ -54,6 +55,26 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   };
 }
 
+/** What may keep the application from returning whole, apart from the data loss and the empty PVCs of the preview. */
+export function failoverWarnings(facts: ScenarioFacts, { point }: FailoverPreview): readonly string[] {
+  if (point === undefined) return [];
+  const { recoveryPoint, recoveryPoints } = facts.scenario.status;
+  const feasible = conditionOf(facts, 'Feasible');
+  const preflight = feasible?.status === 'False' ? [feasible.message] : [];
+  if (point === recoveryPoint?.name) return [...gapWarnings(facts, 'VolumeDataNotCopied'), ...preflight];
+  const { unmetNeeds, damage } = recoveryPoints?.find(({ name }) => name === point) ?? {};
+  return [unmetNeeds ?? [], damage ?? [], gapWarnings(facts, ...OF_NEWEST_POINT), preflight].flat();
+}
+
+const OF_NEWEST_POINT = [
+  'UnmetNeeds',
+  'DeletionUnconfirmed',
+  'PointIncomplete',
+  'VolumeDataNotCopied',
+  'VolumeDataDamaged',
+  'VolumeDataStale',
+] as const;
+
 function sourceOf({ active, scenario, now }: ScenarioFacts): FailoverPreview['source'] {
   if (activeRegionOf(scenario) === directionOf(scenario).to) return 'Left';
   const verdict = active?.status.verdict;
@@ -67,7 +88,7 @@ function emptyPvcsOf(
   { scenario: { spec, status } }: ScenarioFacts,
 ): Pick<FailoverPreview, 'emptyClaims' | 'emptyClaimNames'> {
   if (name === status.recoveryPoint?.name) {
-    const { atRisk } = summarizePvcData(status, oriented(spec, status.placement));
+    const { atRisk } = summarizePvcData(status, oriented(status.acceptedSpec ?? spec, status.placement));
     return { emptyClaims: atRisk.length, emptyClaimNames: atRisk };
   }
   const { claims = 0, claimsWithData = claims } =

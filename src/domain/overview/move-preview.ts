@@ -8,6 +8,7 @@ import { dependencyWarnings } from '../region/order.ts';
 import { formatDuration, type Millis, millis, seconds } from '../time.ts';
 import { expectedRefusal } from './admission-preview.ts';
 import { activeRegionOf, type ScenarioFacts } from './facts.ts';
+import { gapWarnings } from './scenario-verdict.ts';
 
 export type PlannedKind = 'Switchover' | 'Failback';
 
@@ -27,7 +28,7 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
   const from = activeRegionOf(facts.scenario);
   const isInPrimary = from === spec.source.region;
   const to = (isInPrimary ? spec.recovery : spec.source).region;
-  const { atRisk } = summarizePvcData(status, oriented(spec, status.placement));
+  const { atRisk } = summarizePvcData(status, oriented(status.acceptedSpec ?? spec, status.placement));
   const consequences = [
     describeDowntime(predictDowntime(status, spec)),
     `${from} is fenced and a final capture is taken; then the application starts in ${to} and DNS is switched`,
@@ -36,6 +37,7 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
       ? [`the application's leftover objects in ${to} are replaced`]
       : []),
     `if a step fails before DNS is switched, the application is rolled back to ${from}`,
+    ...gapWarnings(facts, 'VolumeDataNotCopied'),
     ...dependencyWarnings(facts.scenario),
   ];
   const kind = isInPrimary ? 'Switchover' : 'Failback';

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { ago, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
+import { gatherScenarioFacts, type ScenarioObject } from './facts.ts';
 import { isRecoverable, regionFailureImpact } from './region-failure-impact.ts';
 
 it('counts the scenarios that would need action or be unrecoverable, and names the largest loss', () => {
@@ -25,7 +26,10 @@ it('counts the scenarios that would need action or be unrecoverable, and names t
 });
 
 it('does not count a scenario as recoverable if it has moved or would lose its volume data', () => {
-  expect(isRecoverable(aScenario({ activeRegion: 'north' }))).toBe(false);
-  expect(isRecoverable(aScenario())).toBe(true);
-  expect(isRecoverable(aScenario({}, [['VolumeDataProtected', 'VolumeDataNotCopied']]))).toBe(false);
+  const counts = (scenario: ScenarioObject) =>
+    isRecoverable(gatherScenarioFacts(scenario, { now: NOW, regions: [], scenarios: [], executions: [] }));
+
+  expect(counts(aScenario({ activeRegion: 'north' }))).toBe(false);
+  expect(counts(aScenario())).toBe(true);
+  expect(counts(aScenario({}, [['VolumeDataProtected', 'VolumeDataNotCopied']]))).toBe(false);
 });

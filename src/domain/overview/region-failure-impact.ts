@@ -7,10 +7,11 @@ import {
   gatherScenarioFacts,
   isMoved,
   type OverviewFacts,
-  type ScenarioObject,
+  type ScenarioFacts,
 } from './facts.ts';
 import { lineOf } from './overview.ts';
 import { isDown } from './returned-region.ts';
+import { gapsOf } from './scenario-verdict.ts';
 
 export interface RegionFailureImpact {
   readonly scenarios: number;
@@ -56,8 +57,9 @@ export function regionFailureImpact(region: string, facts: OverviewFacts): Regio
  * Whether the scenario could be recovered now, within both objectives and with all of its data. The conditions of a
  * scenario that has moved may still describe the region that it left.
  */
-export const isRecoverable = (scenario: ScenarioObject): boolean =>
-  !isMoved(scenario) &&
-  ['Protected', 'Feasible', 'VolumeDataProtected'].every(
-    (type) => findCondition(scenario.status.conditions, type)?.status === 'True',
+export const isRecoverable = (facts: ScenarioFacts): boolean =>
+  !isMoved(facts.scenario) &&
+  gapsOf(facts).length === 0 &&
+  ['Feasible', 'VolumeDataProtected'].every(
+    (type) => findCondition(facts.scenario.status.conditions, type)?.status === 'True',
   );

@@ -1,8 +1,7 @@
 /** The PVCs of a scenario as the CLI and the console show them. Pure. */
 import type { Transfer, VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
-import { firstFew } from '../first-few.ts';
-import { pvcNameFromKey, type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
+import { type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
 import type { ScenarioObject } from './facts.ts';
 
 export interface VolumeLine extends Partial<VolumeStatus> {
@@ -16,7 +15,7 @@ export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLi
   const { volumes = [], transfers = [], placement } = status;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
   const claims = new Set([...volumes, ...transfers].map(({ claim }) => claim));
-  const effectiveSpec = oriented(spec, placement);
+  const effectiveSpec = oriented(status.acceptedSpec ?? spec, placement);
   return [...claims].map((claim) => {
     const volume = byClaim.get(claim);
     const unprotected = volume && whyUnprotected(volume, effectiveSpec);
@@ -27,12 +26,4 @@ export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLi
       transfers: transfers.filter((transfer) => transfer.claim === claim),
     };
   });
-}
-
-/** A warning for the confirmation of a failover, if some copies are not protected. */
-export function unverifiedData(scenario: ScenarioObject): string | undefined {
-  const names = volumeLines(scenario).flatMap(({ claim, unprotected }) =>
-    unprotected ? [pvcNameFromKey(claim)] : [],
-  );
-  return names.length === 0 ? undefined : `replicated, but not known to be restorable: ${firstFew(names, 5)}`;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { aScenario } from '../../../test/support/overview/fixtures.ts';
+import { aScenario, NOW } from '../../../test/support/overview/fixtures.ts';
 import { app } from '../../../test/support/overview/region.ts';
 import { drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
 import { coverageOf } from './coverage.ts';
@@ -29,10 +29,12 @@ it('counts as protected only what has a current copy', () => {
     namespaces,
     ['wiki/uncopied', 'tmp-1/data', 'other-team/data'],
     scenarios,
+    NOW,
   );
 
-  expect(coverage.namespaces).toEqual({ protected: 1, unprotected: 3, ignored: 1 });
+  expect(coverage.namespaces).toEqual({ protected: 0, unprotected: 4, ignored: 1 });
   expect(coverage.entries.map(({ name, state }) => `${state} ${name}`)).toEqual([
+    'Unprotected wiki',
     'Unprotected shop',
     'Unprotected paused',
     'Unprotected new',

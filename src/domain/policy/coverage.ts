@@ -6,16 +6,24 @@ import {
   MAX_COVERAGE_ENTRIES,
   type RegionCoverage,
 } from '../../api/v1alpha1/dr-policy.ts';
-import { findCondition } from '../conditions.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { adoptionPolicyOf } from '../gitops/adoption.ts';
 import { exclusionMatcher } from '../graph/exclusion.ts';
-import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import {
+  activeRegionOf,
+  gatherScenarioFacts,
+  type RegionObject,
+  type ScenarioObject,
+} from '../overview/facts.ts';
+import { gapsOf } from '../overview/scenario-verdict.ts';
 import { decideOwners, isRejected, type Standing, standsForNamespace } from '../ownership/owners.ts';
-import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
+import { isDataRequested } from '../protection/data-at-risk.ts';
+import { type Gap } from '../protection/verdict.ts';
 import { scenarioKeyOf, specOf } from '../region/order.ts';
 import type { PolicyObject } from '../region/plan.ts';
 import { replicatorsOf } from '../replicators/subjects.ts';
+import { type Instant } from '../time.ts';
+import { pvcNameFromKey } from '../volumes/unprotected.ts';
 import {
   hasScenario,
   isGeneratedBy,
@@ -72,7 +80,11 @@ export function coverageOf(
   namespaces: readonly SourceNamespace[],
   pvcs: readonly string[],
   scenarios: readonly ScenarioObject[],
+  now: Instant,
+  regions: readonly RegionObject[] = [],
 ): RegionCoverage {
+  const facts = { now, regions, scenarios, executions: [] };
+  const gaps = new Map(scenarios.map((one) => [one, gapsOf(gatherScenarioFacts(one, facts))]));
   const { region } = policy.spec.source;
   const naming = scenariosByNamespace(region, scenarios);
   const { standings } = decideOwners(scenarios);
@@ -82,15 +94,12 @@ export function coverageOf(
     naming(namespace).filter((scenario) => roles.includes(roleOf(scenario)));
   const owners = (namespace: string) => withRole(namespace, 'Owner');
   const ofScenario = (scenario: ScenarioObject): Verdict => {
-    const [spec, { status }] = [specOf(scenario), scenario];
-    const accepted = findCondition(status.conditions, 'Accepted');
-    const cause =
-      findCondition(status.conditions, 'Protected') ?? (accepted?.status === 'False' ? accepted : undefined);
-    if (cause?.status === 'True' && !spec.suspend) return PROTECTED;
+    const gap = gaps.get(scenario)?.find((one) => one.pvcs === undefined);
+    if (gap === undefined) return PROTECTED;
     return unprotected(
       scenario.namespace === policy.namespace
-        ? `scenario ${scenario.name}: ${spec.suspend ? 'it is suspended' : (cause?.message ?? 'it is new')}`
-        : 'its scenario, in another namespace, does not meet its RPO',
+        ? `scenario ${scenario.name}: ${gap.message}`
+        : 'its scenario, in another namespace, does not protect it',
     );
   };
   const rejected = new Map(
@@ -117,7 +126,15 @@ export function coverageOf(
   };
   const ofNamespaces = new Map(namespaces.map((namespace) => [namespace.name, ofNamespace(namespace)]));
   const ofPvcs = new Map(
-    pvcs.flatMap((pvc) => {
+    [
+      ...new Set([
+        ...pvcs,
+        ...capturedPvcs(
+          region,
+          scenarios.filter((one) => roleOf(one) === 'Owner'),
+        ),
+      ]),
+    ].flatMap((pvc) => {
       const [namespace = ''] = pvc.split('/');
       const inherited = ofNamespaces.get(namespace);
       const own = owners(namespace).filter(
@@ -125,11 +142,17 @@ export function coverageOf(
       );
       const verdict =
         inherited?.state === 'Protected'
-          ? (best(own.map((one) => ofPvc(pvc, one))) ?? ignored('its application runs in another region'))
+          ? (best(own.map((one) => ofPvc(pvc, one, gaps.get(one)))) ??
+            ignored('its application runs in another region'))
           : inherited;
       return verdict === undefined ? [] : [[pvc, verdict] as const];
     }),
   );
+  for (const [pvc, { state }] of ofPvcs) {
+    const [namespace = ''] = pvc.split('/');
+    if (state === 'Unprotected' && ofNamespaces.get(namespace)?.state === 'Protected')
+      ofNamespaces.set(namespace, unprotected(`its PVC ${pvc} is not protected`));
+  }
   const entries = [...ofNamespaces, ...ofPvcs].flatMap(([name, verdict]) =>
     verdict.state === 'Protected' ? [] : { name, ...verdict },
   );
@@ -153,18 +176,25 @@ function withoutScenario(namespace: SourceNamespace, spec: DRPolicySpec): Verdic
   );
 }
 
-function ofPvc(pvc: string, scenario: ScenarioObject): Verdict {
+/** Adds the restored copies that are in use, which a list of PVCs cannot tell from the unused ones. */
+const capturedPvcs = (region: string, scenarios: readonly ScenarioObject[]): readonly string[] =>
+  scenarios
+    .filter((one) => activeRegionOf(one) === region)
+    .flatMap(({ status }) => status.volumes ?? [])
+    .flatMap(({ claim, hasData }) => (hasData === false ? [] : pvcNameFromKey(claim)));
+
+function ofPvc(pvc: string, scenario: ScenarioObject, gaps: readonly Gap[] = []): Verdict {
   const spec = oriented(specOf(scenario), scenario.status.placement);
   const [namespace = '', name = ''] = pvc.split('/');
   const ref = { group: '', kind: 'PersistentVolumeClaim', namespace, name };
   if (exclusionMatcher(spec.resources)(ref) || !isDataRequested(refKey(ref), spec.replication.volumes))
     return ignored('its scenario excludes it');
-  const volumes = scenario.status.volumes?.filter(({ claim }) => claim === refKey(ref)) ?? [];
-  const summary = summarizePvcData({ volumes }, spec);
-  if (summary.copied === 0) return unprotected("its data is in no recovery point: see its scenario's status");
-  return summary.unprotected.length === 0
-    ? PROTECTED
-    : unprotected("its copy is not known to be usable: see its scenario's status");
+  const { strategy = 'Exclude' } = scenario.status.volumes?.find(({ claim }) => claim === refKey(ref)) ?? {};
+  if (strategy === 'Exclude')
+    return unprotected("its data is in no recovery point: see its scenario's status");
+  return gaps.some(({ pvcs }) => pvcs?.includes(pvc))
+    ? unprotected("its copy is not known to be usable: see its scenario's status")
+    : PROTECTED;
 }
 
 function countsOf(verdicts: readonly Verdict[]): RegionCoverage['namespaces'] {

@@ -13,13 +13,16 @@ export interface PointData {
   readonly claims: number;
   /** The only recovery region known to have or read the data. Absent if every region can read it, or if unknown. */
   readonly dataRegion?: string;
+  /** Names an object that a workload needs and the point lacks. */
+  readonly unmetNeeds?: string;
 }
 
 export function pointData({
   volumes = [],
   volumesWithoutData,
   recoveryRegion,
-}: Pick<PointManifest, 'volumes' | 'volumesWithoutData' | 'recoveryRegion'>): PointData {
+  unmetNeeds: [unmet, ...more] = [],
+}: Pick<PointManifest, 'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion'>): PointData {
   const claimsWithData = volumes.filter(isCopied).length;
   const isRegional = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
   const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));
@@ -27,6 +30,9 @@ export function pointData({
   return {
     claimsWithData,
     claims: claimsWithData + empty.length,
+    ...(unmet !== undefined && {
+      unmetNeeds: more.length === 0 ? unmet : `${unmet} (and ${more.length} more)`,
+    }),
     ...(isRegional && recoveryRegion !== undefined ? { dataRegion: recoveryRegion } : {}),
   };
 }

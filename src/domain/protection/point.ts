@@ -231,6 +231,8 @@ export const pointManifest = z.object({
   missingNamespaces: z.array(z.string()).optional(),
   /** Required references to objects that do not exist in the source. Absent if there are none. */
   dangling: z.array(edge).optional(),
+  /** One sentence for each PVC, Secret or ConfigMap that a workload needs and the point lacks. Absent if there is none. */
+  unmetNeeds: z.array(z.string()).optional(),
   units: z.array(z.object({ id: z.string(), objects: z.array(z.string()) })),
   edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(edge) })),
   longestPath: z.array(z.string()),

@@ -1,6 +1,12 @@
 /** The facts about each application of a region that an auditor asks for. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { activeRegionOf, type OverviewFacts, type ScenarioObject } from '../overview/facts.ts';
+import {
+  activeRegionOf,
+  gatherScenarioFacts,
+  type OverviewFacts,
+  type ScenarioFacts,
+} from '../overview/facts.ts';
+import { gapsOf } from '../overview/scenario-verdict.ts';
 import { type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
 import { scenarioKeyOf, specOf } from './order.ts';
 import { pointExpiry, recordRpo, rpoOver } from './rpo-history.ts';
@@ -23,7 +29,8 @@ export interface Audit {
   readonly scenarios: readonly AuditedScenario[];
 }
 
-export function auditOf(region: string, { scenarios, now }: OverviewFacts, from: Instant): Audit {
+export function auditOf(region: string, facts: OverviewFacts, from: Instant): Audit {
+  const { scenarios, now } = facts;
   const own = scenarios.filter(
     (scenario) => specOf(scenario).source.region === region || activeRegionOf(scenario) === region,
   );
@@ -31,11 +38,13 @@ export function auditOf(region: string, { scenarios, now }: OverviewFacts, from:
     region,
     from: toRfc3339(from),
     to: toRfc3339(now),
-    scenarios: own.map((scenario) => audited(scenario, from, now)),
+    scenarios: own.map((scenario) => audited(gatherScenarioFacts(scenario, facts), from)),
   };
 }
 
-function audited(scenario: ScenarioObject, from: Instant, now: Instant): AuditedScenario {
+function audited(facts: ScenarioFacts, from: Instant): AuditedScenario {
+  const { scenario, now } = facts;
+  const gaps = gapsOf(facts).map(({ message }) => message);
   const { phase = 'Pending', rpoHistory, proven, conditions = [] } = scenario.status;
   const { objectives, resources } = specOf(scenario);
   // An operator that is down has not recorded the breach that it causes.
@@ -54,10 +63,10 @@ function audited(scenario: ScenarioObject, from: Instant, now: Instant): Audited
     key: scenarioKeyOf(scenario),
     namespaces: resources.namespaces,
     objectives,
-    phase,
+    phase: phase === 'Protected' && gaps.length > 0 ? 'AtRisk' : phase,
     observedMillis: observed,
     rpoMissedMillis: missed,
     lastPassedTest: proven,
-    findings,
+    findings: [...findings, ...gaps.filter((gap) => !findings.some((finding) => finding.includes(gap)))],
   };
 }

@@ -16,7 +16,6 @@ import { counted } from '../counted.ts';
 import { predictDowntime } from '../execution/move-downtime.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { describeFinding } from '../feasibility/feasibility-finding.ts';
-import { oriented } from '../fencing/reverse-replication.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { expectedRefusal } from '../overview/admission-preview.ts';
@@ -29,10 +28,11 @@ import {
 } from '../overview/facts.ts';
 import { previewFailover } from '../overview/failover-preview.ts';
 import { isDown } from '../overview/returned-region.ts';
+import { gapWarnings } from '../overview/scenario-verdict.ts';
 import { isRejected, standsForNamespace } from '../ownership/owners.ts';
 import type { LeftOutScenario } from '../ownership/states.ts';
-import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';
-import { formatDuration, type Millis, millis, seconds } from '../time.ts';
+import { isOutdated } from '../policy/coverage-age.ts';
+import { formatDuration, type Instant, type Millis, millis, seconds } from '../time.ts';
 import { heldByRefusals } from './connected.ts';
 import {
   DEFAULT_AT_ONCE,
@@ -50,6 +50,7 @@ import {
   scenarioKeyOf,
   specOf,
 } from './order.ts';
+import { uncopiedPvcFinder } from './uncopied-pvcs.ts';
 
 export interface PolicyObject {
   readonly namespace: string;
@@ -98,6 +99,7 @@ export function planRegion(
   const held = isPlannedMove(kind)
     ? heldByRefusals(members, refusedMoves(members, facts, request))
     : undefined;
+  const uncopiedPvcs = uncopiedPvcFinder(coverageEntries(group.region, policies), facts.scenarios);
   const blocked = new Set<string>();
   const scenarios = members.map(({ key, scenario, after, dependencies }): PlannedScenario => {
     const known = gatherScenarioFacts(scenario, facts);
@@ -113,7 +115,11 @@ export function planRegion(
       readyMillis: millis(ready.get(key) ?? 0),
       lossMillis,
       blocker,
-      warnings: warningsOf(scenario),
+      warnings: [
+        ...gapWarnings(known).filter((text) => text !== blocker),
+        ...uncopiedPvcs(scenario),
+        ...warningsOf(scenario),
+      ],
     };
   });
   const isWhole = (group.only ?? group.matchLabels) === undefined && kind !== 'Failback';
@@ -137,7 +143,16 @@ export function planRegion(
     kind === 'Failover'
       ? `If ${group.region} fails over now, ${share} return${time}`
       : `${share} ${kind === 'Test' ? 'can be tested' : 'move'}${time}`;
-  return { summary, totalMillis, scenarios, leftOut, unprotected };
+  const warned = new Set(
+    returning.flatMap(({ warnings, namespaces }) => (warnings.length > 0 ? namespaces : [])),
+  ).size;
+  return {
+    summary: warned === 0 ? summary : `${summary}, ${warned} with warnings`,
+    totalMillis,
+    scenarios,
+    leftOut,
+    unprotected,
+  };
 }
 
 /** The keys of the scenarios that are not expected to pass the checks before a planned move. */
@@ -168,7 +183,8 @@ function blockerOf(facts: ScenarioFacts, { kind, skipPreflight }: GroupRequest):
     ({ reason }) =>
       !MISSED_OBJECTIVES.includes(reason) && (kind === 'Failover' || !OUTAGE_FINDINGS.includes(reason)),
   );
-  return refusal?.message ?? (finding && describeFinding(finding));
+  const unmet = skipPreflight === true ? undefined : scenario.status.recoveryPoint.unmetNeeds;
+  return refusal?.message ?? unmet ?? (finding && describeFinding(finding));
 }
 
 function warningFinder(
@@ -189,10 +205,6 @@ function warningFinder(
     ([needed]) => needed,
   );
   return (scenario) => {
-    const { atRisk } = summarizePvcData(
-      scenario.status,
-      oriented(specOf(scenario), scenario.status.placement),
-    );
     const { after = [], ignore = [] } = specOf(scenario).dependencies;
     const absent = [...(scenario.status.calls ?? []).map(({ namespace }) => namespace), ...after].filter(
       (name) => !present.has(name) && !ignore.includes(name),
@@ -200,7 +212,6 @@ function warningFinder(
     const dependents =
       request.kind === 'Test' ? [] : (leftBehind.get(scenarioKeyOf(scenario)) ?? []).map(([, key]) => key);
     return [
-      ...(atRisk.length === 0 ? [] : [describeAtRisk(atRisk)]),
       ...(scenario.status.ownership?.state === 'NamespaceDeleted' ? [scenario.status.ownership.message] : []),
       ...(absent.length === 0
         ? []
@@ -341,13 +352,19 @@ export function groupConsequence(
 }
 
 /** One sentence for each policy of the region. */
-export function describeCoverageOf(region: string, policies: readonly PolicyObject[]): readonly string[] {
+export function describeCoverageOf(
+  region: string,
+  policies: readonly PolicyObject[],
+  now: Instant,
+): readonly string[] {
   const counts = (of: RegionCoverage['pvcs'], what: string): string =>
     `${counted(of.protected, what)} protected, ${of.unprotected} not, ${of.ignored} ignored`;
   const sentences = policies
     .filter(({ spec }) => spec.source.region === region)
     .map(({ namespace, name, status: { coverage, conditions } }) => {
       const covered = findCondition(conditions, 'Covered');
+      if (coverage !== undefined && covered?.status !== 'Unknown' && isOutdated(coverage, now))
+        return `DRPolicy ${namespace}/${name}: unknown (not updated since ${coverage.observedAt}: run kubectl dr doctor)`;
       const stale =
         covered?.status === 'Unknown'
           ? ` (not read since ${covered.lastTransitionTime}: ${covered.message})`

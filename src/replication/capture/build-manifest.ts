@@ -11,6 +11,7 @@ import { compareText } from '../../domain/graph/sorting.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/protection/point.ts';
+import { unmetNeeds } from '../../domain/protection/unmet-needs.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { fieldManagersOf } from '../objects/field-managers.ts';
@@ -20,6 +21,7 @@ import type { SourceObject } from '../source/source.ts';
 import type { VolumeData } from '../volumes/choose/choose.ts';
 import { baselineFields, type ScenarioBaselines } from './baselines.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
+import { objectsOf } from './dependencies.ts';
 import { finishedJobsOf } from './finished-jobs.ts';
 import { archivedBytes } from './measure-objects.ts';
 
@@ -61,6 +63,11 @@ export function draftOf({
   const { included, missingNamespaces, resourceVersions } = collection;
   const { why, dangling } = dependencies;
   const keys = [...included.keys()];
+  const objects = [...included].map(([key, found]) => ({
+    ...pointObject(key, found, why.get(key)),
+    ...baselineFields(baselines.objects.get(key) ?? { shown: readinessSignalsOf(found.object) }),
+    ...(baselines.instances.has(key) && { instance: baselines.instances.get(key) }),
+  }));
   return {
     formatVersion: POINT_FORMAT,
     name,
@@ -73,11 +80,7 @@ export function draftOf({
     resourceVersions: Object.fromEntries(
       Object.entries(resourceVersions).toSorted(([a], [b]) => compareText(a, b)),
     ),
-    objects: [...included].map(([key, found]) => ({
-      ...pointObject(key, found, why.get(key)),
-      ...baselineFields(baselines.objects.get(key) ?? { shown: readinessSignalsOf(found.object) }),
-      ...(baselines.instances.has(key) && { instance: baselines.instances.get(key) }),
-    })),
+    objects,
     ...(baselines.isKnown ? { isStandingKnown: true } : {}),
     ...leftOutOf(collection),
     ...finishedJobsOf(collection, spec.resources),
@@ -88,12 +91,24 @@ export function draftOf({
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}
       : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
-    ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
+    ...problemsOf(collection, objects, warnings),
     ...(data === undefined || data.volumes.length === 0 ? {} : { volumes: [...data.volumes] }),
     volumesWithoutData: [
       ...(data?.withoutData ?? keys.filter((key) => key.startsWith('PersistentVolumeClaim/'))),
     ],
   };
+}
+
+/** Unmet needs are warnings too, so that the report of a recovery has them. */
+function problemsOf(
+  { included, listed, leftOut, support }: Collection,
+  objects: readonly PointObject[],
+  others: readonly string[],
+): Pick<Draft, 'unmetNeeds' | 'warnings'> {
+  const baselines = new Map(objects.map((object) => [object.key, object]));
+  const unmet = unmetNeeds({ ...support, included: objectsOf(included), listed, leftOut, baselines });
+  const warnings = [...others, ...unmet];
+  return { ...(unmet.length > 0 && { unmetNeeds: unmet }), ...(warnings.length > 0 && { warnings }) };
 }
 
 function missingDependenciesOf(

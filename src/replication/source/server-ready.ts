@@ -5,13 +5,14 @@
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 
-/** @throws KubeError 'Unavailable' while the server says that it is not ready */
+/** @throws KubeError 'Unavailable' while the server says that it is not ready, or another if it does not respond */
 export async function checkStarted(cluster: Cluster, signal: AbortSignal): Promise<void> {
   try {
     await cluster.raw('/readyz', signal, { attempts: 1 });
   } catch (error) {
     // If /readyz is forbidden or a proxy does not serve it, assume that the server is ready.
-    if (!(error instanceof KubeError) || error.code !== 'Unavailable') return signal.throwIfAborted();
+    if (!(error instanceof KubeError) || error.retry === 'never') return signal.throwIfAborted();
+    if (error.code !== 'Unavailable') throw error;
     const message = `${cluster.name}: the API server is still starting, so its API discovery and RBAC answers are incomplete`;
     throw new KubeError('Unavailable', message, { cluster: cluster.name, cause: error });
   }

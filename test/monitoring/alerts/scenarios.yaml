@@ -152,6 +152,20 @@ tests:
         eval_time: 31m
         exp_samples: [{ labels: '{alertname="AntipodeVolumeDataUnprotected", scenario="dr/shop"}', value: 1 }]
 
+  - name: a gap without an alert of its own fires after 15 minutes, unless the scenario is new
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x20 }
+      - { series: 'antipode_protection_gap{scenario="dr/shop", kind="UnmetNeeds", pod="a"}', values: 1x20 }
+      - { series: 'antipode_scenario_phase{scenario="dr/shop", phase="AtRisk", pod="a"}', values: 1x20 }
+      - { series: 'antipode_protection_gap{scenario="dr/new", kind="NoUsablePoint", pod="a"}', values: 1x20 }
+      - { series: 'antipode_scenario_phase{scenario="dr/new", phase="AtRisk", pod="a"}', values: 0x20 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 14m }
+      - expr: count by (alertname, scenario) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{ labels: '{alertname="AntipodeAtRisk", scenario="dr/shop"}', value: 1 }]
+
   - name: PVCs without data and a predicted RTO above the target fire after 15 minutes
     interval: 1m
     input_series:

@@ -2,12 +2,14 @@
 import type { Disk } from '../data/disk.ts';
 import { storedCopies } from '../data/repository.ts';
 import { byUser, giveUp, setsIn } from '../invariants/last-copy.ts';
+import { expectNoPromise, untilCaptured } from '../invariants/needs.ts';
+import { troubledApplications } from '../invariants/protection.ts';
 import { START } from '../kernel/scheduler.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { APPLICATIONS, type Application } from '../sequence.ts';
 import { claimsOf, createClaim, createWorkload, deploy, podSpec, VOLUMES_OF } from '../world/applications.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
-import { movesOf, scenarios } from '../world/resources.ts';
+import { movesOf, scenarios, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, forEachApplication } from './action.ts';
 
@@ -85,6 +87,25 @@ export const APPLICATION_ACTIONS: Actions = {
         settings !== undefined &&
         choice('', () => void api.patch(settings, { data: { VERSION: String(world.now - START) } }))
       );
+    }),
+  },
+  // Running Pods keep their environment, so only a recovery would notice that the ConfigMap is gone.
+  'mislay-settings': {
+    weight: 0.5,
+    choices: forEachApplication((world, application, home) => {
+      const settings = home.api.get('ConfigMap', application, 'settings');
+      const isCalm =
+        world.faults.quietSeconds() > 0 &&
+        unfinished(world).length === 0 &&
+        troubledApplications(world).length === 0;
+      if (settings === undefined || !isCalm) return false;
+      return choice('', async () => {
+        home.api.remove(settings);
+        await expectNoPromise(world, application, home);
+        const { namespace = '', name, labels = {}, annotations = {} } = settings.metadata;
+        home.api.create({ ...settings, metadata: { namespace, name, labels, annotations } });
+        await untilCaptured(world, application);
+      });
     }),
   },
   'create-workload': {

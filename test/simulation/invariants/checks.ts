@@ -2,6 +2,7 @@
 
 export const CHECKS = {
   'not-recovered': 'Green means recoverable',
+  'need-not-shown': 'Green means recoverable',
   'loss-above-promise': 'Green means recoverable',
   'loss-above-report': 'Green means recoverable',
   'damage-not-noticed': 'Green means recoverable',

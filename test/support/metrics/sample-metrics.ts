@@ -67,7 +67,12 @@ function showScenario(metrics: Metrics, clock: Clock): void {
   });
   const lastExecution = { kind: 'Failover', phase: 'Failed' };
   const conditions = (status: string) => CONDITIONS.map((type) => ({ type, status }));
-  metrics.scenarioState(SCENARIO, { phase: 'AtRisk', lastExecution, conditions: conditions('False') });
+  metrics.scenarioState(SCENARIO, {
+    phase: 'AtRisk',
+    gaps: ['UnmetNeeds', 'PointIncomplete', 'NoUsablePoint', 'VolumeDataDamaged', 'CheckOverdue'],
+    lastExecution,
+    conditions: conditions('False'),
+  });
   metrics.scenarioState('dr/crm', { phase: 'Protected', lastExecution, conditions: conditions('True') });
   metrics.scenarioState('dr/new', { phase: 'Protecting', lastExecution, conditions: conditions('Unknown') });
   for (const reason of UNFENCED)

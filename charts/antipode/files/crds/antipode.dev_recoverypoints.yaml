@@ -168,6 +168,10 @@ spec:
                   description: Number of PVCs, not counting those excluded on purpose.
                   type: integer
                   format: int64
+                unmetNeeds:
+                  description: A PVC, Secret or ConfigMap that a workload needs and the point lacks, with the cause and the fix.
+                  type: string
+                  maxLength: 4096
                 dataRegion:
                   description: The only recovery region that holds, or is verified to read, the volume data. Absent when there is no volume data, or it is in the bucket and usable from any region.
                   type: string

@@ -98,7 +98,7 @@ export const conditionReasons = {
     DependsOnSourceRegion:
       'After transforms, an object still uses a registry, certificate, key, subnet, address or zone of the source region. The message gives the transform that fixes it.',
     CapacityUnknown:
-      'The dry run passed, but the recovery cluster has no nodes and its RegionHealth has no spec.autoscaling. Only a DR test shows whether its autoscaler adds enough.',
+      'The dry run passed, but the nodes, Pods or quotas of the recovery cluster may not be listed, or it has no nodes and its RegionHealth has no spec.autoscaling. Only a DR test shows whether its autoscaler adds enough.',
     MostObjectsUnchecked:
       'The dry run found no problem but skipped most objects, usually because their namespaces do not exist in the recovery cluster. No DR test has passed there.',
     NotRehearsed:

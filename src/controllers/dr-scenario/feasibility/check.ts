@@ -237,6 +237,7 @@ async function runPass(
   const rehearsed = {
     kind: 'rehearsed' as const,
     accepted: rehearsal.accepted,
+    ...(capacity.unchecked.length > 0 && { isCapacityUnchecked: true }),
     ...(capacity.hasNoNodes && { hasNoNodes: true }),
     ...(capacity.scaleUp && { needsNewNodes: true }),
     notRehearsed: [...rehearsal.unchecked].map(([why, objects]) => ({ why, objects })),

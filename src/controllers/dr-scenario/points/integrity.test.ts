@@ -58,3 +58,13 @@ test('a store error is not damage, and does not keep the other points waiting', 
   expect(await damagedAfter(5)).toEqual([]);
   expect(reads).toEqual(['old', 'middle']);
 });
+
+test('a point that could not be read does not count as checked for the day', async () => {
+  const errors = new Map<string, Error>([['old', new StoreError('StoreUnavailable', 'down')]]);
+  const { damagedAfter } = checking(errors);
+  await damagedAfter(5);
+
+  errors.set('old', new PointDamagedError('changed'));
+
+  expect(await damagedAfter(10)).toEqual(['digest-old']);
+});

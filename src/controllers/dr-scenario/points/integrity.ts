@@ -40,6 +40,8 @@ export interface IntegrityResult {
   /** Describes the damage of each damaged point. */
   readonly damaged: ReadonlyMap<string, string>;
   readonly checkedAt: ReadonlyMap<string, Tick>;
+  /** The points whose last check could not run. */
+  readonly unread?: ReadonlySet<string>;
 }
 
 export interface IntegrityDeps extends JobQueues {
@@ -101,13 +103,19 @@ async function checkNextPoint(
   // With a short RPO, the newest point is always new. Its capture has just verified it.
   const isNewestDue =
     newest !== undefined && last.checkedAt.has(newest.digest) && isDue(newest.digest, NEWEST_INTERVAL);
-  const point = isNewestDue ? newest : older.findLast(({ digest }) => isDue(digest, OLDER_INTERVAL));
+  const unread = new Set(points.map(({ digest }) => digest).filter((digest) => last.unread?.has(digest)));
+  // Retries come last, or a point that cannot be read would keep all others waiting.
+  const retry = older.find(({ digest }) => unread.has(digest) && isDue(digest, NEWEST_INTERVAL));
+  const point = isNewestDue
+    ? newest
+    : (older.findLast(({ digest }) => isDue(digest, OLDER_INTERVAL)) ?? retry);
   const isListed = ([digest]: readonly [string, unknown]): boolean =>
     points.some((listed) => listed.digest === digest);
   const damaged = new Map([...last.damaged].filter(isListed));
   const checkedAt = new Map([...last.checkedAt].filter(isListed));
   if (newest !== undefined && !checkedAt.has(newest.digest)) checkedAt.set(newest.digest, now);
-  if (point === undefined) return { damaged, checkedAt };
+  if (point === undefined) return { damaged, checkedAt, unread };
+  unread.delete(point.digest);
   const { name, digest, spec } = point;
   const fields = { scenario: keyText(scenario), point: name };
   try {
@@ -128,8 +136,8 @@ async function checkNextPoint(
     )
       throw error;
     log.warn({ ...fields, problem: error.message }, 'a stored recovery point failed its integrity check');
-    // A point that cannot be read counts as checked too, or it would keep all others waiting.
     if (error instanceof PointDamagedError) damaged.set(digest, error.message);
+    else unread.add(digest);
   }
-  return { damaged, checkedAt: checkedAt.set(digest, now) };
+  return { damaged, checkedAt: checkedAt.set(digest, now), unread };
 }

@@ -131,7 +131,7 @@ function without(points: readonly PointStatus[], others: readonly PointStatus[])
 
 function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointStatus {
   const { name, sequence, capturedAt, objects, bytes, digest } = point;
-  const { claimsWithData, claims, dataRegion, sourceRegion, foreign } = point;
+  const { claimsWithData, claims, unmetNeeds, dataRegion, sourceRegion, foreign } = point;
   return {
     ...known.find((candidate) => isSame(candidate, point)),
     name,
@@ -142,6 +142,7 @@ function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointSta
     digest,
     ...(claimsWithData === undefined ? {} : { claimsWithData }),
     ...(claims === undefined ? {} : { claims }),
+    ...(unmetNeeds === undefined ? {} : { unmetNeeds }),
     ...(dataRegion === undefined ? {} : { dataRegion }),
     ...(sourceRegion === undefined ? {} : { sourceRegion }),
     ...(foreign === undefined ? {} : { foreign }),

@@ -113,8 +113,12 @@ function prefillOf(
 /** Lists PVCs without a copy first, because the list is truncated. */
 function describeAll({ volumes, record: { volumesWithoutData } }: SourceView): readonly VolumeStatus[] {
   const missing = new Set(volumesWithoutData);
-  const rank = ({ claim, consistency, copyError }: PointVolume): number =>
-    missing.has(claim) || copyError !== undefined ? 0 : consistency === 'None' ? 1 : 2;
+  const rank = ({ claim, consistency, copyError, onPurpose }: PointVolume): number =>
+    (missing.has(claim) && onPurpose !== true) || copyError !== undefined
+      ? 0
+      : consistency === 'None'
+        ? 1
+        : 2;
   return volumes
     .toSorted((a, b) => rank(a) - rank(b))
     .slice(0, MAX_VOLUME_STATUSES)

@@ -89,6 +89,16 @@ export const podRules: readonly Rule[] = [
   }),
 ];
 
+/** The PVCs, Secrets and ConfigMaps of a template. A Pod also starts if a pull Secret does not exist. */
+export const podInputs = (object: KubeObject, template: PodTemplate): readonly FoundReference[] => [
+  ...[volumePvcs, volumeSecrets, volumeConfigMaps].flatMap((find) => find(object, template)),
+  ...environmentKeys(object, template, 'Secret', 'secretKeyRef'),
+  ...environmentKeys(object, template, 'ConfigMap', 'configMapKeyRef'),
+  ...wholeEnvironment(object, template, 'Secret', 'secretRef'),
+  ...wholeEnvironment(object, template, 'ConfigMap', 'configMapRef'),
+  ...imagePullSecrets(object, template).map((found) => ({ ...found, optional: true })),
+];
+
 interface PodRuleParts {
   readonly description: string;
   readonly find: (object: KubeObject, template: PodTemplate) => readonly FoundReference[];

@@ -133,7 +133,7 @@ const MAX_PVC_LOOKUPS = 256;
  * otherwise. Applied first, they keep their size, class and data. Applied later, the StatefulSet would already
  * have created empty ones. The first ordinals are always returned, and higher ones only if the PVC is known.
  */
-function pvcsOfTemplates(set: KubeObject, inventory: Inventory): readonly FoundReference[] {
+export function pvcsOfTemplates(set: KubeObject, inventory: Inventory): readonly FoundReference[] {
   const prefixes = pvcPrefixes(set);
   const { first, end } = ordinalsOf(set);
   const lookupCount = Math.max(0, Math.min(end - first, Math.ceil(MAX_PVC_LOOKUPS / prefixes.length)));

@@ -13,6 +13,8 @@ export async function mayCreate(trial: KubeObject, cluster: Cluster, signal: Abo
     return true;
   } catch (error) {
     if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
+    // These requests never reached authorization.
+    if (error.code === 'Unauthorized' || error.code === 'UntrustedCertificate') throw error;
     return error.denial !== 'rbac';
   }
 }

@@ -1,0 +1,47 @@
+/** Derives a scenario's phase and summary conditions from the verdict on the rest of its status. Pure. */
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { scenarioSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
+import { type Gap, protectionGaps } from '../../domain/protection/verdict.ts';
+import type { Instant } from '../../domain/time.ts';
+import { isFailedOver } from './conditions.ts';
+import type { Decision } from './decide.ts';
+import type { ScenarioInputs } from './inputs.ts';
+
+export const gapsIn = (
+  status: DRScenarioStatus,
+  { regions }: ScenarioInputs,
+  { effectiveSpec: spec }: Decision,
+  now: Instant,
+): readonly Gap[] =>
+  spec === undefined
+    ? []
+    : protectionGaps({ spec, status, recovery: regions.get(spec.recovery.region), now });
+
+export function withVerdict(
+  status: DRScenarioStatus,
+  inputs: ScenarioInputs,
+  decision: Decision,
+  now: Instant,
+): DRScenarioStatus {
+  const [gap] = gapsIn(status, inputs, decision, now);
+  const phase = phaseOf(status, decision, gap);
+  const summary = scenarioSummary({ ...status, phase }, gap?.message);
+  return {
+    ...status,
+    phase,
+    conditions: withSummary(status.conditions ?? [], summary, inputs.parsed.generation, now),
+  };
+}
+
+function phaseOf(
+  { recoveryPoint }: DRScenarioStatus,
+  decision: Decision,
+  gap: Gap | undefined,
+): DRScenarioStatus['phase'] {
+  if (decision.effectiveSpec === undefined) return 'Pending';
+  if (decision.running !== undefined) return 'FailingOver';
+  if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
+  if (decision.effectiveSpec.suspend) return 'Suspended';
+  if (recoveryPoint === undefined) return 'Protecting';
+  return gap === undefined ? 'Protected' : 'AtRisk';
+}

@@ -1,0 +1,158 @@
+import { expect, it } from 'vitest';
+import { ago, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
+import { drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { moveObstacleOf } from '../execution/move-obstacle.ts';
+import { assess } from '../overview/assess.ts';
+import { gatherScenarioFacts } from '../overview/facts.ts';
+import { failoverWarnings, previewFailover } from '../overview/failover-preview.ts';
+import { isRecoverable } from '../overview/region-failure-impact.ts';
+import { gapsOf } from '../overview/scenario-verdict.ts';
+import { coverageOf } from '../policy/coverage.ts';
+import { dated } from '../policy/coverage-age.ts';
+import { auditOf } from '../region/audit.ts';
+import { describeCoverageOf, planRegion } from '../region/plan.ts';
+import { laterBy, minutes } from '../time.ts';
+import type { Gap } from './verdict.ts';
+
+const DAY = 86_400;
+const { spec } = aScenario();
+const policy = {
+  namespace: 'dr',
+  name: 'all',
+  status: {},
+  spec: drPolicySpec.parse({
+    source: spec.source,
+    recovery: spec.recovery,
+    tiers: [{ name: 'all', objectives: spec.objectives }],
+  }),
+};
+const withVolume = (changes: Partial<VolumeStatus> = {}): DRScenarioStatus => ({
+  volumes: [
+    {
+      claim: 'PersistentVolumeClaim/shop/db',
+      strategy: 'Mover',
+      reason: '',
+      restored: { region: 'north', at: ago(3 * DAY) },
+      ...changes,
+    },
+  ],
+});
+const withPoint = (changes: Partial<DRScenarioStatus['recoveryPoint']> = {}): DRScenarioStatus => {
+  const recoveryPoint = { ...point, verifiedAt: ago(30), ...changes };
+  return { recoveryPoint, recoveryPoints: [recoveryPoint] };
+};
+
+/** Asks every reader about a scenario whose phase and conditions are green. */
+function read(
+  status: DRScenarioStatus,
+  north: RegionHealthStatus = { verdict: 'Healthy' },
+  pvcs = ['shop/db'],
+) {
+  const scenario = aScenario({
+    phase: 'Protected',
+    acceptedSpec: spec,
+    ...withPoint(),
+    ...withVolume(),
+    ...status,
+  });
+  const both = regions().map((one) => (one.name === 'north' ? { ...one, status: north } : one));
+  const all = { now: NOW, regions: both, scenarios: [scenario], executions: [] };
+  const facts = gatherScenarioFacts(scenario, all);
+  const namespaces = [{ name: 'shop', labels: {}, isEmpty: false, isFenced: false }];
+  const coverage = coverageOf(policy, namespaces, pvcs, [scenario], NOW, both);
+  const request = { kind: 'Failover', namespace: 'dr', group: { region: 'west' } } as const;
+  const [planned] = planRegion(request, all, [{ ...policy, status: { coverage } }]).scenarios;
+  const preview = previewFailover(facts, 'latest');
+  const isGreen = {
+    status: assess(facts).urgency === 'Fine',
+    console: isRecoverable(facts),
+    audit: auditOf('west', all, NOW).scenarios[0]?.phase === 'Protected',
+    preview:
+      preview.point !== undefined && preview.emptyClaims + failoverWarnings(facts, preview).length === 0,
+    coverage: coverage.namespaces.protected === 1,
+    region: planned?.blocker === undefined && planned?.warnings.length === 0,
+  };
+  const green = Object.entries(isGreen).flatMap(([reader, is]) => (is ? reader : []));
+  return { gaps: gapsOf(facts).map(({ kind }) => kind), green, coverage };
+}
+
+it('is green for every reader on current evidence', () => {
+  expect(read({}).green).toEqual(['status', 'console', 'audit', 'preview', 'coverage', 'region']);
+});
+
+it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
+  ['the point is older than the RPO', 'Expired', withPoint({ confirmedAt: ago(301) })],
+  ['the point is dated in the future', 'Expired', withPoint({ confirmedAt: ago(-600) })],
+  [
+    'a replicator is no longer measured',
+    'Expired',
+    {
+      replicators: [
+        {
+          name: 'db',
+          method: 'Webhook',
+          primary: 'west',
+          message: '',
+          state: 'Replicating',
+          safeAsOf: ago(400),
+          observedAt: ago(400),
+        },
+      ],
+    },
+  ],
+  ['the point lacks a Secret', 'UnmetNeeds', withPoint({ unmetNeeds: 'web needs token' })],
+  ['the point is damaged', 'VolumeDataDamaged', withPoint({ damage: 'a pack is missing' })],
+  ['only a point from before the PVC is left', 'PointIncomplete', withPoint({ claimsWithData: 0 })],
+  ['nothing is known of its PVCs', 'PointIncomplete', { ...withPoint({ claims: 1 }), volumes: undefined }],
+  ['a deletion is unconfirmed', 'DeletionUnconfirmed', { vanished: { point: 'p0' } }],
+  ['a PVC has no copy', 'VolumeDataNotCopied', withVolume({ strategy: 'Exclude' })],
+  ['data was carried forward', 'VolumeDataStale', withVolume({ copyError: 'timeout' })],
+  ['a PVC is copied while in use', 'LiveCopyNotAllowed', withVolume({ consistency: 'None' })],
+  ['checks have stopped', 'CheckOverdue', withVolume({ readBack: { nextAt: ago(2 * DAY) } })],
+  ['no check could ever run', 'CheckOverdue', withVolume({ repository: 'shop/db' })],
+  ['the recovery region has failed', 'RecoveryRegionLost', {}, { verdict: 'Failed' }],
+  [
+    'the recovery region stays unreachable',
+    'RecoveryRegionLost',
+    {},
+    { verdict: 'Unreachable', verdictSince: ago(301) },
+  ],
+  ['only the operator knows the cause', 'NoUsablePoint', { phase: 'AtRisk' }],
+])('is green for no reader if %s', (_, kind, status, north = { verdict: 'Healthy' }) => {
+  expect(read(status, north)).toMatchObject({ gaps: [kind], green: [] });
+});
+
+it('accepts a deliberate exclusion, and a short outage of the recovery cluster', () => {
+  const volumes = { ...spec.replication.volumes, strategy: 'Exclude' } as const;
+  const acceptedSpec = { ...spec, replication: { ...spec.replication, volumes } };
+
+  expect(read({ acceptedSpec, ...withVolume({ strategy: 'Exclude' }) }).green).toHaveLength(6);
+  expect(read({}, { verdict: 'Unreachable', verdictSince: ago(60) }).gaps).toEqual([]);
+});
+
+it('names a PVC that is newer than the point in the coverage and in the preview of the region', () => {
+  const { green, coverage } = read({}, undefined, ['shop/db', 'shop/new']);
+
+  expect(green).toEqual(['status', 'console', 'audit', 'preview']);
+  expect(coverage.entries.map(({ name }) => name)).toEqual(['shop', 'shop/new']);
+});
+
+it('shows no counts of a coverage that is no longer updated', () => {
+  const policies = [{ ...policy, status: { coverage: dated(read({}).coverage, NOW) } }];
+  const after = (time: number) => describeCoverageOf('west', policies, laterBy(NOW, minutes(time))).join();
+
+  expect(after(2)).toContain('1 namespace protected');
+  expect(after(4)).not.toContain('protected');
+});
+
+it('refuses a planned move whose stopped Pods could not start again', () => {
+  const { status } = aScenario(withPoint({ unmetNeeds: 'web needs token' }), [
+    ['Closable', 'MayClose', 'True'],
+  ]);
+
+  expect(moveObstacleOf(status, false)?.rule).toBe('PreflightFailed');
+  expect(moveObstacleOf(status, true)).toBeUndefined();
+});

@@ -1,0 +1,155 @@
+/**
+ * The one answer to "is this application protected now?". It compares what the workloads need with what the newest
+ * recovery point and the recovery region were last seen to have. Every caller passes its own time, so a status that no
+ * operator updates any more stops being green. Pure.
+ */
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { findCondition } from '../conditions.ts';
+import { counted } from '../counted.ts';
+import { type RegionFacts } from '../execution/admit.ts';
+import { firstFew } from '../first-few.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
+import { lagOf } from '../replicators/lag.ts';
+import { elapsed, fromRfc3339, type Instant, millis, minutes, parseDuration } from '../time.ts';
+import { isCopied } from '../volumes/shared-storage.ts';
+import { pvcNameFromKey, type Unprotected } from '../volumes/unprotected.ts';
+import { rpoState } from './capture-schedule.ts';
+import { describeAtRisk, summarizePvcData } from './data-at-risk.ts';
+import { currentAsOf } from './point-age.ts';
+
+/** One cause for which an application is not protected. */
+export interface Gap {
+  /** A label value of the metric `antipode_protection_gap`. */
+  readonly kind:
+    | 'Suspended'
+    | 'NoUsablePoint'
+    | 'Expired'
+    | 'UnmetNeeds'
+    | 'DeletionUnconfirmed'
+    | 'RecoveryRegionLost'
+    | 'PointIncomplete'
+    | 'VolumeDataNotCopied'
+    | Unprotected['reason'];
+  readonly message: string;
+  /** As `namespace/name`. Absent if the gap concerns the whole application. */
+  readonly pvcs?: readonly string[];
+}
+
+export interface Evidence {
+  /** The spec in effect, in the current direction of replication. */
+  readonly spec: DRScenarioSpec;
+  readonly status: DRScenarioStatus;
+  /** Undefined if the caller cannot read the recovery region's health. */
+  readonly recovery: Pick<RegionFacts, 'verdict' | 'since'> | undefined;
+  readonly now: Instant;
+}
+
+/** @returns the gaps, most urgent first. The application is protected only if there are none. */
+export function protectionGaps(evidence: Evidence): readonly Gap[] {
+  return [pointGaps, contentGaps, regionGaps, volumeGaps].flatMap((check) => check(evidence));
+}
+
+const gapIf = (kind: Gap['kind'], message: string | false | undefined): Gap[] =>
+  typeof message === 'string' ? [{ kind, message }] : [];
+
+const CHECK_OPERATOR = 'Check that the operator is running and that the clocks agree: kubectl dr doctor';
+
+/** Only the operator knows of a missing key or an unconfirmed move, so its `Protected` condition has a veto. */
+function pointGaps(evidence: Evidence): Gap[] {
+  const { spec, status } = evidence;
+  if (spec.suspend) return gapIf('Suspended', 'it is suspended');
+  const [published, accepted] = ['Protected', 'Accepted'].map((type) =>
+    findCondition(status.conditions, type),
+  );
+  const expired = whyExpired(evidence);
+  if (status.recoveryPoint !== undefined && (published === undefined || published.status === 'True'))
+    return gapIf('Expired', expired && `${expired}. ${CHECK_OPERATOR}`);
+  const cause = [published, accepted].find((one) => one !== undefined && one.status !== 'True');
+  return gapIf(
+    expired === undefined ? 'NoUsablePoint' : 'Expired',
+    cause?.message ?? 'it has no recovery point yet',
+  );
+}
+
+function whyExpired({
+  spec: { objectives },
+  status: { recoveryPoint, replicators },
+  now,
+}: Evidence): string | undefined {
+  if (recoveryPoint === undefined) return undefined;
+  const rpo = parseDuration(objectives.rpo) ?? millis(0);
+  const asOf = currentAsOf(recoveryPoint);
+  if (asOf === undefined || rpoState(elapsed(asOf, now), rpo) !== 'held')
+    return `recovery point ${recoveryPoint.name} was not seen to match the source within the RPO of ${objectives.rpo}`;
+  const late = replicators?.find((one) => rpoState(lagOf(one, now), rpo) !== 'held');
+  return late && `replicator ${late.name} was not seen to be current within the RPO of ${objectives.rpo}`;
+}
+
+function contentGaps({ status: { recoveryPoint: point, vanished, volumes } }: Evidence): Gap[] {
+  // `volumes` is from the last capture. An older point takes its place if that one is lost, or the status is new.
+  const needed = volumes?.filter(isCopied).length ?? point?.claims ?? 0;
+  const unseen = volumes === undefined ? needed : needed - (point?.claimsWithData ?? needed);
+  const isDamageListed = volumes?.some(({ readBack }) => readBack?.problem === 'Damaged') === true;
+  return [
+    ...gapIf('UnmetNeeds', point?.unmetNeeds),
+    ...gapIf(
+      'DeletionUnconfirmed',
+      vanished?.point && 'a mass deletion is unconfirmed: see the SourceIntact condition',
+    ),
+    ...gapIf('VolumeDataDamaged', !isDamageListed && point?.damage),
+    ...gapIf(
+      'PointIncomplete',
+      unseen > 0 &&
+        `recovery point ${point?.name} is not known to have the data of ${counted(unseen, 'PVC')}: run kubectl dr capture`,
+    ),
+  ];
+}
+
+/** Longer than the restart of a control plane. Without probes, a lost region is never marked Failed. */
+const MAX_UNREACHABLE = minutes(5);
+
+function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
+  const { verdict, since = now } = recovery ?? {};
+  const isUnseen = verdict === 'Unreachable' && elapsed(since, now) > MAX_UNREACHABLE;
+  return gapIf(
+    'RecoveryRegionLost',
+    (verdict === 'Failed' || isUnseen) &&
+      `recovery region ${spec.recovery.region} is ${verdict}: bring it back, or choose another recovery region`,
+  );
+}
+
+function volumeGaps(evidence: Evidence): Gap[] {
+  const { spec, status } = evidence;
+  const { atRisk, unprotected } = summarizePvcData(status, spec);
+  const reported = new Set(unprotected.map(({ claim }) => claim));
+  const overdue = (status.volumes ?? [])
+    .filter((volume) => isCheckExpired(volume, evidence))
+    .map(
+      ({ claim }): Unprotected => ({
+        claim: pvcNameFromKey(claim),
+        reason: 'CheckOverdue',
+        message: `a check of its copy is overdue. ${CHECK_OPERATOR}`,
+      }),
+    )
+    .filter(({ claim }) => !reported.has(claim));
+  const ofCopies = [...groupBy([...unprotected, ...overdue], ({ message }) => message).values()].flatMap(
+    (alike) => {
+      const [first] = alike;
+      const pvcs = alike.map(({ claim }) => claim);
+      return first === undefined
+        ? []
+        : { kind: first.reason, message: `PVC ${firstFew(pvcs, 10)}: ${first.message}`, pvcs };
+    },
+  );
+  return atRisk.length === 0
+    ? ofCopies
+    : [{ kind: 'VolumeDataNotCopied', message: describeAtRisk(atRisk), pvcs: atRisk }, ...ofCopies];
+}
+
+function isCheckExpired({ readBack, repository, restored }: VolumeStatus, { spec, now }: Evidence): boolean {
+  // A repository whose state could never be read has no due time, so its first restore is the last evidence.
+  const due = fromRfc3339(readBack?.nextAt ?? (repository && restored?.at) ?? '');
+  return due !== undefined && isOverdue(due, checkPeriodOf(spec.replication.volumes), now);
+}

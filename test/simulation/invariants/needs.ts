@@ -1,0 +1,31 @@
+/** No reader promises a recovery from a point that lacks what a running workload needs. */
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import type { Application } from '../sequence.ts';
+import { RPO_SECONDS } from '../world/installation.ts';
+import { newestPointAt, scenariosOf } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { readPromises } from './promises.ts';
+
+/** @returns whether every scenario of the application has captured its present state in time */
+export function untilCaptured(world: World, application: Application): Promise<boolean> {
+  const since = world.now + world.faults.maxSkewMillis + 1000;
+  return world.until(RPO_SECONDS, () =>
+    scenariosOf(world, application).every((one) => newestPointAt(one) > since),
+  );
+}
+
+/** Call it after removing an object that the application needs. */
+export async function expectNoPromise(
+  world: World,
+  application: Application,
+  home: ModelCluster,
+): Promise<void> {
+  if (!(await untilCaptured(world, application))) return;
+  // A policy reads its region every 20 s.
+  await world.wait(25);
+  const promise = (await readPromises(world, home)).find((one) => one.application === application);
+  world.judge(
+    'need-not-shown',
+    promise && `${promise.by} is green, but the newest point of ${application} lacks a needed object`,
+  );
+}
