@@ -502,10 +502,26 @@ spec:
                   format: date-time
                   maxLength: 40
                 failingSince:
-                  description: 'For a Failed region: when the failure was first observed. Data loss is measured up to here.'
+                  description: 'For a Failed region: when the failure was first observed.'
                   type: string
                   format: date-time
                   maxLength: 40
+                outage:
+                  description: 'For a Failed region: the evidence that it accepts no writes.'
+                  type: object
+                  properties:
+                    downSince:
+                      description: Since when every check has found nothing running. Data loss is measured up to here. Absent if the region may still accept writes.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    validUntil:
+                      description: When this evidence expires, unless another check renews it.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                  required:
+                    - validUntil
                 recoversAt:
                   description: 'For a Failed region that is healthy again: when `failure.recoverAfter` will have passed.'
                   type: string

@@ -11,6 +11,7 @@ import {
 import { lossEnds } from '../../../src/domain/overview/figures.ts';
 import { isDown } from '../../../src/domain/overview/returned-region.ts';
 import { dependencyWarnings } from '../../../src/domain/region/order.ts';
+import { fromRfc3339 } from '../../../src/domain/time.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import type { World } from '../../live/world.ts';
@@ -78,5 +79,5 @@ export function Failover({ scenario, world }: Props) {
 
 const defaultReason = (facts: ScenarioFacts): string =>
   isDown(facts.active, facts.now)
-    ? `${facts.active?.name} has been down since ${clock(lossEnds(facts))} UTC`
+    ? `${facts.active?.name} has been down since ${clock(fromRfc3339(facts.active?.status.failingSince ?? '') ?? lossEnds(facts))} UTC`
     : '';

@@ -68,7 +68,7 @@ export const plan = z.object({
   lostAt: timestamp
     .optional()
     .describe(
-      "When the source region's failure was first observed, if it failed. Data loss is measured up to here.",
+      'Since when the source region had been observed to be down when the execution started, if it was.',
     ),
   objectives: z
     .object({

@@ -178,9 +178,18 @@ export const regionHealthStatus = z.object({
   observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
   verdict: verdict.optional().describe('Health of the region, combining all observers.'),
   verdictSince: timestamp.optional().describe('When the verdict last changed.'),
-  failingSince: timestamp
+  failingSince: timestamp.optional().describe('For a Failed region: when the failure was first observed.'),
+  outage: z
+    .object({
+      downSince: timestamp
+        .optional()
+        .describe(
+          'Since when every check has found nothing running. Data loss is measured up to here. Absent if the region may still accept writes.',
+        ),
+      validUntil: timestamp.describe('When this evidence expires, unless another check renews it.'),
+    })
     .optional()
-    .describe('For a Failed region: when the failure was first observed. Data loss is measured up to here.'),
+    .describe('For a Failed region: the evidence that it accepts no writes.'),
   recoversAt: timestamp
     .optional()
     .describe('For a Failed region that is healthy again: when `failure.recoverAfter` will have passed.'),

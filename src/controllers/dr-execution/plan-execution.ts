@@ -25,6 +25,7 @@ import { pendingStep } from '../../domain/execution/step-kinds.ts';
 import { hasRunningWorkload } from '../../domain/execution/workload-evidence.ts';
 import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { TOO_MANY_MEMBERS } from '../../domain/fencing/decisions.ts';
+import { writesEndOf } from '../../domain/health/observed-outage.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isDataElsewhere, pointData } from '../../domain/protection/point-data.ts';
 import { afterReplicators, plannedReplicatorsOf, replicatorSteps } from '../../domain/replicators/steps.ts';
@@ -226,7 +227,8 @@ export function freezePlan(
   { spec, point }: Pick<Admitted, 'spec' | 'point'>,
   store: StoreSpec,
 ): ExecutionPlan {
-  const { verdict, since, failingSince = since } = facts.source;
+  const { verdict, since } = facts.source;
+  const lostAt = since === undefined ? undefined : writesEndOf(facts.source, facts.now);
   // Only a Failover is a response to the region's failure.
   const hasFailed = verdict === 'Failed' && facts.spec.kind === 'Failover';
   const { readiness } = spec.dependencies;
@@ -246,7 +248,7 @@ export function freezePlan(
       : { pointUnproven: describeUnverifiedPoint(point.name, point.unproven) }),
     store,
     ...(hasFailed && since !== undefined ? { verdictAt: toRfc3339(since) } : {}),
-    ...(hasFailed && failingSince !== undefined ? { lostAt: toRfc3339(failingSince) } : {}),
+    ...(hasFailed && lostAt !== undefined ? { lostAt: toRfc3339(lostAt) } : {}),
     objectives: { rpo: spec.objectives.rpo, rto: spec.objectives.rto },
     sourceVerdict: verdict,
     stepTimeout: spec.failover.stepTimeout,

@@ -2,8 +2,10 @@
  * The in-memory state of a region between observations. Its times use this process's monotonic clock and are lost on
  * restart. The verdict, the zones, their cluster and the sequence must survive, so they are read back from the status.
  */
+
 import { findCondition } from '../../domain/conditions.ts';
 import { type HealthState, resume } from '../../domain/health/hysteresis.ts';
+import { type ObservedOutage, outageIn } from '../../domain/health/observed-outage.ts';
 import type { ProbeHistory } from '../../domain/health/probe-history.ts';
 import type { ReceivedObservation } from '../../domain/health/received-observation.ts';
 import { fromRfc3339, type Instant, type Millis, type Tick } from '../../domain/time.ts';
@@ -22,6 +24,7 @@ export interface RegionCache {
   readonly proofs: PassedProbes;
   /** When a probe last passed; undefined when none ever did. */
   readonly lastServed: Instant | undefined;
+  readonly outage?: ObservedOutage | undefined;
   /** The zones where nodes were last seen. Empty if the current cluster never had any. */
   readonly zones: readonly string[];
   /** Whether the cluster was scaled to zero and has had no node since. */
@@ -63,6 +66,7 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
     probes: new Map(),
     proofs: passedProbesFromStatus(subject),
     lastServed: status.lastServedAt === undefined ? undefined : fromRfc3339(status.lastServedAt),
+    outage: outageIn(status),
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],
     isIdle: findCondition(status.conditions ?? [], 'Discovered')?.reason === 'ScaledToZero',
     cluster: status.clusterUid === undefined ? undefined : { client: undefined, uid: status.clusterUid },

@@ -318,6 +318,27 @@ describe('failing probes in a healthy region', () => {
     expect(late).toBeLessThan(10_000);
   });
 
+  test.each([
+    [15, false],
+    [70, true],
+  ])('and an outage that nobody watched for %i s: writes were possible is %s', async (gap, isBroken) => {
+    await run(seconds(12));
+    lose(west, 'west-1');
+    await run(seconds(90));
+    const { outage, failingSince } = objective.status('west');
+
+    await clock.advance(seconds(gap));
+    const resumedAt = clock.now();
+    reconcile = start();
+    await run(seconds(12));
+
+    const after = objective.status('west');
+    expect([outage?.downSince, after.failingSince]).toEqual([failingSince, failingSince]);
+    expect(Date.parse(after.outage?.downSince ?? '')).toBe(
+      isBroken ? resumedAt : Date.parse(failingSince ?? ''),
+    );
+  });
+
   test('must pass again after an edit, even across an operator restart', async () => {
     await run(seconds(12));
     refuse();

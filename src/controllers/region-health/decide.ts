@@ -2,6 +2,7 @@
  * Evaluates one observation: computes the region's verdict, checks whether this observer is isolated, and applies
  * hysteresis. Pure: all state is passed in and returned as the cache.
  */
+
 import type { RegionHealthStatus, Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Pending, settle } from '../../domain/health/hysteresis.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type OtherRegions,
   type RegionObservation,
 } from '../../domain/health/isolation.ts';
+import { outageAfter } from '../../domain/health/observed-outage.ts';
 import { whyOutageUndetectable } from '../../domain/health/outage-detection.ts';
 import { castVote } from '../../domain/health/own-vote.ts';
 import { hasUnconfirmedFailures } from '../../domain/health/probe-history.ts';
@@ -87,8 +89,18 @@ export function decide(
     hasUnconfirmedFailures(history),
   );
   const lastServed = servedAt(results) ?? cache.lastServed;
+  const check = { begun: results.begun, evidence, suspicion: raw.suspicion, isIsolated: isolated };
+  const outage = outageAfter(cache.outage, check, rules.timing.maxGap);
   return {
-    cache: { ...cache, ...collected, lastServed, health: state, sequence: own.sequence, vote: vote.state },
+    cache: {
+      ...cache,
+      ...collected,
+      outage,
+      lastServed,
+      health: state,
+      sequence: own.sequence,
+      vote: vote.state,
+    },
     raw,
     verdict: own.verdict,
     message: own.message,

@@ -12,6 +12,7 @@ import { withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { regionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { outageAge } from '../../domain/health/hysteresis.ts';
+import { outageIn } from '../../domain/health/observed-outage.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
 import {
   fromRfc3339,
@@ -59,6 +60,7 @@ export function statusOf(
     verdict,
     verdictSince: sinceOf(before, verdict, now),
     ...failing(before, decision, results.at, now),
+    outage: outageStatus(before, decision),
     recoversAt: recoversAt(before, decision, now),
     lastServedAt: cache.lastServed === undefined ? undefined : toRfc3339(cache.lastServed),
     withheld: decision.withheld,
@@ -124,6 +126,7 @@ export function invalidStatus(
   return truncateToSchema(regionHealthStatus, {
     ...before,
     failingSince: undefined,
+    outage: undefined,
     recoversAt: undefined,
     withheld: message,
     observedGeneration: generation,
@@ -168,6 +171,27 @@ function failing(
     return { failingSince: before.failingSince };
   const age = quorum?.lostFor ?? outageAge(cache.health, at);
   return { failingSince: toRfc3339(instant(now - age)) };
+}
+
+/** Limits the writes for a region with a short interval. */
+const OUTAGE_RENEWAL = seconds(4);
+
+function outageStatus(
+  before: RegionHealthStatus,
+  { verdict, cache: { outage } }: Decision,
+): RegionHealthStatus['outage'] {
+  if (verdict !== 'Failed' || outage === undefined) return undefined;
+  const { downSince, validUntil } = outage;
+  const published = outageIn(before);
+  const isCurrent =
+    published !== undefined &&
+    published.downSince === downSince &&
+    (downSince === undefined || Math.abs(validUntil - published.validUntil) < OUTAGE_RENEWAL);
+  if (isCurrent) return before.outage;
+  return {
+    ...(downSince !== undefined && { downSince: toRfc3339(downSince) }),
+    validUntil: toRfc3339(validUntil),
+  };
 }
 
 /** Each observation computes a slightly different time, which must not cause a write. */

@@ -6,6 +6,7 @@ import type { RegionHealthSpec, RegionHealthStatus } from '../../api/v1alpha1/re
 import { type Executed, placementAfter } from '../fencing/placement.ts';
 import { effectiveSpec, reversalOf, transformsOfHistory } from '../fencing/reverse-replication.ts';
 import { describeAttempt } from '../fencing/state.ts';
+import { outageIn } from '../health/observed-outage.ts';
 import { isUnused } from '../health/takeover.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
 import { unconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
@@ -74,6 +75,7 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     verdict,
     since: parseInstant(verdictSince),
     failingSince: parseInstant(failingSince),
+    outage: outageIn(status),
     lastServed: parseInstant(lastServedAt),
     hasReturned: status.recoversAt !== undefined,
     withheld,

@@ -305,7 +305,7 @@ function latestIsExpected(request: AdmissionCase): Violation | undefined {
   return { rule: 'RecoveryPointDamaged', message };
 }
 
-/** A failed region accepts no more writes. */
+/** The limit applies to a point's age at the failure. Otherwise an operator's downtime would prevent a failover. */
 const writesEnd = ({ source, now }: AdmissionCase): Instant =>
   source.verdict === 'Failed' ? (source.failingSince ?? source.since ?? now) : now;
 

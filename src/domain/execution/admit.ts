@@ -12,6 +12,7 @@ import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../access/grant.ts';
+import type { ObservedOutage } from '../health/observed-outage.ts';
 import type { Instant } from '../time.ts';
 import { type AdmissionCase, admissionCaseOf, mayUseUnverified } from './admission-case.ts';
 import { ADMISSION_RULES, type Evidence, type Violation } from './admission-rules.ts';
@@ -33,6 +34,7 @@ export interface RegionFacts {
   readonly since: Instant | undefined;
   /** For a failed region: when the failure was first observed, which precedes the verdict. */
   readonly failingSince?: Instant | undefined;
+  readonly outage?: ObservedOutage | undefined;
   /** The region is back, and stays marked Failed only until `failure.recoverAfter` has passed. */
   readonly hasReturned?: boolean;
   /** When the region was last observed serving traffic, if ever. */

@@ -123,12 +123,12 @@ describe('reportOf', () => {
       [
         'and reports that it grows while the source may serve',
         seen('Unreachable', '2026-01-01T00:00:20Z'),
-        'over 20s, growing',
+        'over 1m, growing',
       ],
       [
         'and never that nothing was lost while it may serve',
         seen('Unreachable', plan.pointCapturedAt),
-        'a growing time',
+        'over 1m, growing',
       ],
     ])('%s', (_what, source, lost) => {
       expect(reportOf({ ...facts, source }).lost).toBe(lost);
@@ -137,7 +137,7 @@ describe('reportOf', () => {
 
   test.each([
     ['has returned', { recoversAt: '2026-01-01T00:05:00Z' }, 60_000],
-    ['has served since', { lastServedAt: '2026-01-01T00:00:55Z' }, 55_000],
+    ['has served since', { lastServedAt: '2026-01-01T00:00:55Z' }, 60_000],
   ])('reports a growing loss if the source is marked Failed but %s', (_what, seen, achievedRpoMillis) => {
     const failed = {
       verdict: 'Failed',

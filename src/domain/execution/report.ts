@@ -9,6 +9,7 @@ import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { PvcState, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
+import { writesEndOf } from '../health/observed-outage.ts';
 import { isDataRequested } from '../protection/data-at-risk.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
@@ -49,7 +50,7 @@ export interface ReportFacts {
 }
 
 /**
- * The data loss runs from when the point last matched the source until the source stopped serving (see lossOf).
+ * The data loss runs from when the point last matched the source until the source was observed to be down.
  * The recovery time runs from the verdict, or else the start, until the last unit is ready and the last DNS record
  * is served. Both are clamped at zero, because the timestamps may come from different machines. The loss is unknown
  * if the point's timestamp is well after the start.
@@ -161,21 +162,12 @@ interface Loss {
   readonly isGrowing: boolean;
 }
 
-/**
- * Writes are lost up to the time when the source was fenced or last observed serving. Only a region that is marked
- * Failed, and has not been seen since, is known to accept no more writes.
- */
 function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
-  const planned = plan.lostAt === undefined ? undefined : fromRfc3339(plan.lostAt);
   // For a Restore, the loss is the changes made to the restored objects since the capture.
   if (kindOf(plan) !== 'Failover') return { until: begunAt, isGrowing: false };
-  const { verdict = plan.sourceVerdict, failingSince = planned, lastServed } = source ?? {};
-  if (verdict === 'Failed' && !isSeenSinceFailure(source)) {
-    const known = [failingSince, lastServed].filter((moment) => moment !== undefined);
-    return { until: known.toSorted((a, b) => a - b).at(-1) ?? begunAt, isGrowing: false };
-  }
-  const isSeen = verdict === 'Healthy' || verdict === 'Degraded' || source?.hasReturned === true;
-  return { until: isSeen ? now : (lastServed ?? begunAt), isGrowing: true };
+  const region = source ?? { verdict: plan.sourceVerdict ?? 'Unknown' };
+  const end = writesEndOf(region, now, fromRfc3339(plan.lostAt ?? '') ?? begunAt);
+  return { until: end ?? now, isGrowing: end === undefined };
 }
 
 /** The verdict outlasts the outage by `failure.recoverAfter`, and also stays while only some zones serve. */

@@ -1,5 +1,7 @@
 /** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
 
+import { regionFactsOf } from '../execution/admission-facts.ts';
+import { writesEndOf } from '../health/observed-outage.ts';
 import { currentAsOf, type DatedPoint, isAhead } from '../protection/point-age.ts';
 import { oldestSafeTime } from '../replicators/lag.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../time.ts';
@@ -82,11 +84,9 @@ export function lossWith(point: DatedPoint, facts: ScenarioFacts): Millis | unde
   return millis(Math.max(0, elapsed(current, lossEnds(facts))));
 }
 
-/** The end of the data loss window. A failed region accepts no more writes, so the window ends at the failure. */
-export function lossEnds({ now, active }: ScenarioFacts): Instant {
-  const { failingSince, verdictSince = '' } = active?.status ?? {};
-  return (isDown(active, now) ? fromRfc3339(failingSince ?? verdictSince) : undefined) ?? now;
-}
+/** The end of the data loss window. */
+export const lossEnds = ({ now, active }: ScenarioFacts): Instant =>
+  writesEndOf(regionFactsOf(active?.status ?? {}, undefined), now) ?? now;
 
 /** The time left to start a failover that still meets the RTO. Negative once it is too late. */
 export function timeToDecide({ now, active, scenario: { spec, status } }: ScenarioFacts): Millis {

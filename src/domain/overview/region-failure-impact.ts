@@ -26,7 +26,7 @@ export interface RegionFailureImpact {
 /** Assesses the scenarios as if the region had failed, so the prediction matches what a real outage would show. */
 export function regionFailureImpact(region: string, facts: OverviewFacts): RegionFailureImpact {
   const at = toRfc3339(facts.now);
-  const lost = { verdict: 'Failed', verdictSince: at, failingSince: at } as const;
+  const lost = { verdict: 'Failed', verdictSince: at, failingSince: at, outage: undefined } as const;
   const afterFailure: OverviewFacts = {
     ...facts,
     regions: facts.regions.map((item) =>

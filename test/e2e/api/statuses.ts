@@ -195,6 +195,7 @@ export const regionStatus: Whole<RegionHealthStatus> = {
   verdict: 'Degraded',
   verdictSince: time,
   failingSince: time,
+  outage: { downSince: time, validUntil: time },
   recoversAt: time,
   lastServedAt: time,
   withheld: 'its probe shop-a has never passed',

@@ -870,7 +870,7 @@ spec:
                       format: date-time
                       maxLength: 40
                     lostAt:
-                      description: When the source region's failure was first observed, if it failed. Data loss is measured up to here.
+                      description: Since when the source region had been observed to be down when the execution started, if it was.
                       type: string
                       format: date-time
                       maxLength: 40
