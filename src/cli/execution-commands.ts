@@ -1,4 +1,5 @@
 /** `antipode capture`, `test`, `failover`, `switchover` and `failback`: each creates a DRExecution and follows it to its end. */
+
 import type { Command } from 'commander';
 import type { ScenarioFacts } from '../domain/overview/facts.ts';
 import { type PlannedKind } from '../domain/overview/move-preview.ts';
@@ -7,6 +8,7 @@ import { confirmFailover } from './confirm-failover.ts';
 import { confirmMove, VERBS } from './confirm-move.ts';
 import type { CliContext } from './context.ts';
 import type { Outcome } from './outcome.ts';
+import { specDuration } from './parse-time.ts';
 import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
 import {
   type ExecutionRequest,
@@ -70,8 +72,8 @@ export const startFor = (
 
 export const withKeepOptions = (command: Command): Command =>
   command
-    .option('--keep-for <duration>', 'keep the isolated copy for this long, e.g. 4h')
-    .option('--keep-failed-for <duration>', 'keep it only if the test fails');
+    .option('--keep-for <duration>', 'keep the isolated copy for this long, e.g. 4h', specDuration)
+    .option('--keep-failed-for <duration>', 'keep it only if the test fails', specDuration);
 
 export const addTestCommand: AddCommand = (program, cli, ended) => {
   withStartOptions(

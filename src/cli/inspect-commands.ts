@@ -1,4 +1,5 @@
 /** `antipode diff`, `files` and `download`: read from a recovery point through the operator. */
+
 import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
@@ -11,7 +12,8 @@ import { InspectError } from '../inspect/error.ts';
 import { visible } from '../report/text.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
-import { type PointOptions, parseTime, resolvePoint, withAtOption } from './point-options.ts';
+import { parseTime } from './parse-time.ts';
+import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
 import { table } from './table.ts';
 import { json, line } from './terminal-escape.ts';
 import {

@@ -1,14 +1,16 @@
 /** `--point` and `--at`: the options that choose a recovery point. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
+
+import { type Command, Option } from 'commander';
 import { objectName } from '../api/v1alpha1/common.ts';
 import type { PointStatus } from '../api/v1alpha1/dr-scenario-points.ts';
 import { lastPointUpTo } from '../domain/execution/choose-point.ts';
 import { isIntact } from '../domain/protection/point-data.ts';
-import { fromRfc3339, type Instant, instant, parseDuration, toRfc3339 } from '../domain/time.ts';
+import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
+import { parseTime } from './parse-time.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';
 import { readScenario, type ScenarioKey } from './read-scenario.ts';
 import { line } from './terminal-escape.ts';
@@ -27,30 +29,6 @@ export const atOption = ({ clock }: CliContext): Option =>
   )
     .conflicts('point')
     .argParser((text) => parseTime(text, clock.now()));
-
-const UNIT_WORD = /(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?/g;
-const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[t ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(z|utc|[+-]\d\d:?\d\d)?$/;
-
-/** A timestamp without a zone is in local time. @throws InvalidArgumentError */
-export function parseTime(input: string, now: Instant): Instant {
-  const text = input.trim().toLowerCase();
-  const age = parseDuration(text.replace(/ago$/, '').replaceAll(UNIT_WORD, '$1$2$3$4').replaceAll(' ', ''));
-  const time = age === undefined ? parseTimestamp(text) : instant(Math.max(0, now - age));
-  if (time === undefined)
-    throw new InvalidArgumentError(
-      'Write an age such as "2h ago", or a date and time such as 2026-03-01T14:30Z.',
-    );
-  if (time > now) throw new InvalidArgumentError(`${toRfc3339(time)} is in the future: check the time zone.`);
-  return time;
-}
-
-function parseTimestamp(text: string): Instant | undefined {
-  const [, date = '', time, zone = ''] = TIMESTAMP.exec(text) ?? [];
-  const day = fromRfc3339(date);
-  // JavaScript would read 30 February as a day in March.
-  if (day === undefined || !toRfc3339(day).startsWith(date)) return undefined;
-  return fromRfc3339(`${date}T${time}${zone.replace(/z|utc/, 'Z')}`);
-}
 
 /** Prints which point it has chosen. @returns its name */
 export function pointAt(

@@ -13,6 +13,8 @@ export interface Amount {
 
 /** Undefined unless the text is a number above zero. Accepts a decimal point or a decimal comma. */
 export function lengthOf({ number, unit }: Amount): Millis | undefined {
+  // `1,440` may have a thousands separator.
+  if (/^[1-9]\d{0,2},\d{3}$/.test(number.trim())) return undefined;
   const text = number.trim().replace(',', '.');
   if (!/^\d{1,6}(\.\d{1,3})?$/.test(text)) return undefined;
   const length = Math.round((Number(text) * SIZES[unit]) / 1000) * 1000;

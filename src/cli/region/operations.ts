@@ -1,4 +1,5 @@
 /** `antipode region status`, `audit`, `test`, `failover`, `switchover` and `failback`: all scenarios of a region at once. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { ALL_SCENARIOS, type GroupSpec, group } from '../../api/v1alpha1/dr-execution-group.ts';
 import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
@@ -19,12 +20,12 @@ import {
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-
 import { announcement, promptForName, withYesOption, type YesOption } from '../confirm.ts';
 import type { CliContext } from '../context.ts';
 import { withKeepOptions } from '../execution-commands.ts';
 import { type Outcome, problem } from '../outcome.ts';
-import { atOption, parseTime } from '../point-options.ts';
+import { parseTime } from '../parse-time.ts';
+import { atOption } from '../point-options.ts';
 import { type Read, readFacts } from '../read-overview.ts';
 import {
   type ExecutionRequest,

@@ -1,7 +1,9 @@
 /** The options of `antipode region add`, and the parsers of their values. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { type Millis, minutes, parseDuration } from '../../domain/time.ts';
+import { type Millis, minutes } from '../../domain/time.ts';
 import type { ClusterOptions } from '../objective.ts';
+import { parseLength, specDuration } from '../parse-time.ts';
 import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../with-objective.ts';
 
 const PERMISSIONS = ['hooks', 'patches', 'replicators'] as const;
@@ -50,7 +52,11 @@ export const withRegionOptions = (command: Command): Command =>
       'an http://, https:// or tcp://HOST:PORT probe; can be repeated',
       repeated,
     )
-    .option('--failure-for <duration>', 'how long an outage lasts before the region is Failed (default: 60s)')
+    .option(
+      '--failure-for <duration>',
+      'how long an outage lasts before the region is Failed (default: 60s)',
+      specDuration,
+    )
     .option('--scenarios-in <list>', 'namespaces whose DRScenarios may use the region (default: all)', list)
     .option('--namespaces <list>', 'namespaces that they may protect and restore into (default: all)', list)
     .option('--allow <list>', `features that they may use: ${PERMISSIONS.join(', ')}`, permissions)
@@ -74,7 +80,7 @@ export const withRegionOptions = (command: Command): Command =>
     .option('--no-wait', 'do not wait for the operator to check the region')
     .addOption(
       new Option('--timeout <duration>', 'how long to wait for the operator')
-        .argParser(duration)
+        .argParser(parseLength)
         .default(minutes(3), '3m'),
     );
 
@@ -86,10 +92,4 @@ function permissions(text: string, earlier?: readonly string[]): readonly string
   const names = list(text, earlier);
   if (names.every((name) => PERMISSIONS.some((known) => known === name))) return names;
   throw new InvalidArgumentError(`Choose from ${PERMISSIONS.join(', ')}.`);
-}
-
-function duration(text: string): Millis {
-  const parsed = parseDuration(text);
-  if (parsed === undefined) throw new InvalidArgumentError('It must be a duration, such as 90s or 5m.');
-  return parsed;
 }
