@@ -141,6 +141,8 @@ export interface Cache {
   readonly preflightPassed: Map<'access' | 'target', Tick>;
   /** By step ID: when the requests of a planned move began to fail. */
   readonly failingSince: Map<string, Tick>;
+  /** How often progress of the final capture has reset that time. */
+  retryRenewals: number;
   /** The read of the recovery point. All steps share it because the point is large. */
   readonly read: BackgroundRead<OpenPoint>;
   /** The listing of the scenario's points in the store. */
@@ -209,6 +211,7 @@ export const emptyCache = (): Cache => ({
   preflightPassed: new Map(),
   failingSince: new Map(),
   memberChecks: new Map(),
+  retryRenewals: 0,
   read: createBackgroundRead(),
   storedPoints: createBackgroundRead(),
   storeCheck: createBackgroundRead(),

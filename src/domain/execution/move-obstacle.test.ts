@@ -19,3 +19,21 @@ test('a planned move waits for the retry of one failed capture, and is refused a
   expect(after(1)).toMatchObject({ rule: 'PreflightFailed', isTemporary: true });
   expect(after(2)).toEqual({ rule: 'PreflightFailed', message: expect.any(String) });
 });
+
+test('a planned move waits for the retry of a failed DNS announcement', () => {
+  const updates = [{ type: 'DNSReady', status: 'False', reason: 'AnnouncementFailed', message: '' }] as const;
+
+  expect(
+    moveObstacleOf(
+      {
+        conditions: withConditions(
+          conditions.filter(({ type }) => type === 'Closable'),
+          updates,
+          1,
+          instant(0),
+        ),
+      },
+      false,
+    ),
+  ).toMatchObject({ rule: 'NamesStuck', isTemporary: true });
+});

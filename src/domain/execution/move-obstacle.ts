@@ -72,7 +72,7 @@ function preflightObstacle({
   }
   if (dns === undefined || dns.status === 'True') return undefined;
   const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
-  // external-dns needs a moment to publish a record, and the next check another.
-  const isPending = dns.reason === 'RecordsAnnounced' || dns.reason === 'RecordsNotServed';
+  // external-dns needs a moment to publish a record, and the next check another. A failed request is retried.
+  const isPending = ['RecordsAnnounced', 'RecordsNotServed', 'AnnouncementFailed'].includes(dns.reason);
   return { rule: 'NamesStuck', message, ...(isPending && { isTemporary: true }) };
 }

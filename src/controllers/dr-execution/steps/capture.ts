@@ -18,7 +18,7 @@ import type { FinalCapture } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
-import { shouldGiveUp } from './give-up.ts';
+import { noteProgress, shouldGiveUp } from './give-up.ts';
 import type { StepContext } from './step.ts';
 import { joinMessages } from './unapplied.ts';
 
@@ -44,7 +44,11 @@ export const capture = fenceStep({
       return { kind: 'failed', message: outcome.error.message };
     }
     const reading = outcome.value;
-    if (reading.kind === 'reading') return progressOf(deps.transfers?.of(fence.scenario) ?? []);
+    if (reading.kind === 'reading') {
+      const progress = progressOf(deps.transfers?.of(fence.scenario) ?? []);
+      if (progress.kind === 'waiting' && progress.isProgressing === true) noteProgress(context);
+      return progress;
+    }
     const copied = reading.value;
     const replanned = copied.kind === 'failed' ? copied : replan(world, fence.move, copied.point);
     if (replanned.kind === 'failed') {

@@ -19,3 +19,11 @@ export function shouldGiveUp({ kind, from }: Failure, { step, cache, deps }: Ste
   cache.failingSince.set(step.id, since);
   return between(since, now) >= RETRY_TIME;
 }
+
+/** A capture that always fails after copying must still end, and its progress also extends the step's timeout. */
+const MAX_RENEWALS = 3;
+
+/** A failure after progress is a new fault, and gets the full time again. */
+export function noteProgress({ step, cache }: StepContext): void {
+  if (cache.retryRenewals < MAX_RENEWALS && cache.failingSince.delete(step.id)) cache.retryRenewals++;
+}
