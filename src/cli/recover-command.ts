@@ -1,6 +1,6 @@
 /** `antipode recover`: fails a scenario over with only its store, the recovery key and one cluster. */
-import { type Command, Option } from 'commander';
 
+import { type Command, Option } from 'commander';
 import { drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { resolveRecord } from '../dns/external-dns.ts';
@@ -9,11 +9,13 @@ import { pendingStep } from '../domain/execution/step-kinds.ts';
 import { emergencyStatus } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../domain/first-few.ts';
+import { namespaceMapper } from '../domain/namespace-mapping.ts';
 import { missingObjects, RESTART_HINT } from '../emergency/continuation.ts';
 import type { JournalEntry } from '../emergency/journal.ts';
 import { localObjective } from '../emergency/local-objective.ts';
 import { earlierMoves, moveRecorder } from '../emergency/record-move.ts';
 import { runExecution } from '../emergency/run-execution.ts';
+import { livePods } from '../fencing/stop-pods.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
@@ -112,8 +114,28 @@ async function recoverScenario(
 /** @throws KubeError, StoreError, or the signal's reason */
 async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {
   const { scenario, target, point, journal, last, facts } = recovery;
-  const { epoch: inheritedEpoch, live } = await earlierMoves(recovery, cli.clock, cli.signal);
-  if (live !== undefined && facts.fence === undefined && last === undefined && options.restart !== true)
+  const {
+    epoch: inheritedEpoch,
+    live,
+    problem: unread,
+  } = await earlierMoves(recovery, cli.clock, cli.signal);
+  const spec = oriented(facts.spec, facts.recorded);
+  const reliesOnRecords = facts.fence === undefined && last === undefined && options.restart !== true;
+  if (unread !== undefined) {
+    warningsTo(cli).warn(
+      {},
+      `cannot read all records of earlier moves (${unread}). Check that ${scenario.name} was not recovered already`,
+    );
+    const side = {
+      region: spec.recovery.region,
+      namespaces: spec.resources.namespaces.map(namespaceMapper(spec)),
+    };
+    if (reliesOnRecords && (await livePods(target, side, cli.signal)).length > 0)
+      return problem(
+        `nothing was changed: ${scenario.name} may have failed over to this cluster, which has Pods in its namespaces. ${RESTART_HINT}`,
+      );
+  }
+  if (live !== undefined && reliesOnRecords)
     return problem(
       `nothing was changed: ${scenario.name} has run in this cluster since the failover of ${live.startedAt}. ${RESTART_HINT}`,
     );
@@ -124,7 +146,6 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     const declined = await promptForName(scenario.name, 'recover', options, cli);
     if (declined !== undefined) return declined;
   }
-  const spec = oriented(facts.spec, facts.recorded);
   const isContinued = last !== undefined && (isDone || !hasEnded(last));
   const execution = isContinued
     ? last

@@ -20,7 +20,9 @@ const placement = { epoch: 3, active: { region: 'eu-north' }, left: { region: 'e
 const { signal } = new AbortController();
 
 test('the signed move record names the active region', async () => {
-  expect(await listMoveRecords(store, scenario, signal)).toMatchObject({
+  const { records, unusable } = await listMoveRecords(store, scenario, signal);
+
+  expect({ records: [...records.values()], unusable: [...unusable] }).toMatchObject({
     records: [{ scenario, epoch: 3, move: { ...placement, outcome: 'Complete' } }],
     unusable: [],
   });

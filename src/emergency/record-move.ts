@@ -1,9 +1,11 @@
 /** Records an emergency recovery where an operator will find it: in the target's fence, and in the store. */
+
 import type { RecordedMove } from '../api/move-record.ts';
 import type { Placement } from '../api/v1alpha1/placement.ts';
 import { answerWithin } from '../controllers/optional-read.ts';
 import { emergencyPlacement } from '../domain/fencing/emergency.ts';
 import { recordedMoveOf } from '../domain/fencing/recorded-moves.ts';
+import { firstFew } from '../domain/first-few.ts';
 import { type Clock, seconds } from '../domain/time.ts';
 import { namespaceUidOf, runsAfter, unfenceRegion } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -72,9 +74,11 @@ export interface EarlierMoves {
   readonly epoch: number;
   /** A completed move whose application still runs in the target. Without fencing, only the store records it. */
   readonly live: RecordedMove | undefined;
+  /** Why there may be a move that these do not include. */
+  readonly problem: string | undefined;
 }
 
-/** Records that cannot be read count as absent: the recovery point and the fence have epochs too. @throws KubeError */
+/** @throws KubeError */
 export async function earlierMoves(
   { store, scenario, target }: Pick<Places, 'scenario' | 'target'> & { readonly store: Store },
   clock: Clock,
@@ -83,10 +87,14 @@ export async function earlierMoves(
   const answer = await answerWithin(clock, STORE_TIMEOUT, signal, (bounded) =>
     listMoveRecords(store, scenario, bounded),
   );
-  const records = answer.kind === 'failed' ? [] : answer.value.records;
+  const records = answer.kind === 'failed' ? [] : [...answer.value.records.values()];
+  const unusable = answer.kind === 'failed' ? [] : [...answer.value.unusable.keys()];
+  const damage =
+    unusable.length === 0 ? undefined : `${firstFew(unusable, 3)}: damaged, or not signed with this key`;
   const { epoch = 0, move } = records.toSorted((a, b) => b.epoch - a.epoch)[0] ?? {};
   return {
     epoch,
+    problem: answer.kind === 'failed' ? answer.problem : damage,
     live: move?.outcome === 'Complete' && (await runsAfter(move, target, signal)) ? move : undefined,
   };
 }

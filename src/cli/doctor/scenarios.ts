@@ -24,6 +24,8 @@ const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> =
       : `fix the replication error: ${replicated.message}`;
   },
   Feasible: ({ status }) => status.feasibility?.findings[0]?.remedy ?? 'see its status.feasibility',
+  MovesRecorded: () =>
+    'repair the record as the message describes; the operator checks again within 20 seconds',
   DNSReady: () => 'correct the DNS record, or allow the operator to query the DNS servers',
 };
 

@@ -227,7 +227,15 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       feasibility: reviews,
       volumeInspection: { start: () => undefined, cancel: () => undefined },
       moveRecords: {
-        start: () => ({ records: [], problem: undefined, refreshAfter: seconds(5) }),
+        start: () => ({
+          records: [],
+          unusable: [],
+          seen: new Map(),
+          needsRepair: false,
+          writeProblem: undefined,
+          problem: undefined,
+          refreshAfter: seconds(5),
+        }),
         cancel: ignore,
       },
       objectLock: { start: () => undefined, cancel: () => undefined },

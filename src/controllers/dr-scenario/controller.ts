@@ -36,6 +36,7 @@ import { feasibilityRequestOf } from './feasibility/request.ts';
 import { feasibilityView } from './feasibility/view.ts';
 import { finalizeScenario } from './fencing/finalize.ts';
 import { moveRecordRequestOf } from './fencing/move-recorder.ts';
+import { withRecordProblem } from './fencing/record-problem.ts';
 import { fencingRequestOf } from './fencing/request.ts';
 import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
@@ -184,7 +185,7 @@ async function reconcileFencing(
   if (mustLocate && recordRequest !== undefined && recorded === undefined)
     return { kind: 'stop', next: after(seconds(30)) };
   const request = fencingRequestOf(gathered, recorded?.records);
-  const view = fencingView(gathered, request, fencing.start(key, request));
+  const view = withRecordProblem(fencingView(gathered, request, fencing.start(key, request)), recorded);
   const { object, parsed } = view.inputs;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;

@@ -86,4 +86,6 @@ export interface Doubt {
   readonly message: string;
   /** Whether the store has a move that suggests it. */
   readonly isRecorded: boolean;
+  /** Whether that record cannot be read, so that no region can confirm or refute it. */
+  readonly isUnreadable?: boolean;
 }

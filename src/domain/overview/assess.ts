@@ -279,6 +279,14 @@ const retentionIgnored: Rule = (facts) => {
     : undefined;
 };
 
+/** The messages already end with the remedy, so `next` is not set. */
+const moveRecordUnusable: Rule = (facts) => {
+  const recorded = conditionOf(facts, 'MovesRecorded');
+  return recorded?.status === 'False'
+    ? { urgency: 'Look', state: 'Move record unusable', why: recorded.message }
+    : undefined;
+};
+
 const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
   const next = { next: 'run a DR test', remedy: 'Test' } as const;
@@ -330,6 +338,7 @@ const RULES: readonly Rule[] = [
   splitBrainRisk,
   notProtected,
   retentionIgnored,
+  moveRecordUnusable,
   notTested,
   moveRolledBack,
 ];

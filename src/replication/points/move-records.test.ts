@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf, withKeyring } from '../../../test/support/store/keyring.ts';
 import type { Store } from '../../store/store.ts';
-import { listMoveRecords, writeMoveRecord } from './move-records.ts';
+import { listMoveRecords, repairMoveRecords, writeMoveRecord } from './move-records.ts';
 
 const { signal } = new AbortController();
 const [key, otherKey] = [await aKey(), await aKey()];
@@ -42,6 +42,25 @@ test.for<[string, (plain: Store) => Promise<unknown>]>([
   const before = await listMoveRecords(store, scenario, signal);
   await writeMoveRecord(store, record, 'operator', signal);
 
-  expect(before).toEqual({ records: [], unusable: [FILE] });
-  expect(await listMoveRecords(store, scenario, signal)).toEqual({ records: [record], unusable: [] });
+  expect([before.records.size, ...before.unusable.keys()]).toEqual([0, FILE]);
+  expect(await listMoveRecords(store, scenario, signal)).toEqual({
+    records: new Map([[FILE, record]]),
+    unusable: new Map(),
+  });
 });
+
+test.for([
+  [6, true],
+  [7, false],
+] as const)(
+  'an unsigned record with epoch %i is signed only if it was seen before: %s',
+  async ([epoch, isSigned]) => {
+    const plain = directoryStore(await mkdtemp(join(home, 'store')));
+    const store = withKeyring(plain, keyringOf([key]));
+    await writeMoveRecord(plain, { ...record, epoch }, 'operator', signal);
+
+    await repairMoveRecords(store, scenario, new Map([[FILE, record]]), signal);
+
+    expect((await listMoveRecords(store, scenario, signal)).records.has(FILE)).toBe(isSigned);
+  },
+);

@@ -1,8 +1,10 @@
 /** Stored copies are damaged or deleted, as by a failing disk, a lifecycle rule or ransomware. */
+
 import { packKeys } from '../data/repository.ts';
 import { stagingDisks } from '../invariants/copies.ts';
 import { usablePoints } from '../invariants/history.ts';
 import { byUser } from '../invariants/last-copy.ts';
+import { recordKeys } from '../invariants/records.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
 import { CHECK_PERIOD_SECONDS, RPO_SECONDS } from '../world/installation.ts';
 import { applicationOf } from '../world/resources.ts';
@@ -87,6 +89,17 @@ export const DAMAGE_ACTIONS: Actions = {
         ),
       );
     }),
+  },
+  'damage-record': {
+    choices: forEachScenario((world, scenario) =>
+      Object.entries(recordKeys(world, scenario))
+        .filter(([, keys]) => keys.length > 0)
+        .flatMap(([kind, keys]) =>
+          Object.entries({ corrupted: corrupt, deleted: remove }).flatMap(([label, act]) =>
+            choice(`${kind} ${label}`, () => keys.forEach((key) => act(world, key))),
+          ),
+        ),
+    ),
   },
   'late-prune': {
     weight: 0.5,

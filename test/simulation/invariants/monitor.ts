@@ -1,4 +1,5 @@
 /** Runs the checks that must hold at every moment of a run. */
+
 import { storedCopies } from '../data/repository.ts';
 import {
   type Execution,
@@ -16,6 +17,7 @@ import { checkListedSnapshots, notePoint } from './history.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
 import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
+import { checkRecords } from './records.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { checkTestCopies } from './teams.ts';
 
@@ -37,6 +39,7 @@ export function monitor(world: World): Stopwatch {
     stopwatch.nextRound();
     checkLastCopies(world, stored);
     checkCopies(world, stored, stopwatch);
+    checkRecords(world, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkRetired(world);
     checkDestructions(world, stored, stopwatch);

@@ -73,6 +73,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     ({ world, scenario }) =>
       pointsOf(world, scenario).map((point) => point.status?.missing && world.objective.api.remove(point)),
   ],
+  [/delete it from the store: (\S+\.json)/, ({ world, value }) => world.bucket.delete(value)],
   [/annotate service .*antipode\.dev\/region=(\w+)/, switchRecords],
   [
     /delete DRExecution (\S+)/,

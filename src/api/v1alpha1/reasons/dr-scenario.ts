@@ -174,6 +174,11 @@ export const conditionReasons = {
     VeleroBackupsUnencrypted:
       'Recovery points are signed, but the backups that Velero writes are not encrypted.',
   },
+  MovesRecorded: {
+    MoveRecordsIntact: 'The records of moves in the store can be read and written again.',
+    MoveRecordUnreadable: 'The record of a move is damaged, or not signed with an installed key.',
+    MoveRecordNotWritten: 'The last move could not be recorded in the store.',
+  },
   Immutable: {
     PointsLocked: 'The listed recovery points and their volume data are protected by S3 Object Lock.',
     LockFailed: 'Object Lock could not be applied or extended. The message gives the cause.',

@@ -17,6 +17,7 @@ export function failoverFacts(
 ): FailoverFacts {
   const { placement, attemptedPlacement } = inputs.parsed.status;
   const fenced = fencingStateOf(inputs.parsed.status);
+  const hiddenMove = inputs.doubt?.isUnreadable === true ? inputs.doubt.message : undefined;
   const mayRunInRecovery = placement?.left?.region === spec.recovery.region && fenced?.kind === 'Undecided';
   return {
     ...protectionFactsOf(
@@ -24,7 +25,7 @@ export function failoverFacts(
       inputs.executions,
       spec,
     ),
-    undecided: mayRunInRecovery ? fenced.message : undefined,
+    undecided: mayRunInRecovery ? fenced.message : hiddenMove,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
     scenarioName: inputs.object.metadata.name,
     spec,

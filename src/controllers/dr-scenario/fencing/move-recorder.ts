@@ -8,13 +8,14 @@ import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
 import { mayReplaceRecord, recordOfScenario } from '../../../domain/fencing/recorded-moves.ts';
-import { firstFew } from '../../../domain/first-few.ts';
 import { type Millis, minutes, seconds } from '../../../domain/time.ts';
 import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../fencing/fence.ts';
 import { after, keyText } from '../../../kube/reconciler.ts';
 import {
   listMoveRecords,
   readMoveRecord,
+  repairMoveRecords,
+  type StoredMoves,
   writeMoveRecord,
 } from '../../../replication/points/move-records.ts';
 import { renewSignatures } from '../../../replication/points/record-file.ts';
@@ -40,6 +41,13 @@ export interface MoveRecordRequest {
 export interface RecordedMoves {
   /** Undefined until the store has been read. */
   readonly records: readonly MoveRecord[] | undefined;
+  /** The keys of the unusable files that may record an unknown move. Undefined until the store has been read. */
+  readonly unusable: readonly string[] | undefined;
+  /** The last readable content of each file, from which it is repaired. */
+  readonly seen: StoredMoves['records'];
+  readonly needsRepair: boolean;
+  /** Why writes fail repeatedly, although the store can be read. */
+  readonly writeProblem: string | undefined;
   readonly problem: string | undefined;
   readonly refreshAfter: Millis;
 }
@@ -50,6 +58,7 @@ type Deps = Pick<FencingDeps, 'store' | 'clusters' | 'clock' | 'log'> & JobQueue
 const FIRST_TIMEOUT = seconds(3);
 const TIMEOUT = seconds(20);
 const RETRY_INTERVAL = seconds(5);
+const UNUSABLE_INTERVAL = seconds(20);
 const IDLE_INTERVAL = minutes(2);
 
 export function moveRecordRequestOf(inputs: ScenarioInputs): MoveRecordRequest | undefined {
@@ -83,7 +92,11 @@ export const createMoveRecorder = (deps: Deps): BackgroundJobs<MoveRecordRequest
       refreshAfter: ({ refreshAfter }) => refreshAfter,
     },
     work: (request, before, signal) => synchronize(request, before, deps, signal),
-    isNews: (before, result) => before === undefined || !isDeepStrictEqual(before.records, result?.records),
+    isNews: (before, result) =>
+      before === undefined ||
+      (['records', 'unusable', 'writeProblem'] as const).some(
+        (field) => !isDeepStrictEqual(before[field], result?.[field]),
+      ),
     next: (result) => after(result?.refreshAfter ?? RETRY_INTERVAL),
   });
 
@@ -100,25 +113,50 @@ async function synchronize(
     before &&
     (await answerWithin(deps.clock, limit, signal, async (bounded) => {
       if (wanted !== undefined) await save(wanted, store, deps, bounded);
+      if (before.needsRepair) await repairMoveRecords(store, scenario, before.seen, bounded);
       await renewSignatures(store, scenario, bounded);
     }));
   const read = await answerWithin(deps.clock, limit, signal, (bounded) =>
     listMoveRecords(store, scenario, bounded),
   );
-  const { records = before?.records, unusable = [] } = read.kind === 'answered' ? read.value : {};
-  const failure = [read, written].find((answer) => answer?.kind === 'failed');
-  const problem =
-    failure?.problem ??
-    (unusable.length === 0
-      ? undefined
-      : `ignoring ${firstFew(unusable, 3)}: damaged, or not signed with an installed key`);
+  const files =
+    read.kind === 'answered' ? filesAfter(read.value, before?.seen, wanted) : (before ?? NOT_READ);
+  const problem = [read, written].find((answer) => answer?.kind === 'failed')?.problem;
   if (problem !== undefined && problem !== before?.problem)
     deps.log.warn({ scenario: keyText(scenario), problem }, 'cannot use all records of moves in the store');
   const isPending = wanted !== undefined && (before === undefined || wanted.move?.outcome === 'Running');
+  const isUrgent =
+    problem !== undefined || isPending || isAwaited || (files.needsRepair && before?.needsRepair !== true);
+  const routine = (files.unusable ?? []).length > 0 ? UNUSABLE_INTERVAL : IDLE_INTERVAL;
+  const repeated = before?.problem === undefined ? undefined : problem;
   return {
-    records,
+    ...files,
     problem,
-    refreshAfter: failure !== undefined || isPending || isAwaited ? RETRY_INTERVAL : IDLE_INTERVAL,
+    writeProblem: read.kind === 'answered' ? repeated : before?.writeProblem,
+    refreshAfter: isUrgent ? RETRY_INTERVAL : routine,
+  };
+}
+
+type Files = Pick<RecordedMoves, 'records' | 'unusable' | 'seen' | 'needsRepair'>;
+
+const NOT_READ: Files = { records: undefined, unusable: undefined, seen: new Map(), needsRepair: false };
+
+function filesAfter(
+  { records, unusable }: StoredMoves,
+  seenBefore: Files['seen'] | undefined,
+  wanted: MoveRecord | undefined,
+): Files {
+  const repairable = [...(seenBefore ?? [])].filter(([key]) => unusable.has(key));
+  const seen = new Map([...repairable, ...records]);
+  const known = Math.max(wanted?.epoch ?? 0, ...[...seen.values()].map(({ epoch }) => epoch));
+  return {
+    records: [...seen.values()],
+    // A record from before a change of key hides nothing if its epoch is known.
+    unusable: [...unusable]
+      .filter(([, claimed]) => claimed === undefined || claimed.epoch > known)
+      .map(([key]) => key),
+    seen,
+    needsRepair: repairable.length > 0,
   };
 }
 

@@ -111,7 +111,10 @@ async function inspect(
     for (const { claim, repository, snapshot, trackedAt } of copies) {
       const key = `${store.location} ${repository}`;
       const found = repositories.get(key) ?? {
-        health: await readHealth(store, repository, signal),
+        health: unlessForgotten(
+          await readHealth(store, repository, signal),
+          last.get(digest)?.find((copy) => copy.repository === repository)?.health,
+        ),
         snapshots: await snapshotsIn(store, repository, signal),
       };
       repositories.set(key, found);
@@ -130,6 +133,12 @@ async function inspect(
   }
   return inspection;
 }
+
+/** Deleting the record repairs nothing: known damage stays until all the data has been read again. */
+const unlessForgotten = (health: RepositoryHealth, known: RepositoryHealth | undefined): RepositoryHealth =>
+  known?.damage === undefined || health.rotation?.readAt !== undefined
+    ? health
+    : { damage: known.damage, isLost: known.isLost, ...health };
 
 async function copiesIn(
   store: Store,
