@@ -32,7 +32,7 @@ beforeEach(() => {
 });
 
 /** Runs the cleanup on a region that has the namespace of one DR test. */
-function cleanUp() {
+function cleanUp(fields = {}, others: readonly KubeObject[] = []) {
   const marks = drTestMetadata('x1', { namespace: 'dr', name: 'audit', uid: 'uid-1', objective });
   const namespace = anObject('Namespace', 'drill-x1-shop', { metadata: { uid: 'n-1', ...marks } });
   const region = partialCluster('eu-north', {
@@ -51,9 +51,17 @@ function cleanUp() {
           apiVersion: 'antipode.dev/v1alpha1',
           spec: { scenario: 'shop', kind: 'Test' },
           status: { phase },
+          ...fields,
         };
   const clusters = {
-    objective: partialCluster('objective', { get: async () => execution() }),
+    objective: partialCluster('objective', {
+      get: async ({ kind }) =>
+        kind === drExecutionKind.kind ? execution() : others.find((one) => one.kind === kind),
+      list: async ({ kind }, { namespace: wanted }) => ({
+        items: others.filter((one) => one.kind === kind && one.metadata.namespace === wanted),
+        resourceVersion: '1',
+      }),
+    }),
     region: () => ({ kind: 'available', cluster: region }) as const,
   };
   return drTestCleanupReconciler({
@@ -93,4 +101,29 @@ it('an unreachable region is retried', async () => {
   isUnreachable = false;
   await cleanUp();
   expect(removed).toEqual(['drill-x1-shop']);
+});
+
+const startedAt = new Date(systemClock.now()).toISOString();
+const scenario = anObject('DRScenario', 'sales/shop');
+const move = (where: string, spec: object) =>
+  anObject(drExecutionKind.kind, where, { spec: { kind: 'Failover', ...spec }, status: { startedAt } });
+const whole = { scenario: '*', group: { region: 'eu-west' } };
+
+it.each([
+  ['stays during the move of another group', [scenario, move('dr/other', whole)], 0],
+  ['is removed when a member moves', [scenario, move('sales/fire', { scenario: 'shop' })], 1],
+  ['is removed with its last scenario', [], 1],
+])('the kept copy of a joint test %s', async (_, others, count) => {
+  const steps = Object.entries({
+    Prepare: 'prepare',
+    Scenario: 'scenario/sales/shop',
+    Cleanup: 'cleanup',
+  }).map(([kind, id]) => ({ id, kind, phase: 'Succeeded', startedAt }));
+
+  await cleanUp(
+    { spec: { ...whole, kind: 'Test', keepFor: '4h' }, status: { phase: 'Succeeded', startedAt, steps } },
+    others,
+  );
+
+  expect(removed).toHaveLength(count);
 });

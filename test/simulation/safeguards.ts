@@ -117,6 +117,17 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Pruning only the named snapshots',
     edits: [{ file: 'src/domain/mover/expired-snapshots.ts', from: 'named.has(id) && ', to: '' }],
   },
+  // Exposed by a region's switchover while a dependent has an unconfirmed deletion.
+  'group-admission': {
+    description: 'Admitting all connected scenarios before a planned move stops one',
+    edits: [
+      {
+        file: 'src/domain/region/connected.ts',
+        from: 'if (set === undefined) return step;',
+        to: 'return step;',
+      },
+    ],
+  },
   // Exposed by a switchover, or by the return of a region after a failover.
   'fence-stops-pods': {
     description: 'Terminating the Pods of a fenced region',

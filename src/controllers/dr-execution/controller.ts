@@ -55,6 +55,7 @@ import {
   regionFacts,
   type World,
 } from './gather.ts';
+import { awaitsReport } from './group/group-status.ts';
 import { checkMembership } from './group/members.ts';
 import { runGroup } from './group/run-group.ts';
 import { checkJournal } from './missed-moves.ts';
@@ -107,6 +108,7 @@ export function drExecutionReconciler(
         await forget(key);
         if (world.owesEvidence) deps.evidence.add(keyText(key));
         if (world.expiresFrom !== undefined) return expireInspection(key, world.expiresFrom, deps, signal);
+        if (world.held !== undefined && awaitsReport(world.held, deps.clock.now())) return REQUEUE_SOON;
         return world.held === undefined || (await removeMoveFinalizer(world.held, deps.objective, signal))
           ? done
           : REQUEUE_SOON;

@@ -34,6 +34,12 @@ it('leaves an ended execution unchanged even if its spec is now invalid', async 
   });
 });
 
+it('leaves an ended execution unchanged even if it cannot parse its status', async () => {
+  const status = { phase: 'Succeeded', steps: [{ id: 'new', kind: 'OfALaterRelease', phase: 'Succeeded' }] };
+
+  expect(await gather(key, withStatus(status), signal)).toEqual({ kind: 'ended', owesEvidence: false });
+});
+
 it('applies a new exclusion even though the source can no longer validate it', async () => {
   const exclude = ['ConfigMap/shop/prices'];
   const edited = { ...scenarioSpec, resources: { ...scenarioSpec.resources, exclude } };

@@ -56,3 +56,23 @@ it("leaves out what has moved, and needs the operator's namespace only for sever
     group: { only: ['dr/shop', 'hr/payroll'] },
   });
 });
+
+it.each([
+  ['Switchover', ['dr/blog']],
+  ['Failover', ['dr/blog', 'dr/login', 'dr/wiki']],
+] as const)('with one blocked dependent, a %s is expected to move %j', (kind, expected) => {
+  const all = [
+    app('blog'),
+    app('login'),
+    app('shop', ['login'], {}, { recoveryPoint: undefined }),
+    app('wiki', ['login']),
+  ];
+
+  const { scenarios } = planRegion(
+    { kind, namespace: 'dr', group: { region: 'west' } },
+    { now: NOW, regions: regions(), scenarios: all, executions: [] },
+    [],
+  );
+
+  expect(scenarios.filter(({ blocker }) => blocker === undefined).map(({ key }) => key)).toEqual(expected);
+});

@@ -11,9 +11,11 @@ const PAGE = join(import.meta.dirname, '../../../docs/operate/uninstalling.md');
 /** Returns the documented uninstall commands, adapted to the test release: for the objective cluster, then a region. */
 export async function removals(): Promise<readonly string[]> {
   const [, section = ''] = (await readFile(PAGE, 'utf8')).split('## Removing everything');
-  return [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, commands = '']) =>
-    commands.replaceAll('antipode-system', RELEASE).replace('uninstall antipode ', `uninstall ${RELEASE} `),
+  const [resources, operator, ...others] = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(
+    ([, commands = '']) =>
+      commands.replaceAll('antipode-system', RELEASE).replace('uninstall antipode ', `uninstall ${RELEASE} `),
   );
+  return [`${resources}${operator}`, ...others];
 }
 
 /** @throws Error with the output if a command fails */

@@ -211,6 +211,19 @@ test('a joint test can be paused, admits no outsider, and leaves one signed repo
   ).toHaveLength(6);
 });
 
+test('a conflict of one application keeps a switchover from stopping its dependencies', async () => {
+  await apply(lab.recovery, anApplication('app-0', []));
+
+  const status = await execute('blocked', {
+    scenario: '*',
+    kind: 'Switchover',
+    group: { region: lab.source.name },
+  });
+
+  expect(phasesOf(status)).toMatchObject({ [SECRETS]: 'Skipped', [IDENTITY]: 'Skipped', 'app-0': 'Skipped' });
+  expect(status.message).toContain(`${TEAM}/app-0: `);
+});
+
 test('a failed application blocks only its dependents, across an operator kill, and repeating completes it', async () => {
   await apply(lab.recovery, anApplication('app-0', []));
   await lab.source.kill();
@@ -243,9 +256,14 @@ test('a manifest that is created again moves nothing', async () => {
     scenario: '*',
     kind: 'Switchover',
     group: { region: lab.source.name },
-    control: { cancelled: true },
+    control: { paused: true },
   };
-  await execute('from-git', spec);
+  await apply(lab.objective, [
+    { apiVersion: API_VERSION, kind: 'DRExecution', metadata: { namespace: TEAM, name: 'from-git' }, spec },
+  ]);
+  await estate.until('from-git', ({ phase }) => phase === 'Running');
+  expect(conditionIn(await execute('second', spec), 'Admitted')?.reason).toBe('OneExecutionAtATime');
+  await runCli(lab, 'cancel', 'from-git', '-n', TEAM);
   await estate.until('from-git', ({ evidence }) => evidence?.state === 'Written');
   await estate.kubectl('delete', 'drx', 'from-git');
 

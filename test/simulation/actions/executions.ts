@@ -1,7 +1,9 @@
 /** Users start, control and delete executions, of one scenario or of a region. */
+
 import { readHistory, usablePoints } from '../invariants/history.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import { claimsOf } from '../world/applications.ts';
+import { OPERATOR_NAMESPACE } from '../world/installation.ts';
 import {
   applicationOf,
   type Execution,
@@ -203,6 +205,25 @@ export const EXECUTION_ACTIONS: Actions = {
   files: inspection('files'),
   download: inspection('download'),
   'region-test': regionOperation('Test', ''),
+  'region-test-kept': { ...regionOperation('Test', '--keep-for=2m'), weight: 0.5 },
+  'request-region-switchover': {
+    kind: 'Switchover',
+    weight: 0.3,
+    choices: inObjective((world) =>
+      choice('', () => {
+        world.objective.api.create({
+          kind: 'DRExecution',
+          metadata: { namespace: OPERATOR_NAMESPACE, generateName: 'west-requested-' },
+          spec: {
+            scenario: '*',
+            kind: 'Switchover',
+            group: { region: 'west', allNamespaces: true },
+            approval: 'Required',
+          },
+        });
+      }),
+    ),
+  },
   'region-failover': regionOperation('Failover', '--yes'),
   'region-switchover': regionOperation('Switchover', '--yes'),
   'region-failback': { ...regionOperation('Failback', '--yes'), needs: MOVES },
@@ -225,9 +246,17 @@ export const EXECUTION_ACTIONS: Actions = {
   resume: control('resume', ['pause'], ({ spec }) => spec?.control?.paused === true),
   cancel: control('cancel', LONG_RUNNING),
   retry: control('retry', LONG_RUNNING),
-  approve: control('approve', ['request-failover'], ({ spec }) => spec?.approval === 'Required'),
+  approve: control(
+    'approve',
+    ['request-failover', 'request-region-switchover'],
+    ({ spec }) => spec?.approval === 'Required',
+  ),
   'switch-dns': {
-    ...control('switch-dns', MOVES, ({ status }) => status?.plan?.namesOnRequest === true),
+    ...control(
+      'switch-dns',
+      MOVES,
+      ({ spec, status }) => status?.plan?.namesOnRequest === true || spec?.group !== undefined,
+    ),
     weight: ({ cutover, protection }) => (cutover === 'OnRequest' && protection !== 'policy' ? 8 : 0),
   },
   skip: {

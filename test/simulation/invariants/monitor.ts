@@ -13,6 +13,7 @@ import {
 import type { World } from '../world/world.ts';
 import { checkCopies } from './copies.ts';
 import { watchEffects } from './effects.ts';
+import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint } from './history.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
@@ -71,7 +72,9 @@ export function monitor(world: World): Stopwatch {
     if (object.kind !== 'DRExecution' || old === undefined) return;
     const execution = object as Execution;
     lastExecutionAt = world.now;
-    if (!hasEnded(execution) || hasEnded(old as Execution) || !isMove(execution)) return;
+    if (!hasEnded(execution) || hasEnded(old as Execution)) return;
+    if (execution.spec?.group !== undefined) checkGroup(world, execution);
+    if (!isMove(execution)) return;
     const { metadata, spec, status } = execution;
     const isWhole = status?.steps?.every(({ phase }) => phase === 'Succeeded');
     world.cutovers.set(

@@ -43,12 +43,24 @@ export async function asTeam(
     );
 }
 
-/** In production, the blog admits no connections. */
+/** In production, the blog admits no connections, and the shop reaches its login. */
 export function checkTestCopies(world: World): void {
   for (const region of world.regions) {
     const copies = region
       .runningPods()
       .filter(({ metadata }) => metadata.namespace?.startsWith('drill-') && metadata.labels?.['app']);
+    for (const shop of copies.filter(({ metadata }) => metadata.namespace?.endsWith('-shop'))) {
+      const login = copies.find(
+        ({ metadata }) => metadata.namespace === shop.metadata.namespace?.replace(/shop$/, 'login'),
+      );
+      const isIntact = ({ metadata }: typeof shop): boolean =>
+        region.api.get('Namespace', '', metadata.namespace ?? '')?.metadata.deletionTimestamp === undefined;
+      if (login !== undefined && isIntact(login) && isIntact(shop))
+        world.judge(
+          'test-lacks-dependency',
+          !admits(region.api, shop, login, PORT) && `${keyOf(shop)} cannot reach ${keyOf(login)}`,
+        );
+    }
     const blog = copies.find(({ metadata }) => metadata.namespace?.endsWith('-blog'));
     if (blog === undefined) continue;
     for (const other of copies.filter(({ metadata }) => /-(shop|login)$/.test(metadata.namespace ?? '')))

@@ -7,7 +7,14 @@ interface Operation {
   readonly setup: string;
   readonly before?: readonly string[];
   readonly steps: readonly string[];
+  /** The writes that get faults. Default: all. */
+  readonly only?: RegExp;
 }
+
+const CONNECTED = 'applications=shop,login';
+/** The other sweeps cover the writes of a group's members. */
+const groupWrites = (...others: string[]): RegExp =>
+  new RegExp([':groups', 'POST:drexecutions', 'put:reports', ...others].join('|'));
 
 /** The settings differ, so that the sweeps together cover both ways of copying and of binding volumes. */
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
@@ -20,6 +27,17 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     steps: ['failback team-a/login'],
   },
   test: { setup: '', steps: ['test team-a/login'] },
+  'region-failover': {
+    setup: CONNECTED,
+    steps: ['outage west 200s', 'region-failover west', 'expect-unattended', 'end-faults'],
+    only: groupWrites(),
+  },
+  'region-switchover': { setup: CONNECTED, steps: ['region-switchover west'], only: groupWrites(':trials') },
+  'region-test': {
+    setup: CONNECTED,
+    steps: ['region-test west'],
+    only: groupWrites('DELETE:namespaces', ':networkpolicies'),
+  },
 };
 
 /** Nothing reads what these leave behind, so the other faults would repeat a rejection or those of the write before. */
@@ -27,7 +45,7 @@ const HAS_NO_EFFECT = /:DRYRUN:|:events$/;
 
 /** The first sequence is the one without a fault. */
 export async function sweepOf(
-  { setup: settings, before = [], steps }: Operation,
+  { setup: settings, before = [], steps, only }: Operation,
   run: Run,
 ): Promise<Sequence[]> {
   const { setup } = parseSequence(`setup applications=login ${settings}`);
@@ -38,6 +56,7 @@ export async function sweepOf(
   const clean = await run({ input: withFault() });
   const counts = new Map<string, number>();
   const faulty = clean.writes.slice(clean.steps[before.length]?.firstWrite).flatMap((write) => {
+    if (only?.test(write) === false) return [];
     const occurrence = (counts.get(write) ?? 0) + 1;
     counts.set(write, occurrence);
     return (HAS_NO_EFFECT.test(write) ? ['reject'] : WRITE_FAULTS).map((fault) =>

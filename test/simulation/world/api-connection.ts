@@ -25,7 +25,9 @@ function writeName(cluster: ModelCluster, { method, path }: HttpRequest): string
   if (method === 'GET') return undefined;
   const [, resource = '', subresource = ''] = RESOURCE.exec(path) ?? [];
   if (resource === 'leases' || resource.startsWith('selfsubject')) return undefined;
-  return `${cluster.name}:${path.includes('dryRun=') ? 'DRYRUN' : method}:${resource}${subresource}`;
+  // A group is named after its region.
+  const subject = /\/drexecutions\/(west|north)-/.test(path) ? 'groups' : resource;
+  return `${cluster.name}:${path.includes('dryRun=') ? 'DRYRUN' : method}:${subject}${subresource}`;
 }
 
 export function connectionPool(world: World, client: Client, cluster: ModelCluster): ConnectionPool {

@@ -17,13 +17,27 @@ import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { firstFew, firstLines } from '../../../domain/first-few.ts';
 import { groupBy } from '../../../domain/graph/group-by.ts';
 import { describeSeparated } from '../../../domain/region/connected.ts';
-import { formatDuration, fromRfc3339, type Instant, millis, toRfc3339 } from '../../../domain/time.ts';
+import {
+  formatDuration,
+  fromRfc3339,
+  type Instant,
+  millis,
+  seconds,
+  toRfc3339,
+} from '../../../domain/time.ts';
+import { type Execution } from '../gather.ts';
 import { condition, isPaused } from '../running-status.ts';
 import { type GroupPass, type Member } from './members.ts';
 
 /** The report goes to the store of the first scenario. It names all teams, so another team's store does not get it. */
 export const reportSpecOf = (ofGroup: string, ofScenario: string, spec: DRScenarioSpec): DRScenarioSpec =>
   ofGroup === ofScenario ? spec : { ...spec, replication: { ...spec.replication, store: {} } };
+
+/** Only its report keeps a deleted group from running again from Git. A store that is down must not block the deletion. */
+export const awaitsReport = ({ spec, status }: Execution, now: Instant): boolean =>
+  spec.group !== undefined &&
+  status.evidence?.state === 'Waiting' &&
+  Math.abs(now - (fromRfc3339(status.finishedAt ?? '') ?? 0)) < seconds(30);
 
 const ADMITTED = condition(
   'Admitted',
@@ -72,11 +86,13 @@ export function groupStatus(
             spec.control?.cancelled === true ? `cancelling: ${tally}` : tally,
           ),
     );
+  // Like a single move that is rolled back, it has no data loss or recovery time to report.
+  const isUnchanged = isPlannedMove(spec.kind) && count('Succeeded') === 0;
   const complete = completion(pass, members, tally);
   return {
     ...result(complete.status === 'True' ? 'Succeeded' : 'Failed', complete),
     finishedAt: toRfc3339(now),
-    report: groupReport(members, Date.parse(startedAt)),
+    ...(!isUnchanged && { report: groupReport(members, Date.parse(startedAt)) }),
   };
 }
 
@@ -89,16 +105,13 @@ function completion(
 ): ConditionUpdate {
   const until = copyKeptUntil(spec, steps);
   const failedMembers = members.filter(
-    ({ step, status }) => !isWaived(step) && (status?.phase === 'Failed' || status?.phase === 'Refused'),
+    ({ step, status }) => !isWaived(step) && (step.phase === 'Failed' || status?.phase === 'Failed'),
   );
   const causes = [
     ...steps.flatMap(({ kind, phase, message = '' }) =>
       kind === 'Check' && phase === 'Failed' ? message : [],
     ),
-    ...failedMembers
-      // A refused member's step succeeds if another execution has moved its scenario.
-      .filter(({ step, status }) => step.phase === 'Failed' || status?.phase === 'Failed')
-      .map(({ step, status }) => `${subjectOf(step)}: ${status?.message}`),
+    ...failedMembers.map(({ step, status }) => `${subjectOf(step)}: ${status?.message ?? step.message}`),
   ].map((text) => truncate(text, MAX_CAUSE).replace(/\.$/, ''));
   const summary = [
     tally,
@@ -118,7 +131,7 @@ function completion(
       'StepsFailed',
       `${summary}. Fix the cause and repeat the request${moves(spec.kind) ? ', which continues with the remaining scenarios' : ''}. To leave a scenario out, use --except`,
     );
-  if (failedMembers.some(({ status }) => status?.phase === 'Failed'))
+  if (failedMembers.length > 0)
     return condition('Complete', 'False', 'StepsFailed', `moved, but with failed steps: ${summary}`);
   if (moves(spec.kind))
     return condition('Complete', 'True', isPlannedMove(spec.kind) ? 'Moved' : 'Recovered', summary);
