@@ -21,6 +21,7 @@ import { regionHealthReconciler } from './controllers/region-health/controller.t
 import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
 import { createRegionOrder } from './controllers/region-order.ts';
 import { createScenarioAccess } from './controllers/scenario-access.ts';
+import { createScenarioOwners } from './controllers/scenario-owners.ts';
 import type { IsForeign, Shard } from './controllers/shard.ts';
 import { externalDnsPublisher } from './dns/external-dns.ts';
 import type { PointOutline } from './domain/protection/mass-deletion.ts';
@@ -137,8 +138,15 @@ export function createReconcilers(
   const dns = { authority: outside.authority, resolveHost: outside.resolveHost };
 
   const regionOrder = createRegionOrder({ watched, clusters, clock, queue: queues.capacity });
+  const owners = createScenarioOwners(watched, queues.scenarios, clock);
   const jobs = createScenarioJobs(
-    { ...common, ...dns, isGroupBusy: regionOrder.isGroupBusy, scenarios: queues.scenarios },
+    {
+      ...common,
+      ...dns,
+      isGroupBusy: regionOrder.isGroupBusy,
+      holderOf: owners.holderOf,
+      scenarios: queues.scenarios,
+    },
     deps.declareJob,
   );
   const hooks = createHookRuns({ ...queues, clock });
@@ -193,6 +201,7 @@ export function createReconcilers(
       jobs,
       keyring,
       regionOrder,
+      owners,
       isForeign: foreign?.scenario,
     }),
     policies: unless(foreign?.shared, drPolicyReconciler({ ...common, metrics })),

@@ -67,8 +67,11 @@ const hashOf = (text: string): string =>
 export const prefixBeforeHash = (text: string, limit: number): string =>
   text.slice(0, limit - HASH_LENGTH - 1).replace(/[^A-Za-z0-9]+$/, '');
 
-/** The value of {@link SCENARIO_LABEL} for a scenario. */
-export function scenarioLabel(scenario: { readonly namespace: string; readonly name: string }): string {
+/** The value of {@link SCENARIO_LABEL} for a scenario. A deleted one may be known only by that value. */
+export function scenarioLabel(
+  scenario: { readonly namespace: string; readonly name: string } | string,
+): string {
+  if (typeof scenario === 'string') return scenario;
   return boundedName(`${scenario.namespace}.${scenario.name}`, LABEL_LIMIT);
 }
 

@@ -76,6 +76,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
     .action(async (text: string, given: RegionRecoverOptions & { readonly all?: true }, command: Command) => {
       if (!given.all && (given.only ?? given.except) !== undefined)
         command.error('error: --only and --except need --all');
+      if (!given.all && given.includeDeleted === true) command.error('error: --include-deleted needs --all');
       ended(
         await (given.all
           ? recoverRegion(text, given, cli, recoverScenario)

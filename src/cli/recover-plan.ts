@@ -7,6 +7,7 @@ import { counted } from '../domain/counted.ts';
 import { type EmergencyFacts, isCurrent } from '../domain/fencing/emergency.ts';
 import { oriented } from '../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../domain/first-few.ts';
+import { storedWarnings } from '../domain/ownership/stored.ts';
 import { specRejections } from '../domain/protection/validate-spec.ts';
 import { replicatorsOf } from '../domain/replicators/subjects.ts';
 import { bucketOf } from '../domain/store-url.ts';
@@ -21,6 +22,7 @@ import { readFence } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { NAMESPACES } from '../kube/resource-types.ts';
 import type { OpenPoint } from '../replication/engine.ts';
+import { readOwnerRecord } from '../replication/points/owner-records.ts';
 import type { ScenarioIdentity, ScenarioName } from '../replication/scenario.ts';
 import { announcement, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
@@ -115,6 +117,10 @@ export async function prepareRecovery(
     last,
     warnings: [
       ...(isReplacing ? [REPLACEMENT] : []),
+      ...storedWarnings(
+        await readOwnerRecord(store, scenario, signal),
+        (points[0] ?? point.manifest).capturedAt,
+      ),
       ...held,
       ...notes,
       ...signedWebhooks(written).map(

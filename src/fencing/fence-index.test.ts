@@ -26,7 +26,7 @@ function setUp() {
   const cluster = partialCluster('eu-west', { list, get });
   const index = createFenceIndex(manualClock());
   const read = (name: string, maxAge = seconds(5)) =>
-    index({ cluster, scenario: { ...shop, name } }, maxAge, signal);
+    index.read({ cluster, scenario: { ...shop, name } }, maxAge, signal);
   return { list, get, read };
 }
 

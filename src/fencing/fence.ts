@@ -23,6 +23,9 @@ export interface FenceTarget {
   readonly scenario: ScenarioName;
 }
 
+/** The fence of another scenario is known by its label. */
+type AnyFence = FenceTarget | { readonly cluster: Cluster; readonly scenario: string };
+
 export interface FenceOutcome {
   /** `failed` means that the fence belongs to a later move. */
   readonly kind: 'done' | 'waiting' | 'failed';
@@ -31,7 +34,7 @@ export interface FenceOutcome {
 
 /** Returns undefined if there is no fence, which includes a policy without its binding. @throws KubeError */
 export async function readFence(
-  { cluster, scenario }: FenceTarget,
+  { cluster, scenario }: AnyFence,
   signal: AbortSignal,
 ): Promise<Placement | undefined> {
   const key = { name: fenceName(scenario) };
@@ -90,13 +93,13 @@ export async function unfenceRegion(
 }
 
 /** Deletes the fence, its binding first. @throws KubeError */
-export async function removeFence({ cluster, scenario }: FenceTarget, signal: AbortSignal): Promise<void> {
+export async function removeFence({ cluster, scenario }: AnyFence, signal: AbortSignal): Promise<void> {
   for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
     await cluster.remove(type, { name: fenceName(scenario) }, signal);
 }
 
 /** Writes the fence with compare-and-swap. @returns undefined once it is written and enforced */
-async function writeFence(
+export async function writeFence(
   place: FenceTarget,
   placement: Placement,
   side: Side,

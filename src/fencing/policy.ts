@@ -16,10 +16,11 @@ import type { ScenarioName } from '../replication/scenario.ts';
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
 const API_VERSION = 'admissionregistration.k8s.io/v1';
 
-export const fenceName = (scenario: ScenarioName): string => `antipode-gate.${scenarioLabel(scenario)}`;
+export const fenceName = (scenario: ScenarioName | string): string =>
+  `antipode-gate.${scenarioLabel(scenario)}`;
 
 /** Returns the command that removes the fence without Antipode. */
-export const removalCommand = (scenario: ScenarioName): string =>
+export const removalCommand = (scenario: ScenarioName | string): string =>
   `kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${fenceName(scenario)}`;
 
 export const placementIn = ({ metadata }: KubeObject): Placement | undefined =>

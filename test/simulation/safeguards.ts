@@ -56,6 +56,19 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  // Exposed by a partial or later scenario for a protected application, and by deleting its namespace.
+  'one-owner': {
+    description: 'Giving each application one owner, with its fences, and retiring it',
+    edits: [
+      { file: 'src/domain/ownership/selection.ts', from: ' && selectsAllOf(wider, other)', to: '' },
+      { file: 'src/controllers/dr-scenario/fencing/inherit-fences.ts', from: 'of read.value)', to: 'of [])' },
+      {
+        file: 'src/controllers/dr-scenario/ownership/deletion-check.ts',
+        from: '(observed ?? wasDeleted)',
+        to: 'false',
+      },
+    ],
+  },
   // Exposed by a failover that fails after it has created workloads, when both regions can run Pods again.
   'failed-failover-tracking': {
     description: 'Tracking the target of a failed failover',

@@ -226,6 +226,8 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       namespacePoller: appearances,
       feasibility: reviews,
       volumeInspection: { start: () => undefined, cancel: () => undefined },
+      deletionChecks: { check: () => undefined, cancel: ignore },
+      ownerRecords: { start: () => undefined, cancel: ignore },
       moveRecords: {
         start: () => ({
           records: [],

@@ -22,6 +22,7 @@ import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
 import type { RegionOrder } from '../region-order.ts';
 import { publishStatus } from '../resources.ts';
+import type { ScenarioOwners } from '../scenario-owners.ts';
 import type { IsForeign } from '../shard.ts';
 import type { CaptureSubject } from './capture/capture.ts';
 import { recordGraph } from './capture/graph-record.ts';
@@ -42,6 +43,8 @@ import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
 import type { ScenarioJobs } from './jobs.ts';
+import { deletionRecordRequestOf, ownerRecordRequestOf } from './ownership/recorder.ts';
+import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
 import { discoveryRequestOf } from './points/discovery.ts';
 import { integrityRequestOf } from './points/integrity.ts';
 import { objectLockRequestOf } from './points/object-lock.ts';
@@ -61,6 +64,8 @@ export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsD
   readonly jobs: ScenarioJobs;
   /** Default: each scenario is checked alone. */
   readonly regionOrder?: Pick<RegionOrder, 'standingOf'>;
+  /** Default: each scenario is the only one of its application. */
+  readonly owners?: Pick<ScenarioOwners, 'standingOf'>;
   readonly transfers: Pick<Transfers, 'of'>;
   readonly engines: Omit<Engines, 'of'>;
 }
@@ -90,7 +95,7 @@ export function drScenarioReconciler(
   return async (key, signal) => {
     if (await deps.isForeign?.(key, signal)) return forgetScenario(key, context);
     const gathered = await gather(key, deps, signal);
-    if (gathered.kind === 'gone') return forgetScenario(key, context);
+    if (gathered.kind === 'gone') return retireScenario(key, context, signal);
     if (!histories.has(keyText(key))) {
       expectCapture(gathered, deps);
       const delay = untilStart(key, gathered, context);
@@ -118,6 +123,7 @@ export function drScenarioReconciler(
       capture === undefined ? decision.capture : decide(inputs, newHistory, now, specCheck).capture;
     const status = await publish({ ...run, decision: { ...decision, capture: next } }, outcome, deps, signal);
     histories.set(keyText(key), newHistory);
+    jobs.ownerRecords.start(key, ownerRecordRequestOf(inputs, deps));
     if (ended !== undefined) jobs.captures.acknowledge(key, ended);
     if (status !== undefined) report(key, inputs, decision, capture, status, { ...deps, log });
     const isStartUnreported =
@@ -146,6 +152,15 @@ function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): voi
     engines.expect(identityOf(inputs), spec, activeRegion);
 }
 
+async function retireScenario(key: Key, context: Context, signal: AbortSignal): Promise<Next> {
+  forgetScenario(key, context);
+  // This queues the scenario that it had taken over.
+  context.owners?.standingOf(key);
+  const request = await deletionRecordRequestOf(key, context, signal);
+  if (request !== undefined) context.jobs.ownerRecords.start(key, request);
+  return done;
+}
+
 function forgetScenario(key: Key, context: Context): Next {
   resetReplication(key, context);
   context.starts.delete(keyText(key));
@@ -167,14 +182,14 @@ type FencingPhase =
   | { readonly kind: 'continue'; readonly view: FencingView }
   | { readonly kind: 'stop'; readonly next: Next };
 
-/** Determines where the application runs and maintains the finalizer. Stops the reconcile of a deleted scenario. */
+/** Determines where the application runs and who owns it, and maintains the finalizer. Stops the reconcile of a deleted scenario. */
 async function reconcileFencing(
   key: Key,
   gathered: ScenarioInputs,
   context: Context,
   signal: AbortSignal,
 ): Promise<FencingPhase> {
-  const { fencing, moveRecords } = context.jobs;
+  const { fencing, moveRecords, deletionChecks } = context.jobs;
   const recordRequest = moveRecordRequestOf(gathered);
   const recorded = moveRecords.start(key, recordRequest);
   // A new scenario may be a recreated one, and the application may have been recovered while the operator was stopped.
@@ -184,8 +199,17 @@ async function reconcileFencing(
   // The first attempt to read the store ends within seconds, and queues the scenario.
   if (mustLocate && recordRequest !== undefined && recorded === undefined)
     return { kind: 'stop', next: after(seconds(30)) };
-  const request = fencingRequestOf(gathered, recorded?.records);
-  const view = withRecordProblem(fencingView(gathered, request, fencing.start(key, request)), recorded);
+  const standing = confirmedStanding(gathered, context.owners?.standingOf(key));
+  // If its successor is deleted, it starts again by reading the fences.
+  if (standing?.state === 'TakenOver') fencing.cancel(key);
+  const request =
+    standing?.state === 'TakenOver'
+      ? undefined
+      : fencingRequestOf(gathered, recorded?.records, inheritsFences(gathered, standing));
+  const fences = fencing.start(key, request);
+  const located = withRecordProblem(fencingView(gathered, request, fences), recorded);
+  const findings = { standing, fences, deletion: deletionChecks.check(key, located.inputs) };
+  const view = { ...located, inputs: withOwnership(located.inputs, findings, context.clock.now()) };
   const { object, parsed } = view.inputs;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;

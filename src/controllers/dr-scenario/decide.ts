@@ -9,6 +9,7 @@ import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
 import { isSwappingVolumes } from '../../domain/execution/pvc-restore.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import { ownershipDenial } from '../../domain/ownership/states.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
 import { nextCapture, repairCapture, soonestCapture } from '../../domain/protection/capture-schedule.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
@@ -185,6 +186,8 @@ function captureBlocker(
   const denied = accessDenial(inputs, spec);
   if (denied !== undefined) return { kind: 'held', reason: 'AccessDenied', message: denied };
   if (spec.suspend) return { kind: 'held', reason: 'Suspended', message: 'spec.suspend is true' };
+  const notOwner = ownershipDenial(inputs.parsed.status, 'captures');
+  if (notOwner !== undefined) return { kind: 'held', reason: 'NotOwner', message: notOwner };
   if (away.length > 0) {
     const message =
       'captures are paused because DNS records point away from the source region. See the DNSReady condition';

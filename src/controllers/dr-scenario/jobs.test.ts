@@ -16,6 +16,8 @@ test('each job has its own queue, under the name that metrics and dashboards use
     clusters: { objective, region: unused },
     engine: unused,
     store: unused,
+    storeAt: unused,
+    holderOf: unused,
     outlines: new Map(),
     replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: { announce: unused },
@@ -36,6 +38,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures finds garbage gates inspections integrity locks lookouts looks moves names replicators reviews standbys volumes',
+    'appearances captures deletions finds garbage gates inspections integrity locks lookouts looks moves names owners replicators reviews standbys volumes',
   );
 });

@@ -13,6 +13,7 @@ import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorDeps } from '../../replicators/replicator.ts';
 import type { DeclareJob, JobQueues } from '../background-jobs.ts';
 import { MAX_READ_DURATION } from '../background-read.ts';
+import type { ScenarioAccess } from '../scenario-access.ts';
 import { createCaptures } from './capture/capture-queue.ts';
 import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
 import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
@@ -22,6 +23,8 @@ import { createFenceReconciler } from './fencing/fence-reconciler.ts';
 import { createMoveRecorder } from './fencing/move-recorder.ts';
 import { createReachabilityPoller } from './fencing/reachability-poller.ts';
 import type { FencingDeps } from './fencing/read-fences.ts';
+import { createDeletionChecks } from './ownership/deletion-check.ts';
+import { createOwnerRecorder } from './ownership/recorder.ts';
 import { createDiscovery } from './points/discovery.ts';
 import { createGarbageCollection } from './points/garbage-collection.ts';
 import { createIntegrityChecks } from './points/integrity.ts';
@@ -36,7 +39,8 @@ export interface ScenarioJobsDeps
   extends RunCaptureDeps,
     ReplicatorDeps,
     Pick<StandbyDeps, 'events'>,
-    Pick<FencingDeps, 'store' | 'isGroupBusy'>,
+    Pick<FencingDeps, 'store' | 'isGroupBusy' | 'holderOf'>,
+    Pick<ScenarioAccess, 'storeAt'>,
     Pick<DnsChecksDeps, 'authority' | 'resolveHost'> {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;
@@ -105,6 +109,12 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     ),
     replicators: declareJob({ name: 'replicators', workers: 64 }, (queue) =>
       createReplicatorJobs(withQueue(queue)),
+    ),
+    deletionChecks: declareJob({ name: 'deletions', workers: 2 }, (queue) =>
+      createDeletionChecks(withQueue(queue)),
+    ),
+    ownerRecords: declareJob({ name: 'owners', workers: 2 }, (queue) =>
+      createOwnerRecorder(withQueue(queue)),
     ),
     moveRecords: declareJob({ name: 'moves', workers: 8 }, (queue) => createMoveRecorder(withQueue(queue))),
     fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {

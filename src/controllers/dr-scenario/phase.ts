@@ -34,14 +34,14 @@ export function withVerdict(
 }
 
 function phaseOf(
-  { recoveryPoint }: DRScenarioStatus,
+  { recoveryPoint, ownership }: DRScenarioStatus,
   decision: Decision,
   gap: Gap | undefined,
 ): DRScenarioStatus['phase'] {
   if (decision.effectiveSpec === undefined) return 'Pending';
   if (decision.running !== undefined) return 'FailingOver';
   if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
-  if (decision.effectiveSpec.suspend) return 'Suspended';
+  if (decision.effectiveSpec.suspend || ownership?.state === 'TakenOver') return 'Suspended';
   if (recoveryPoint === undefined) return 'Protecting';
   return gap === undefined ? 'Protected' : 'AtRisk';
 }

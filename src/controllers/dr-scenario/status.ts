@@ -42,6 +42,7 @@ import { type DnsOutcome, dnsCondition } from './dns/dns-condition.ts';
 import { drTestView } from './dr-test/schedule.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/view.ts';
 import type { ScenarioInputs } from './inputs.ts';
+import { notOwnerCondition } from './ownership/view.ts';
 import { withVerdict } from './phase.ts';
 import type { Discovered } from './points/discovery.ts';
 import type { IntegrityResult } from './points/integrity.ts';
@@ -253,18 +254,19 @@ function conditionUpdates(
   ];
   return [
     ...accepted,
-    unlessInDoubt(
-      protectedCondition(
-        decision,
-        effectiveSpec,
-        point,
-        ageOf(point, now),
-        elsewhere ?? noPointReason(points, outcome, effectiveSpec),
-        describeLagging(replicators, parseDuration(effectiveSpec.objectives.rpo) ?? millis(0), now),
-        key.problem,
+    notOwnerCondition(inputs.parsed.status) ??
+      unlessInDoubt(
+        protectedCondition(
+          decision,
+          effectiveSpec,
+          point,
+          ageOf(point, now),
+          elsewhere ?? noPointReason(points, outcome, effectiveSpec),
+          describeLagging(replicators, parseDuration(effectiveSpec.objectives.rpo) ?? millis(0), now),
+          key.problem,
+        ),
+        inputs.doubt,
       ),
-      inputs.doubt,
-    ),
     failoverCondition(decision, key.problem),
     ...optional.filter((condition) => condition !== undefined),
   ];

@@ -57,6 +57,7 @@ export const protectionFactsOf = (
   moved: lastEndedMove(executions, uid),
   unconfirmedMove: status.attemptedPlacement?.fromStore && describeAttempt(status.attemptedPlacement),
   lastCaptureMillis: status.replication?.lastCaptureMillis,
+  ownership: status.ownership,
   volumes: status.volumes,
   vanished: unconfirmedDeletion(status),
   vanishedFrom: status.vanished?.point,

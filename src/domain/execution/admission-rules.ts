@@ -9,6 +9,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import { typeChange } from '../dns/desired.ts';
 import { firstFew } from '../first-few.ts';
 import { canTakeOver } from '../health/takeover.ts';
+import { ownershipDenial, withRemedy } from '../ownership/states.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
 import { intactPointUpTo } from '../protection/last-good-data.ts';
@@ -60,6 +61,7 @@ export const ADMISSION_RULES: readonly Rule[] = [
   // A duplicate request must not move the application back. The direction is undecided while a move runs.
   { appliesTo: manualMove, check: notBusy },
   { appliesTo: manualMove, check: notRunBefore },
+  { appliesTo: manualMove, check: ownsApplication },
   { appliesTo: manualMove, check: leavesActiveRegion },
   { appliesTo: switchover, check: returnIsConfirmed },
   { appliesTo: failover, check: returnIsNeeded, needs: ['health', 'history'] },
@@ -84,6 +86,7 @@ export const ADMISSION_RULES: readonly Rule[] = [
   { appliesTo: failover, check: replicasMatchPoint },
 
   // Nobody reviews an automatic failover, so it takes no risk that a user could accept.
+  { appliesTo: automatic, check: isOnlyOwner },
   { appliesTo: automatic, check: recoveryRegionCanTakeOver },
   { appliesTo: automatic, check: ({ scenario }) => violation('LastMoveUnsettled', scenario.unconfirmedMove) },
   { appliesTo: automatic, check: noUnconfirmedDeletion },
@@ -109,6 +112,19 @@ function notRunBefore({ scenario, asked }: AdmissionCase): Violation | undefined
   if (scenario.hasRun !== true) return undefined;
   const message = `a DRExecution with this name has already moved ${asked.scenario}: use a new name to move it again`;
   return { rule: 'AlreadyRun', message };
+}
+
+/** The points of a scenario that was taken over may be the only good ones, so a user can insist on a failover. */
+function ownsApplication({ scenario, asked }: AdmissionCase): Violation | undefined {
+  const isForced =
+    asked.kind === 'Failover' &&
+    asked.skipPreflight === true &&
+    scenario.ownership?.state !== 'RunsElsewhere';
+  return isForced ? undefined : violation('NotOwner', ownershipDenial(scenario, 'moves'));
+}
+
+function isOnlyOwner({ scenario: { ownership } }: AdmissionCase): Violation | undefined {
+  return ownership && { rule: 'NotOwner', message: withRemedy(ownership), summary: ownership.message };
 }
 
 const isInPrimary = ({ scenario: { isReversed = false, activeRegion }, spec }: AdmissionCase): boolean =>

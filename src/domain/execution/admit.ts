@@ -7,6 +7,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { OwnershipStatus } from '../../api/v1alpha1/dr-scenario-ownership.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
@@ -49,6 +50,7 @@ export interface RegionFacts {
 }
 
 export interface ScenarioFacts {
+  readonly ownership?: OwnershipStatus | undefined;
   /** Describes a move that only the store records. */
   readonly unconfirmedMove?: string | undefined;
   /** Undefined until a spec has been accepted. */

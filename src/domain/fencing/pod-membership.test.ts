@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_MEMBERS } from '../../api/v1alpha1/placement.ts';
-import { belongsTo, MOVER_LABEL, membersOf, selectsAll, sideOf, withNewMembers } from './pod-membership.ts';
+import { selectsAll } from '../ownership/selection.ts';
+import { belongsTo, MOVER_LABEL, membersOf, sideOf, withNewMembers } from './pod-membership.ts';
 
 const keys = [
   'Deployment.apps/shop/web',

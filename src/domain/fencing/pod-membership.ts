@@ -1,11 +1,8 @@
 /** Decides which Pods in a region belong to a scenario. src/fencing/policy.ts has the same logic in CEL. Pure. */
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
-import type { Kind } from '../graph/kind-names.ts';
-import { kindMatcher } from '../graph/kind-names.ts';
 import { isCustom, kindName } from '../graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
 
@@ -14,28 +11,6 @@ export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsy
 
 /** A CloudNativePG Pooler is a client of its Cluster, even if it inherits the Cluster's labels. */
 export const POOLER_LABEL = 'cnpg.io/poolerName';
-
-/** Common kinds that own no Pods, so excluding them does not change what a fence must cover. */
-const PODLESS_KINDS: readonly Kind[] = [
-  ...['ConfigMap', 'Secret', 'Service', 'ServiceAccount', 'Endpoints', 'ResourceQuota', 'LimitRange'].map(
-    (kind) => ({ group: '', kind }),
-  ),
-  ...['Ingress', 'NetworkPolicy'].map((kind) => ({ group: 'networking.k8s.io', kind })),
-  ...['Role', 'RoleBinding'].map((kind) => ({ group: 'rbac.authorization.k8s.io', kind })),
-];
-
-export const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
-
-/** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
-export function selectsAll({
-  labelSelector,
-  includeKinds = [],
-  excludeKinds = [],
-  exclude = [],
-}: DRScenarioSpec['resources']): boolean {
-  const excludedKinds = [...excludeKinds, ...exclude.map((name) => name.split('/')[0] ?? '')];
-  return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);
-}
 
 /** Lists the PVCs and potential Pod owners. Dependencies in other namespaces are shared, so they are excluded. */
 export function membersOf(

@@ -4,7 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type Placement } from '../../api/v1alpha1/placement.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
-import { membersOf, selectsAll, sideOf, withNewMembers } from './pod-membership.ts';
+import { selectsAll } from '../ownership/selection.ts';
+import { membersOf, sideOf, withNewMembers } from './pod-membership.ts';
 import { unfencedSides } from './unfenced-regions.ts';
 
 /** Whether the application runs in its source region, and the recovery region is not fenced for its current namespaces. */

@@ -6,6 +6,7 @@
 import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
 import { fencingStateOf } from '../fencing/state.ts';
 import { firstFew } from '../first-few.ts';
+import { describeSince, OWNERSHIP_STATES } from '../ownership/states.ts';
 import { type Gap } from '../protection/verdict.ts';
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
@@ -65,6 +66,24 @@ const notAccepted: Rule = (facts) => {
         next: 'correct the spec',
       }
     : undefined;
+};
+
+/** It precedes the rules for an outage, which would advise a failover. */
+const notOwner: Rule = (facts) => {
+  const { active, scenario } = facts;
+  const { ownership } = scenario.status;
+  // A scenario that lacks a current point is a duplicate for that reason, which a later rule explains.
+  const isBehind = !isLost(active) && conditionOf(facts, 'Protected')?.status !== 'True';
+  if (ownership === undefined || (ownership.state === 'Duplicate' && isBehind)) return undefined;
+  const { label, remedy } = OWNERSHIP_STATES[ownership.state];
+  const isUndecided = ownership.state === 'Blocked' || ownership.state === 'NamespaceDeleted';
+  const urgency = isLost(active) ? 'Act' : 'Broken';
+  return {
+    urgency: isUndecided ? urgency : 'Look',
+    state: label,
+    why: describeSince(ownership),
+    next: remedy,
+  };
 };
 
 /** If the scenario has a recovery point, a failed region takes precedence over the suspension. */
@@ -317,6 +336,7 @@ const RULES: readonly Rule[] = [
   failingOver,
   moving,
   activeRegionUnclear,
+  notOwner,
   suspended,
   regionDown,
   plannedMoveFailed,

@@ -5,15 +5,15 @@
  */
 import { parseRefKey } from '../../api/object.ts';
 import { findCondition } from '../conditions.ts';
-import { selectsAll } from '../fencing/pod-membership.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { compareText } from '../graph/sorting.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
-import { isDataRequested } from '../protection/data-at-risk.ts';
+import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
 import { currentAsOf } from '../protection/point-age.ts';
 import { scenarioKeyOf, specOf } from '../region/order.ts';
+import { replicatorsOf } from '../replicators/subjects.ts';
 import { parseDuration } from '../time.ts';
-import { contains, selectsAllOf, selectsEveryWorkload } from './selection.ts';
+import { contains, selectsAll, selectsAllOf, selectsEveryWorkload } from './selection.ts';
 import { type NotOwner, OWNERSHIP_STATES } from './states.ts';
 
 export const POLICY_LABEL = 'antipode.dev/policy';
@@ -28,6 +28,7 @@ export interface Standing extends NotOwner {
 const isGenerated = ({ labels }: ScenarioObject): boolean => labels?.[POLICY_LABEL] !== undefined;
 const isAway = (scenario: ScenarioObject): boolean =>
   activeRegionOf(scenario) !== specOf(scenario).source.region;
+const isManual = (scenario: ScenarioObject): boolean => specOf(scenario).failover.mode === 'Manual';
 const isRefused = ({ status }: ScenarioObject): boolean =>
   findCondition(status.conditions, 'Accepted')?.status === 'False';
 
@@ -67,11 +68,16 @@ function covers(next: ScenarioObject, current: ScenarioObject, namespaces: reado
   const { resources, replication } = specOf(next);
   return (
     contains(resources, { ...specOf(current).resources, namespaces: [...namespaces] }) &&
+    (replicatorsOf(specOf(current)).length === 0 || replicatorsOf(specOf(next)).length > 0) &&
     copiedPvcs(current)
       .filter((claim) => namespaces.includes(parseRefKey(claim)?.namespace ?? ''))
       .every((claim) => isDataRequested(claim, replication.volumes))
   );
 }
+
+const hasUsableCopies = (scenario: ScenarioObject): boolean =>
+  scenario.status.recoveryPoint?.damage === undefined &&
+  summarizePvcData(scenario.status, specOf(scenario)).unprotected.length === 0;
 
 /** Whether recovering with `next` would lose no PVC's data, and no more time than its RPO allows. */
 function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
@@ -79,6 +85,9 @@ function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
   const needed = new Set(copiedPvcs(current));
   return (
     next.status.recoveryPoint !== undefined &&
+    // A scenario that began after a mass deletion has only what was left, and would not hold a failover back.
+    (current.status.vanished?.point === undefined || next.status.vanished?.point !== undefined) &&
+    (hasUsableCopies(next) || current.status.recoveryPoint === undefined || !hasUsableCopies(current)) &&
     asOf(current) - asOf(next) <= (parseDuration(specOf(next).objectives.rpo) ?? 0) &&
     !(next.status.volumes ?? []).some(({ claim, strategy }) => strategy === 'Exclude' && needed.has(claim))
   );
@@ -168,6 +177,7 @@ const mayMove = ({ status: { ownership } }: ScenarioObject): boolean =>
 const PREFERENCES: readonly ((scenario: ScenarioObject) => boolean)[] = [
   (scenario) => !isGenerated(scenario),
   ({ status }) => status.placement !== undefined,
+  (scenario) => !isManual(scenario),
   (scenario) => specOf(scenario).dns.records.length > 0,
 ];
 
@@ -192,15 +202,21 @@ export function duplicatesAmong(scenarios: readonly ScenarioObject[]): ReadonlyM
   return duplicates;
 }
 
+export interface Captured extends ScenarioObject {
+  /** Undefined if it has no point to restore. */
+  readonly capturedAt: string | undefined;
+}
+
 /**
  * Like {@link duplicatesAmong}, for scenarios that are known only by their newest stored point and their record. A
  * store does not show which of them still exist, so the newest point of each namespace decides.
  */
-export function storedDuplicates(
-  scenarios: readonly ScenarioObject[],
-): ReadonlyMap<ScenarioObject, Standing> {
-  const rankOf = ({ status }: ScenarioObject): number => (status.ownership === undefined ? 0 : 1);
-  const ranked = scenarios.toSorted((a, b) => rankOf(a) - rankOf(b) || asOf(b) - asOf(a));
+export function storedDuplicates(scenarios: readonly Captured[]): ReadonlyMap<ScenarioObject, Standing> {
+  const rankOf = ({ status: { ownership } }: ScenarioObject): number =>
+    Number(ownership?.state === 'Duplicate' || ownership?.state === 'Blocked');
+  const ranked = scenarios.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || compareText(b.capturedAt ?? '', a.capturedAt ?? ''),
+  );
   const rivalsOf = rivalFinder(ranked);
   const kept = new Set<ScenarioObject>();
   const duplicates = new Map<ScenarioObject, Standing>();
@@ -231,8 +247,10 @@ export function decideOwners(scenarios: readonly ScenarioObject[]): Owners {
     if (standing !== undefined) standings.set(scenarioKeyOf(scenario), standing);
   }
   const remaining = accepted.filter((one) => isActive(one) && !standings.has(scenarioKeyOf(one)));
+  // A duplicate does not fail over automatically, which is safe only if its owner does.
   for (const [scenario, standing] of duplicatesAmong(remaining))
-    standings.set(scenarioKeyOf(scenario), standing);
+    if (isManual(scenario) || !isManual(standing.owner ?? scenario))
+      standings.set(scenarioKeyOf(scenario), standing);
   return {
     standings,
     namespacesOf: (scenario) => {

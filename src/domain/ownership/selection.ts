@@ -1,9 +1,32 @@
 /** Compares what two scenarios select within a namespace. A selection that cannot be compared covers nothing. Pure. */
-import { ownsNoPods, selectsAll } from '../fencing/pod-membership.ts';
-import { kindMatcher } from '../graph/kind-names.ts';
-import type { Resources } from '../graph/select.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { type Kind, kindMatcher } from '../graph/kind-names.ts';
+
+type Resources = DRScenarioSpec['resources'];
 
 const kindIn = (name: string): string => name.split('/')[0] ?? '';
+
+/** Common kinds that own no Pods, so excluding them does not change what a fence must cover. */
+const PODLESS_KINDS: readonly Kind[] = [
+  ...['ConfigMap', 'Secret', 'Service', 'ServiceAccount', 'Endpoints', 'ResourceQuota', 'LimitRange'].map(
+    (kind) => ({ group: '', kind }),
+  ),
+  ...['Ingress', 'NetworkPolicy'].map((kind) => ({ group: 'networking.k8s.io', kind })),
+  ...['Role', 'RoleBinding'].map((kind) => ({ group: 'rbac.authorization.k8s.io', kind })),
+];
+
+const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
+
+/** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
+export function selectsAll({
+  labelSelector,
+  includeKinds = [],
+  excludeKinds = [],
+  exclude = [],
+}: Resources): boolean {
+  const excludedKinds = [...excludeKinds, ...exclude.map(kindIn)];
+  return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);
+}
 
 /** Single settings, such as a Secret that differs by region, may be excluded without giving up the application. */
 export function selectsAllOf(wider: Resources, other: Resources): boolean {

@@ -62,6 +62,9 @@ export const OWNERSHIP_STATES: Readonly<Record<NotOwner['state'], Consequences>>
   },
 };
 
+export const withRemedy = ({ state, message }: NotOwner): string =>
+  `${message}: ${OWNERSHIP_STATES[state].remedy}`;
+
 /** @returns the cause and the remedy, if the recorded state rules this out */
 export function ownershipDenial(
   { ownership }: Pick<DRScenarioStatus, 'ownership'>,
@@ -69,8 +72,21 @@ export function ownershipDenial(
 ): string | undefined {
   return ownership === undefined || OWNERSHIP_STATES[ownership.state][what]
     ? undefined
-    : `${ownership.message}: ${OWNERSHIP_STATES[ownership.state].remedy}`;
+    : withRemedy(ownership);
 }
+
+/** The time tells a deletion just before an outage from an old one. */
+export const describeSince = ({
+  message,
+  since,
+}: {
+  readonly message: string;
+  readonly since?: string;
+}): string => (since === undefined ? message : `${message} (noticed at ${since.replace(/\.\d+/, '')})`);
+
+/** For the confirmation of a move that names the scenario, or includes it on request. */
+export const ownershipWarnings = ({ ownership }: Pick<DRScenarioStatus, 'ownership'>): readonly string[] =>
+  ownership === undefined ? [] : [describeSince(ownership)];
 
 /** A scenario that an operation on a region skips. */
 export interface LeftOutScenario {

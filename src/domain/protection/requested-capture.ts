@@ -6,6 +6,7 @@ import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-e
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
+import { ownershipDenial } from '../ownership/states.ts';
 import { formatDuration, fromRfc3339, type Instant, instant, minutes, parseDuration } from '../time.ts';
 import { currentAsOf } from './point-age.ts';
 import { isIntact } from './point-data.ts';
@@ -39,6 +40,8 @@ export function captureProgress(
     if (lastResult === 'Failed') return failed(lastMessage);
     if (uncopied !== undefined) return failed(`${uncopied.claim} was not copied: ${uncopied.copyError}`);
   }
+  const notOwner = ownershipDenial(status, 'captures');
+  if (notOwner !== undefined) return failed(notOwner);
   if (acceptedSpec?.suspend === true)
     return failed('the scenario is suspended: set its spec.suspend to false');
   const canCapture = status.phase !== 'FailingOver' && status.phase !== 'FailedOver';

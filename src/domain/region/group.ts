@@ -8,7 +8,7 @@ import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { matches } from '../graph/labels.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
 import { duplicatesAmong } from '../ownership/owners.ts';
-import { type LeftOutScenario, type NotOwner, OWNERSHIP_STATES } from '../ownership/states.ts';
+import { describeSince, type LeftOutScenario, type NotOwner, OWNERSHIP_STATES } from '../ownership/states.ts';
 import { type Instant, minutes, seconds } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
 import { lacksRoom, type Ordered, orderScenarios, scenarioKeyOf, specOf } from './order.ts';
@@ -93,7 +93,7 @@ export function selectOwners(
         ? []
         : {
             key: scenarioKeyOf(scenario),
-            message: cause.message,
+            message: describeSince(cause),
             isDeleted: cause.state === 'NamespaceDeleted',
           };
     }),

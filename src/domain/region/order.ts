@@ -9,6 +9,7 @@ import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { stronglyConnectedComponents } from '../graph/topology.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
+import { ownershipWarnings } from '../ownership/states.ts';
 
 export interface Dependency {
   /** `namespace/name` of the scenario. */
@@ -133,6 +134,7 @@ export function dependencyWarnings(scenario: ScenarioObject): readonly string[] 
     ...new Set([...calls.map(({ namespace }) => namespace), ...(specOf(scenario).dependencies.after ?? [])]),
   ];
   return [
+    ...ownershipWarnings(scenario.status).map((text) => `warning: ${text}`),
     ...(neededBy === undefined
       ? []
       : [

@@ -31,6 +31,7 @@ import { isDown } from '../overview/returned-region.ts';
 import { gapWarnings } from '../overview/scenario-verdict.ts';
 import { isRejected, standsForNamespace } from '../ownership/owners.ts';
 import type { LeftOutScenario } from '../ownership/states.ts';
+import { ownershipWarnings } from '../ownership/states.ts';
 import { isOutdated } from '../policy/coverage-age.ts';
 import { formatDuration, type Instant, type Millis, millis, seconds } from '../time.ts';
 import { heldByRefusals } from './connected.ts';
@@ -212,7 +213,7 @@ function warningFinder(
     const dependents =
       request.kind === 'Test' ? [] : (leftBehind.get(scenarioKeyOf(scenario)) ?? []).map(([, key]) => key);
     return [
-      ...(scenario.status.ownership?.state === 'NamespaceDeleted' ? [scenario.status.ownership.message] : []),
+      ...ownershipWarnings(scenario.status),
       ...(absent.length === 0
         ? []
         : [`it calls the namespace ${firstFew([...new Set(absent)], 5)}, which is not included`]),

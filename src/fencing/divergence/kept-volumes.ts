@@ -141,4 +141,19 @@ export async function releaseVolumes(
   return items.length;
 }
 
+/** Makes the scenario responsible for releasing what `holder` has retained for these namespaces. @throws KubeError */
+export async function inheritVolumes(
+  { cluster, scenario }: FenceTarget,
+  holder: string,
+  namespaces: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  // The volumes that a restore has replaced expire without a scenario, and its undo needs their label.
+  const labelSelector = `${KEPT_LABEL}=${holder},!${REPLACED_LABEL}`;
+  const patch = { metadata: { labels: { [KEPT_LABEL]: scenarioLabel(scenario) } } };
+  for (const volume of (await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal)).items)
+    if (namespaces.includes(textAt(volume, 'spec', 'claimRef', 'namespace') ?? ''))
+      await cluster.mergePatch(PERSISTENT_VOLUMES, volume.metadata, patch, signal);
+}
+
 const policyOf = (volume: KubeObject) => textAt(volume, 'spec', 'persistentVolumeReclaimPolicy');

@@ -19,6 +19,7 @@ const EXAMPLES: Record<Name, object> = {
   ownershipMarker: { scenario: shop, startedAt: '2026-03-01T12:00:00Z' },
   hold: { reason: 'audit' },
   move: { version: 1, scenario: shop, epoch: 6 },
+  owner: { version: 1, scenario: { namespace: 'dr', name: 'shop' }, deletedAt: '2026-03-01T12:00:00Z' },
   report: aPublishedReport().record,
   repositoryHealth: { damage: 'a pack is missing' },
 };

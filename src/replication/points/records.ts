@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { moveRecord } from '../../api/move-record.ts';
+import { ownerRecord } from '../../api/owner-record.ts';
 import { boundedName } from '../../api/ownership.ts';
 import { ALL_SCENARIOS } from '../../api/v1alpha1/dr-execution-group.ts';
 import { REPOSITORY_MARKERS, repositoryPrefix } from '../../domain/mover/repository.ts';
@@ -87,6 +88,14 @@ export const RECORDS = {
     signature: { payloadType: 'application/vnd.antipode.move+json' },
     // It is never adopted. `listRecords` names it, so that the regions are checked instead.
     ifUnreadable: undefined,
+  }),
+  owner: json({
+    folder: 'antipode/owners/',
+    scope: scenarioFolder,
+    schema: ownerRecord,
+    signature: { payloadType: 'application/vnd.antipode.owner+json' },
+    // The application is recovered with a warning, so a forged record cannot keep it down.
+    ifUnreadable: 'unreadable',
   }),
   /** The signed report of an execution, with an HTML page beside it. Nothing ever removes them. */
   report: json({

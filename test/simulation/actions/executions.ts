@@ -225,6 +225,10 @@ export const EXECUTION_ACTIONS: Actions = {
     ),
   },
   'region-failover': regionOperation('Failover', '--yes'),
+  'region-failover-with-deleted': {
+    ...regionOperation('Failover', '--yes --include-deleted'),
+    needs: ['delete-namespace'],
+  },
   'region-switchover': regionOperation('Switchover', '--yes'),
   'region-failback': { ...regionOperation('Failback', '--yes'), needs: MOVES },
   'request-failover': {

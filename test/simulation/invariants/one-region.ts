@@ -56,9 +56,11 @@ export function announceReturn({ truth }: World, scenario: Scenario): void {
   if (retirement !== undefined) retirement.isAnnounced = true;
 }
 
+/** An application that is listed as left out must not start. */
 export function readPreview({ truth }: World, preview: string): void {
   for (const [application, retirement] of truth.retired)
     retirement.isAnnounced ||= preview
+      .replaceAll(/^Left out.*\n( .*\n)*/gm, '')
       .split('\n')
       .some((line) => line.includes(application) && /delet|retired/i.test(line));
 }

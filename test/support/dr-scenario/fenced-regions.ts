@@ -75,6 +75,8 @@ export async function viewAfterFencing(
       surveys: createSlots(),
       rights: async ({ name }) => (regions.get(name)?.isReadOnly === true ? 'no permission' : undefined),
       readFence: async ({ cluster }) => regions.get(cluster.name)?.fence,
+      fencesIn: async () => new Set(),
+      holderOf: unexpected,
       announcer: { announce: unexpected },
       clock: manualClock(),
       log: recordingLog(),

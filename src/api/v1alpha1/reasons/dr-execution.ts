@@ -12,6 +12,8 @@ export const drExecutionReasons = {
   AlreadyFailedOver:
     'The application already runs in the recovery region, and restoring over it would lose changes. Nothing was changed.',
   AlreadyRun: 'A DRExecution with this name has already run for the scenario. Nothing was changed.',
+  NotOwner:
+    "The application is retired, or another scenario has it. See the scenario's status.ownership. Nothing was changed.",
   RunsElsewhere:
     'The application is not active in the region that this execution would leave. Nothing was changed.',
   NotClosable: 'A Switchover or Failback requires permission to fence both regions. Nothing was changed.',

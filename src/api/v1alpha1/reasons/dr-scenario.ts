@@ -31,6 +31,7 @@ export const conditionReasons = {
       'The newest verified recovery point has a timestamp in the future, so its age is unknown until the next capture.',
     NoRecoveryPoint: 'There is no verified recovery point yet whose data the recovery region can use.',
     FailedOver: 'The application runs in the recovery region and is not protected there yet.',
+    NotOwner: 'The application is retired, or another scenario has it. See status.ownership.',
     ReplicatorLagging: "A replicator's lag is unknown or exceeds the RPO. The message names it.",
   },
   ReplicatorsReady: {

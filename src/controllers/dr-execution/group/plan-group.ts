@@ -5,6 +5,7 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { drExecutionSpec, drExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { type GroupSpec, MAX_JOINT_NAMESPACES } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
+import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
 import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { type Refusal, refuse } from '../../../domain/execution/admit.ts';
 import { isOpen } from '../../../domain/execution/control.ts';
@@ -14,8 +15,9 @@ import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts'
 import { MAX_STEPS } from '../../../domain/execution/plan.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { verdictsOf } from '../../../domain/failover-queue/snapshot.ts';
+import { firstFew } from '../../../domain/first-few.ts';
 import { withAdmissionChecks } from '../../../domain/region/connected.ts';
-import { groupMembers, groupSteps, unknownPattern } from '../../../domain/region/group.ts';
+import { groupMembers, groupSteps, selectOwners, unknownPattern } from '../../../domain/region/group.ts';
 import { currentNamespaces, type Ordered, specOf } from '../../../domain/region/order.ts';
 import { seconds } from '../../../domain/time.ts';
 import { StoreError } from '../../../store/store.ts';
@@ -49,6 +51,17 @@ export async function planGroup(
     );
   const [request, scenarios] = [{ kind, namespace, group }, parsedScenarios(watched.scenarios())];
   const members = groupMembers(request, scenarios);
+  // A group that is applied as a manifest has had no preview.
+  const deleted = selectOwners(request, scenarios).leftOut.flatMap(({ key, isDeleted }) =>
+    isDeleted ? key : [],
+  );
+  if (deleted.length > 0)
+    deps.events.record(
+      execution.object,
+      'Warning',
+      'NotOwner' satisfies DRExecutionReason,
+      `left out, because their namespaces were deleted: ${firstFew(deleted, 10)}. To recover them, name them in group.only`,
+    );
   const unknown = unknownPattern(request, scenarios);
   if (unknown !== undefined || members.length === 0)
     return refuse('ScenarioNotFound', unknown ?? `no selected scenario of ${group.region} needs a ${kind}`);

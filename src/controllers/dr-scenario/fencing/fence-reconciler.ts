@@ -24,7 +24,9 @@ export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingR
   isStarting(key: Key): boolean;
 }
 
-interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights' | 'readFence' | 'surveys'>, JobQueues {
+interface FenceReconcilerDeps
+  extends Omit<FencingDeps, 'rights' | 'readFence' | 'fencesIn' | 'surveys'>,
+    JobQueues {
   readonly poller: Omit<ReachabilityPoller, 'reconcile'>;
 }
 
@@ -56,10 +58,15 @@ function unreachableRegion(result: FencingResult | undefined): string | undefine
 }
 
 function intervalAfter(result: FencingResult | undefined, scenarios: number): Millis {
+  if (result?.others?.isPending === true) return TRANSITION_INTERVAL;
   const isFencingEarlier = result?.gates.some(
     ({ region, state: fence }) => fence === 'Closing' && region !== result.placement?.left?.region,
   );
-  const isBehind = (result?.whereabouts?.doubt ?? result?.placement?.dnsOutdated) !== undefined;
+  const isBehind =
+    (result?.whereabouts?.doubt ??
+      result?.placement?.dnsOutdated ??
+      result?.others?.obstacle ??
+      result?.others?.problem) !== undefined;
   const idle = millis(
     Math.max(IDLE_INTERVAL, result?.placement === undefined ? routineInterval(scenarios) : 0),
   );
@@ -74,16 +81,17 @@ const hasNeverMoved = (request: FencingRequest, result: FencingResult | undefine
 
 export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
   const { clock, clusters, poller } = jobDeps;
+  const index = createFenceIndex(clock);
   const direct: FencingDeps = {
     ...jobDeps,
     rights: createFencePermissionCheck(clock),
     surveys: createSlots(),
     readFence,
+    fencesIn: (cluster, namespaces, signal) => index.labelsIn(cluster, namespaces, MAX_INDEX_AGE, signal),
   };
-  const index = createFenceIndex(clock);
   const indexed = (isPeriodic: boolean): FencingDeps => ({
     ...direct,
-    readFence: (place, signal) => index(place, isPeriodic ? MAX_INDEX_AGE : millis(0), signal),
+    readFence: (place, signal) => index.read(place, isPeriodic ? MAX_INDEX_AGE : millis(0), signal),
   });
   const lastRuns = new Map<string, LastRun>();
   const firstAskedAt = new Map<string, Tick>();

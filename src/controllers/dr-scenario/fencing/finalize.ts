@@ -50,7 +50,7 @@ export async function finalizeScenario(
       ? 'no region remains fenced'
       : `regions that remain fenced: ${fencedRegions.join(', ')}`,
     ...(fence === undefined || fence.kind === 'Fenced' ? [] : [fence.message]),
-    `a new scenario with the same name takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
+    `the next scenario for this application takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
   ].join('; ');
   await setFinalizer(deps.objective, drScenarioKind, object, false, signal);
   deps.events.record(

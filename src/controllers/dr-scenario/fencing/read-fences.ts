@@ -6,7 +6,7 @@ import type { DnsPublisher } from '../../../dns/external-dns.ts';
 import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
 import type { Clock } from '../../../domain/time.ts';
-import { FENCE_READ_TIMEOUT, type FenceTarget, type readFence } from '../../../fencing/fence.ts';
+import { FENCE_READ_TIMEOUT, type FenceTarget } from '../../../fencing/fence.ts';
 import type { FencePermissionCheck } from '../../../fencing/rbac.ts';
 import type { Cluster, Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
@@ -15,6 +15,7 @@ import type { Log } from '../../../kube/log.ts';
 import type { Slots } from '../../../kube/slots.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import type { Store } from '../../../store/store.ts';
+import type { ScenarioOwners } from '../../scenario-owners.ts';
 import type { FencingRegion, FencingRequest } from './request.ts';
 
 export interface FencingDeps {
@@ -25,7 +26,14 @@ export interface FencingDeps {
   /** Limits how many applications are read at once, by active region. */
   readonly surveys: Slots;
   readonly rights: FencePermissionCheck;
-  readonly readFence: typeof readFence;
+  readonly readFence: (place: FenceTarget, signal: AbortSignal) => Promise<Placement | undefined>;
+  /** The labels of the scenarios that have a fence for one of these namespaces. */
+  readonly fencesIn: (
+    cluster: Cluster,
+    namespaces: readonly string[],
+    signal: AbortSignal,
+  ) => Promise<ReadonlySet<string>>;
+  readonly holderOf: ScenarioOwners['holderOf'];
   readonly announcer: DnsPublisher;
   readonly clock: Clock;
   readonly log: Log;

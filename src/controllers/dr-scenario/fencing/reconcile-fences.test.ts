@@ -24,6 +24,7 @@ const request: FencingRequest = {
     left: side('eu-west'),
   },
   targetPlacement: undefined,
+  inheritsFences: false,
   requestedRegion: undefined,
 };
 
@@ -41,6 +42,8 @@ test('a region is not fenced if a DNS record was switched to it since the last r
         cluster: partialCluster(name, { get: async () => undefined }),
       }),
     },
+    fencesIn: async () => new Set<string>(),
+    holderOf: () => undefined,
     surveys: createSlots(),
     rights: async () => undefined,
     readFence,

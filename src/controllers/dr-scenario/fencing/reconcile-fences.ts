@@ -30,6 +30,7 @@ import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { reverseIfDue, settlePlacement } from './after-fencing.ts';
 import { catchUpDns } from './catch-up-dns.ts';
+import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
 import { type FencingDeps, type ObservedFence, readFences, withMoveHistory } from './read-fences.ts';
 import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
@@ -47,12 +48,14 @@ export async function reconcileFences(
   deps: FencingDeps,
   signal: AbortSignal,
 ): Promise<FencingResult> {
-  const observations = await readFences(request, deps, signal);
+  const observations = new Map(await readFences(request, deps, signal));
+  const others = await inheritFences({ request, before, observations, deps }, signal);
   const { placement: newest, whereabouts } = await locate(request, before, observations, deps.clock, signal);
   let placement = newest && withoutRetired(newest, request.spec.failover.retiredRegions);
   const toResult = (found: Pick<FencingResult, 'placement' | 'state' | 'divergence'>): FencingResult => ({
     ...found,
     whereabouts,
+    others,
     divergence: found.divergence ?? before?.divergence,
     gates: [...observations].map(([region, observation]) =>
       regionFenceStatus(region, observation, found.placement),
@@ -75,6 +78,14 @@ export async function reconcileFences(
     });
   // The placement is outdated, and enforcing it could stop the region that serves users.
   if (whereabouts.attempted !== undefined) return toResult({ placement, state: undefined });
+  // The same holds while another scenario has the only fences.
+  const hasFence = [...observations.values()].some((observed) => observed.gate !== undefined);
+  if (
+    (others?.obstacle ?? others?.problem) !== undefined &&
+    !hasFence &&
+    active === request.spec.source.region
+  )
+    return toResult({ placement, state: undefined });
   try {
     if (placement !== undefined && (await liftStandbyFence(request, placement, observations, signal))) {
       const lifted = toResult({ placement: undefined, state: undefined });

@@ -16,6 +16,7 @@ import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/fencing/state.ts';
 import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
+import type { NotOwner } from '../../../domain/ownership/states.ts';
 import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
@@ -52,6 +53,16 @@ export interface FencingRequest {
   /** The volumes that a move replaced may have the last good data, so they do not expire. */
   readonly keepsLeftovers?: boolean;
   readonly inheritedEpoch?: number | undefined;
+  /** Whether it takes over the fences that a deleted scenario has left in its namespaces. */
+  readonly inheritsFences: boolean;
+}
+
+/** The fences that other scenarios have in its namespaces. */
+export interface OtherFences {
+  readonly obstacle?: NotOwner | undefined;
+  /** One is being taken over. */
+  readonly isPending?: boolean;
+  readonly problem: string | undefined;
 }
 
 export interface Whereabouts {
@@ -63,6 +74,7 @@ export interface Whereabouts {
 export interface FencingResult {
   readonly placement: Placement | undefined;
   readonly whereabouts?: Whereabouts;
+  readonly others?: OtherFences | undefined;
   /** Only includes reachable regions. */
   readonly gates: readonly FenceStatus[];
   /** The reasons why regions may not be fenced. */
@@ -83,6 +95,7 @@ export const writtenSpecOf = ({ parsed }: ScenarioInputs): DRScenarioSpec | unde
 export function fencingRequestOf(
   inputs: ScenarioInputs,
   records: readonly MoveRecord[] | undefined,
+  inheritsFences = false,
 ): FencingRequest | undefined {
   const {
     object: { metadata },
@@ -130,6 +143,7 @@ export function fencingRequestOf(
       ...own.map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
+    inheritsFences,
     movedBy: parsed.status.movedBy,
     keepsLeftovers: !mayRemoveCopies(parsed.status),
     inheritedEpoch: parsed.status.inheritedEpoch,

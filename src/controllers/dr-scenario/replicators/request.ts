@@ -2,6 +2,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { hasBegun } from '../../../domain/execution/rollback.ts';
+import { ownershipDenial } from '../../../domain/ownership/states.ts';
 import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import type { Standby, Subject } from '../../../replicators/replicator.ts';
 import type { Decision } from '../decide.ts';
@@ -20,6 +21,9 @@ export function whyReplicatorsPause(
   if (isMoving(inputs)) return 'an execution is moving the application';
   if (activeRegion !== effectiveSpec?.source.region)
     return 'replication has not been reversed since the failover';
+  // The owner's replicators may have reversed the direction.
+  const notOwner = ownershipDenial(inputs.parsed.status, 'captures');
+  if (notOwner !== undefined) return notOwner;
   const isHeld =
     capture.kind === 'held' && (capture.reason === 'Suspended' || capture.reason === 'AccessDenied');
   return isHeld ? capture.message : undefined;

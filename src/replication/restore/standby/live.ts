@@ -23,7 +23,7 @@ export interface Live {
  */
 export async function listScenarioObjects(
   cluster: Cluster,
-  scenario: ScenarioIdentity,
+  scenario: ScenarioIdentity | string,
   kinds: ReadonlySet<string> | undefined,
   needed: ReadonlySet<string>,
   signal: AbortSignal,

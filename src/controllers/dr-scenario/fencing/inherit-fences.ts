@@ -1,0 +1,171 @@
+/**
+ * Handles the fences that other scenarios have in this one's namespaces. One whose scenario is deleted or taken over is
+ * inherited, and any other is reported if it is an obstacle. The old fence is removed last, so a region is never
+ * unfenced in between, and an interrupted transfer is found again:
+ *
+ *   relabel the objects ─► write the own fence ─► wait until it is enforced ─► remove the old one
+ */
+import { scenarioLabel } from '../../../api/ownership.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { isOpenIn, mayReplace } from '../../../domain/fencing/epochs.ts';
+import { newestOf } from '../../../domain/fencing/placement.ts';
+import { inheritedPlacement, obstacleOf, sideIn } from '../../../domain/ownership/fences.ts';
+import { nameFor } from '../../../domain/ownership/owners.ts';
+import { contains, selectsEveryWorkload } from '../../../domain/ownership/selection.ts';
+import type { NotOwner } from '../../../domain/ownership/states.ts';
+import { readFence, removeFence, writeFence } from '../../../fencing/fence.ts';
+import { inheritObjects } from '../../../fencing/inherit-objects.ts';
+import { removalCommand } from '../../../fencing/policy.ts';
+import { livePods } from '../../../fencing/stop-pods.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import { outcomeOf } from '../../../request-outcome.ts';
+import type { FenceHolder } from '../../scenario-owners.ts';
+import { type FencingDeps, isOwnPlacement, type ObservedFence } from './read-fences.ts';
+import type { FencingRequest, FencingResult, OtherFences } from './request.ts';
+
+interface OtherFence {
+  readonly region: string;
+  /** The label of its scenario. */
+  readonly label: string;
+  readonly placement: Placement;
+  /** Undefined if its scenario is deleted. */
+  readonly holder: FenceHolder | undefined;
+}
+
+interface Run {
+  readonly request: FencingRequest;
+  readonly before: FencingResult | undefined;
+  /** Updated with each fence that is written. */
+  readonly observations: Map<string, ObservedFence>;
+  readonly deps: FencingDeps;
+}
+
+/** A failure here must not keep the scenario from fencing. @throws only unexpected errors */
+export async function inheritFences(run: Run, signal: AbortSignal): Promise<OtherFences | undefined> {
+  const { request, before, deps } = run;
+  const read = await outcomeOf(readOtherFences(run, signal), signal);
+  if (read.kind !== 'done') return { ...before?.others, problem: read.error.message };
+  const remaining: OtherFence[] = [];
+  let problem: string | undefined;
+  let isPending = false;
+  for (const fence of read.value) {
+    const outcome = await outcomeOf(inherit(fence, read.value, run, signal), signal);
+    if (outcome.kind !== 'done') problem = outcome.error.message;
+    else if (outcome.value === 'inherited') continue;
+    else isPending ||= outcome.value === 'pending';
+    remaining.push(fence);
+  }
+  if (problem !== undefined && problem !== before?.others?.problem)
+    deps.log.warn(
+      { scenario: keyText(request.scenario), problem },
+      'cannot take over the fence of an earlier scenario',
+    );
+  const obstacles = remaining.flatMap((fence) => describeObstacle(fence, run, problem) ?? []);
+  const obstacle = obstacles.find(({ state }) => state === 'RunsElsewhere') ?? obstacles[0];
+  return remaining.length === 0 ? undefined : { obstacle, isPending, problem };
+}
+
+/** @returns the newest first. @throws KubeError, DeadlineExceededError */
+async function readOtherFences(
+  { request, observations, deps }: Run,
+  signal: AbortSignal,
+): Promise<OtherFence[]> {
+  const fences: OtherFence[] = [];
+  for (const { region, namespaces } of request.regions) {
+    const cluster = observations.get(region)?.place.cluster;
+    if (cluster === undefined) continue;
+    for (const label of await deps.fencesIn(cluster, namespaces, signal)) {
+      if (label === scenarioLabel(request.scenario)) continue;
+      const placement = await readFence({ cluster, scenario: label }, signal);
+      if (placement !== undefined) fences.push({ region, label, placement, holder: deps.holderOf(label) });
+    }
+  }
+  return fences.toSorted((a, b) => b.placement.epoch - a.placement.epoch);
+}
+
+const ownPlacement = ({ request, before, observations }: Run): Placement | undefined =>
+  newestOf([before?.placement, request.placement, ...[...observations.values()].map(({ gate }) => gate)]);
+
+/** @throws KubeError */
+async function inherit(
+  fence: OtherFence,
+  all: readonly OtherFence[],
+  run: Run,
+  signal: AbortSignal,
+): Promise<'inherited' | 'pending' | 'refused'> {
+  const { request, observations } = run;
+  const { region, label, placement, holder } = fence;
+  const observed = observations.get(region);
+  const isHeir =
+    holder === undefined ? request.inheritsFences : holder.successor === keyText(request.scenario);
+  if (
+    !isHeir ||
+    observed === undefined ||
+    observed.denied !== undefined ||
+    !isOwnPlacement(request, placement)
+  )
+    return 'refused';
+  if (holder?.hasGivenWay === false) return 'pending';
+  const wanted = inheritedPlacement(placement, ownPlacement(run), request.spec);
+  const side = wanted && sideIn(wanted, region);
+  if (wanted === undefined || side === undefined) return 'refused';
+  if (await isAbandoned(fence, all, run, signal)) return 'refused';
+  const { place, gate } = observed;
+  await inheritObjects(place, label, side, signal);
+  if (mayReplace(gate, wanted)) {
+    const unwritten = await writeFence(place, wanted, side, signal);
+    if (unwritten?.kind !== 'failed') observations.set(region, { ...observed, gate: wanted });
+    if (unwritten !== undefined) return 'pending';
+  }
+  // Access rules let a scenario write only its own fence. This one covers no namespace that it may not fence.
+  await removeFence({ cluster: sharedClient(place.cluster), scenario: label }, signal);
+  return 'inherited';
+}
+
+/** Whether a user has undone the move by hand, and left only the open fence. @throws KubeError */
+async function isAbandoned(
+  { label, placement: { active, left, closedAt } }: OtherFence,
+  all: readonly OtherFence[],
+  { observations }: Run,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [inActive, inLeft] = [observations.get(active.region), left && observations.get(left.region)];
+  if (inActive === undefined || inLeft === undefined) return false;
+  const isClosed = (region: string, placement: Placement | undefined): boolean =>
+    region === left?.region && placement !== undefined && !isOpenIn(placement, region);
+  if (
+    all.some((other) => other.label === label && isClosed(other.region, other.placement)) ||
+    [...observations].some(([region, { gate }]) => isClosed(region, gate))
+  )
+    return false;
+  return closedAt !== undefined || (await livePods(inActive.place.cluster, active, signal)).length === 0;
+}
+
+function describeObstacle(
+  { region, label, placement, holder }: OtherFence,
+  run: Run,
+  problem: string | undefined,
+): NotOwner | undefined {
+  const { scenario, spec, regions } = run.request;
+  // An open fence speaks for the closed one only while that cannot be read.
+  const unread = run.observations.has(placement.left?.region ?? '') ? undefined : placement.left;
+  const closed = isOpenIn(placement, region) ? unread : sideIn(placement, region);
+  if (closed === undefined || ![spec.source.region, spec.recovery.region].includes(closed.region))
+    return undefined;
+  const isLeaving = holder === undefined || holder.successor === keyText(scenario);
+  const isWider = holder?.resources !== undefined && contains(holder.resources, spec.resources);
+  const state = obstacleOf({
+    closed,
+    active: ownPlacement(run)?.active.region ?? spec.source.region,
+    namespaces: regions.find((one) => one.region === closed.region)?.namespaces ?? [],
+    selectsEveryWorkload: selectsEveryWorkload(spec.resources),
+    holder: isWider ? 'Wider' : isLeaving ? 'Leaving' : 'Other',
+  });
+  const who =
+    holder === undefined
+      ? `a deleted scenario (get it back with kubectl dr export or, to let the application start there, run in ${closed.region}: ${removalCommand(label)})`
+      : nameFor(scenario, holder);
+  const cause = problem === undefined ? '' : `, and the fence cannot be taken over (${problem})`;
+  return state && { state, message: `${closed.region} is fenced by ${who}${cause}` };
+}

@@ -1,0 +1,124 @@
+/**
+ * The background job that notices that all namespaces of an application were deleted. A capture would, but only after
+ * up to an RPO. A rebuilt cluster lacks them too, and that is a disaster and no deletion.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import type { NotOwner } from '../../../domain/ownership/states.ts';
+import { type Clock, seconds } from '../../../domain/time.ts';
+import type { Cluster, ScenarioClusters } from '../../../kube/cluster.ts';
+import { readClusterUid } from '../../../kube/cluster-uid.ts';
+import { after, type Key, type Reconcile } from '../../../kube/reconciler.ts';
+import { NAMESPACES } from '../../../kube/resource-types.ts';
+import { sharedRead } from '../../../kube/shared-read.ts';
+import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
+
+export interface DeletionChecks {
+  /** @returns the deletion, as last observed */
+  check(key: Key, inputs: ScenarioInputs): NotOwner | undefined;
+  cancel(key: Key): void;
+  readonly reconcile: Reconcile;
+}
+
+interface Request {
+  readonly scenario: ScenarioIdentity;
+  readonly region: string;
+  readonly namespaces: readonly string[];
+  /** The UID of the cluster in which they were captured. */
+  readonly cluster: string | undefined;
+  /** A failed capture is a reason to check at once. */
+  readonly hasFailed: boolean;
+  /** So is the end of an execution, which may have restored them. */
+  readonly executionPhase: string | undefined;
+}
+
+interface Result {
+  readonly region: string;
+  /** Undefined until the region has answered. Its RegionHealth reports why it does not. */
+  readonly isDeleted: boolean | undefined;
+}
+
+const INTERVAL = seconds(20);
+const TIMEOUT = seconds(10);
+
+const exists = (namespace: KubeObject | undefined): boolean =>
+  namespace !== undefined && namespace.metadata.deletionTimestamp === undefined;
+
+export function createDeletionChecks(
+  deps: JobQueues & { readonly clusters: Pick<ScenarioClusters, 'region'>; readonly clock: Clock },
+): DeletionChecks {
+  const { queue, callers, clusters, clock } = deps;
+  const listed = sharedRead(clock, TIMEOUT, async (cluster, signal) => {
+    const { items } = await cluster.list(NAMESPACES, {}, signal);
+    return new Set(items.filter(exists).map(({ metadata }) => metadata.name));
+  });
+  const isDeleted = async (request: Request, cluster: Cluster, signal: AbortSignal): Promise<boolean> => {
+    const names = request.hasFailed ? undefined : await listed(cluster, INTERVAL, signal);
+    for (const name of request.namespaces)
+      if (names?.has(name) === true || exists(await cluster.get(NAMESPACES, { name }, signal))) return false;
+    return request.cluster === undefined || request.cluster === (await readClusterUid(cluster, signal));
+  };
+  const jobs = createBackgroundJobs<Request, Result>({
+    queue,
+    callers,
+    cache: { clock, inputKey: (request) => JSON.stringify(request), refreshAfter: () => INTERVAL },
+    work: async (request, before, signal) => {
+      const { region } = request;
+      const access = clusters.region(region, request.scenario);
+      const answer =
+        access.kind === 'unavailable'
+          ? undefined
+          : await answerWithin(clock, TIMEOUT, signal, (bounded) =>
+              isDeleted(request, access.cluster, bounded),
+            );
+      return answer?.kind === 'answered'
+        ? { region, isDeleted: answer.value }
+        : (before ?? { region, isDeleted: undefined });
+    },
+    isNews: (before, result) => (before?.isDeleted ?? false) !== (result?.isDeleted ?? false),
+    next: () => after(INTERVAL),
+  });
+  return {
+    check: (key, inputs) => {
+      const request = requestOf(inputs);
+      if (request === undefined) {
+        jobs.cancel(key);
+        return undefined;
+      }
+      const { verdict } = inputs.regions.get(request.region) ?? {};
+      const wasDeleted = inputs.parsed.status.ownership?.state === 'NamespaceDeleted';
+      // What is deleted during an outage belongs to the outage.
+      const isDown = verdict === 'Unreachable' || (verdict === 'Failed' && !wasDeleted);
+      const result = jobs.start(key, isDown ? undefined : request);
+      const message = `its namespace ${firstFew(request.namespaces, 5)} was deleted in ${request.region}`;
+      const observed = result?.region === request.region ? result.isDeleted : undefined;
+      return (observed ?? wasDeleted) ? { state: 'NamespaceDeleted', message } : undefined;
+    },
+    cancel: (key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
+  };
+}
+
+/** @returns undefined unless the application is known to have run in the region that it is replicated from */
+function requestOf(inputs: ScenarioInputs): Request | undefined {
+  const { status } = inputs.parsed;
+  const spec = effectiveSpec(status);
+  const { placement, activeRegion, recoveryPoint, replication } = status;
+  if (spec === undefined || spec.resources.namespaces.length === 0) return undefined;
+  const { region } = spec.source;
+  if (activeRegion !== region || (placement?.active.region ?? region) !== region) return undefined;
+  return (
+    (placement ?? newestPointOf(inputs)) && {
+      scenario: identityOf(inputs),
+      region,
+      namespaces: spec.resources.namespaces,
+      cluster: recoveryPoint?.sourceCluster,
+      hasFailed: replication?.lastResult === 'Failed',
+      executionPhase: status.lastExecution?.phase,
+    }
+  );
+}

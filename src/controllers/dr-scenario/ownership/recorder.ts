@@ -1,0 +1,102 @@
+/**
+ * The background job that copies `status.ownership`, or the deletion of a scenario, to the store. A deleted scenario is
+ * known by its RecoveryPoints, which queue it at every start, so no finalizer has to wait for the store.
+ */
+import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
+import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import { recoveryPointStatus } from '../../../api/v1alpha1/recovery-point.ts';
+import { newestFirst } from '../../../domain/protection/point-order.ts';
+import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
+import type { Log } from '../../../kube/log.ts';
+import { after, done, type Key, keyText } from '../../../kube/reconciler.ts';
+import { recordOwnership } from '../../../replication/points/owner-records.ts';
+import type { ScenarioName } from '../../../replication/scenario.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { readPointObjects } from '../../recovery-point/known-points.ts';
+import type { ScenarioAccess } from '../../scenario-access.ts';
+import type { GatherDeps } from '../gather.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+
+interface Request {
+  readonly scenario: ScenarioName;
+  readonly store: StoreSpec;
+  readonly state: OwnershipStatus | 'deleted' | undefined;
+}
+
+interface Result {
+  readonly problem: string | undefined;
+}
+
+const TIMEOUT = seconds(20);
+const RETRY_INTERVAL = seconds(15);
+/** A lost or damaged record is written again within this time. */
+const REFRESH_INTERVAL = minutes(10);
+
+export function ownerRecordRequestOf(
+  inputs: ScenarioInputs,
+  { storePlace }: GatherDeps,
+): Request | undefined {
+  const { acceptedSpec, ownership } = inputs.parsed.status;
+  return acceptedSpec === undefined || inputs.points.offered.length === 0
+    ? undefined
+    : { scenario: identityOf(inputs), store: storePlace(acceptedSpec), state: ownership };
+}
+
+/** @returns undefined if the deleted scenario has left no point of this installation. @throws KubeError */
+export async function deletionRecordRequestOf(
+  { namespace = '', name }: Key,
+  { objective, cachedObjective = objective }: GatherDeps,
+  signal: AbortSignal,
+): Promise<Request | undefined> {
+  const scenario = { namespace, name };
+  const points = ((await readPointObjects(cachedObjective, scenario, signal)) ?? []).flatMap((object) => {
+    const {
+      store,
+      foreign,
+      sequence,
+      capturedAt = '',
+    } = recoveryPointStatus.safeParse(object['status']).data ?? {};
+    return store === undefined || foreign === true
+      ? []
+      : { name: object.metadata.name, sequence, capturedAt, store };
+  });
+  const [newest] = newestFirst(points);
+  return newest && { scenario, store: newest.store, state: 'deleted' };
+}
+
+export const createOwnerRecorder = ({
+  queue,
+  callers,
+  storeAt,
+  clock,
+  log,
+}: JobQueues &
+  Pick<ScenarioAccess, 'storeAt'> & { readonly clock: Clock; readonly log: Log }): BackgroundJobs<
+  Request,
+  Result
+> =>
+  createBackgroundJobs<Request, Result>({
+    queue,
+    callers,
+    cache: {
+      clock,
+      inputKey: (request) => JSON.stringify(request),
+      refreshAfter: ({ problem }) => (problem === undefined ? REFRESH_INTERVAL : RETRY_INTERVAL),
+    },
+    work: async ({ scenario, store, state }, before, signal) => {
+      const record = state === 'deleted' ? { deletedAt: toRfc3339(clock.now()) } : { ownership: state };
+      const answer = await answerWithin(clock, TIMEOUT, signal, (bounded) =>
+        recordOwnership(storeAt(store, scenario), scenario, record, bounded),
+      );
+      const problem = answer.kind === 'failed' ? answer.problem : undefined;
+      if (problem !== undefined && before?.problem === undefined)
+        log.warn(
+          { scenario: keyText(scenario), problem },
+          'cannot record in the store whether the scenario is retired, will retry',
+        );
+      return { problem };
+    },
+    isNews: () => false,
+    next: (result) => (result?.problem === undefined ? done : after(RETRY_INTERVAL)),
+  });

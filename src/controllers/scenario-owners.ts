@@ -1,0 +1,66 @@
+/** Shares one decision about the owners of all applications between the reconciles of their scenarios. */
+import { scenarioLabel } from '../api/ownership.ts';
+import { storedScenario } from '../api/v1alpha1/stored.ts';
+import type { Resources } from '../domain/graph/select.ts';
+import { decideOwners, type Standing } from '../domain/ownership/owners.ts';
+import { specOf } from '../domain/region/order.ts';
+import { between, type Clock, millis } from '../domain/time.ts';
+import { type Key, keyText } from '../kube/reconciler.ts';
+import type { WorkQueue } from '../kube/work-queue.ts';
+import type { ScenarioName } from '../replication/scenario.ts';
+import type { Watched } from './notifications/audience.ts';
+import { parsedScenarios } from './region-order.ts';
+
+export interface FenceHolder extends ScenarioName {
+  readonly resources: Resources | undefined;
+  /** `namespace/name` of the scenario that takes its application over. */
+  readonly successor: string | undefined;
+  /** Its status records that, so it no longer writes its fences or admits a move. */
+  readonly hasGivenWay: boolean;
+}
+
+export interface ScenarioOwners {
+  readonly standingOf: (scenario: Key) => Standing | undefined;
+  /** @returns undefined if no scenario has this label */
+  readonly holderOf: (label: string) => FenceHolder | undefined;
+}
+
+/** A decision takes longer with more scenarios, so it is reused for longer. */
+const MAX_AGE_PER_SCENARIO = millis(5);
+
+/** @param queue receives the scenarios whose standing has changed */
+export function createScenarioOwners(
+  watched: Pick<Watched, 'scenarios'>,
+  queue: Pick<WorkQueue, 'add'>,
+  clock: Clock,
+): ScenarioOwners {
+  let standings: ReadonlyMap<string, Standing> = new Map();
+  let [decidedAt, count] = [clock.tick(), 0];
+  const standingOf: ScenarioOwners['standingOf'] = (scenario) => {
+    if (between(decidedAt, clock.tick()) >= count * MAX_AGE_PER_SCENARIO) {
+      const [before, all] = [standings, parsedScenarios(watched.scenarios())];
+      [standings, decidedAt, count] = [decideOwners(all).standings, clock.tick(), all.length];
+      for (const key of [...before.keys(), ...standings.keys()])
+        if (before.get(key)?.state !== standings.get(key)?.state) queue.add(key);
+    }
+    return standings.get(keyText(scenario));
+  };
+  return {
+    standingOf,
+    holderOf: (label) => {
+      const object = watched
+        .scenarios()
+        .find(({ metadata: { namespace = '', name } }) => scenarioLabel({ namespace, name }) === label);
+      if (object === undefined) return undefined;
+      const { namespace = '', name } = object.metadata;
+      const { state, owner } = standingOf(object.metadata) ?? {};
+      return {
+        namespace,
+        name,
+        resources: parsedScenarios([object]).map(specOf)[0]?.resources,
+        successor: state === 'TakenOver' ? owner && keyText(owner) : undefined,
+        hasGivenWay: storedScenario(object).status?.ownership?.state === 'TakenOver',
+      };
+    },
+  };
+}

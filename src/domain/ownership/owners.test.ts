@@ -1,0 +1,148 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { app } from '../../../test/support/overview/region.ts';
+import type { ScenarioObject } from '../overview/facts.ts';
+import { selectOwners } from '../region/group.ts';
+import { decideOwners, duplicatesAmong, POLICY_LABEL, SUSPENDED_LABEL, storedDuplicates } from './owners.ts';
+
+type Status = ScenarioObject['status'];
+const selecting = (resources: object) => ({ resources: { namespaces: ['shop'], ...resources } });
+const mine = (spec = {}, status: Status = {}, name = 'mine') =>
+  app(name, [], { ...selecting({}), ...spec }, status);
+const generated = (spec = {}, status: Status = {}, labels = {}) => ({
+  ...mine(spec, status, 'shop'),
+  labels: { [POLICY_LABEL]: 'all', ...labels },
+});
+const { source, recovery } = mine().spec;
+const since = '2026-01-01T00:00:00Z';
+const away = { activeRegion: recovery.region };
+const pointOf = (capturedAt: string): Status => {
+  const { recoveryPoint } = mine().status;
+  return { recoveryPoint: recoveryPoint && { ...recoveryPoint, capturedAt, confirmedAt: capturedAt } };
+};
+const refused: Status = {
+  conditions: [
+    { type: 'Accepted', status: 'False', reason: 'AccessDenied', message: '', lastTransitionTime: since },
+  ],
+};
+const states = (...scenarios: ScenarioObject[]) =>
+  scenarios.map(
+    ({ namespace, name }) => decideOwners(scenarios).standings.get(`${namespace}/${name}`)?.state,
+  );
+
+it.each([
+  ['selects the same', {}],
+  ['has more namespaces', selecting({ namespaces: ['shop', 'wiki'] })],
+  ['excludes one Secret', selecting({ exclude: ['Secret/shop/regional'] })],
+  ['recovers into a third region', { recovery: { region: 'south' } }],
+])('a handwritten scenario that %s takes over', (_, spec) => {
+  expect(states(generated(), mine(spec))).toEqual(['TakenOver', undefined]);
+});
+
+it.each<[string, ScenarioObject]>([
+  ['is suspended', mine({ suspend: true })],
+  ['has only some kinds', mine(selecting({ includeKinds: ['ConfigMap'] }))],
+  ['has a selector', mine(selecting({ labelSelector: { matchLabels: { app: 'web' } } }))],
+  ['excludes a workload', mine(selecting({ exclude: ['Deployment/shop/web'] }))],
+  ['excludes a kind', mine(selecting({ excludeKinds: ['Secret'] }))],
+  ['protects the other region', mine({ source: recovery, recovery: source }, away)],
+  ['has no point', mine({}, { recoveryPoint: undefined })],
+  ['has only an old point', mine({}, pointOf('2020-01-01T00:00:00Z'))],
+  ['was rejected', mine({}, { ...refused, acceptedSpec: undefined })],
+  ['names it in a rejected edit', mine({}, { acceptedSpec: app('wiki').spec })],
+  [
+    'has lost its access',
+    mine({}, { ...refused, acceptedSpec: mine().spec, acceptedGeneration: 1, observedGeneration: 1 }),
+  ],
+])('one that %s does not', (_, scenario) => {
+  expect(states(generated(), scenario)[0]).toBeUndefined();
+});
+
+it.each<[string, object, Status]>([
+  ['does not ask for', { replication: { volumes: { strategy: 'Exclude' } } }, {}],
+  [
+    'has not copied',
+    {},
+    { volumes: [{ claim: 'PersistentVolumeClaim/shop/data', strategy: 'Exclude', reason: '' }] },
+  ],
+])("one that %s a PVC's data does not take over", (_, spec, status) => {
+  const copying = generated(
+    {},
+    { volumes: [{ claim: 'PersistentVolumeClaim/shop/data', strategy: 'Mover', reason: '' }] },
+  );
+
+  expect(states(copying, mine(spec, status))[0]).toBeUndefined();
+});
+
+it('leaves an application with the scenario that has moved it', () => {
+  expect(states(generated({}, away), mine())).toEqual([undefined, 'RunsElsewhere']);
+  expect(states(generated(), mine({ suspend: true }, away))).toEqual(['RunsElsewhere', undefined]);
+});
+
+it('returns an application when its successor is suspended or deleted', () => {
+  const earlier = generated({ suspend: true }, {}, { [SUSPENDED_LABEL]: 'handwritten' });
+
+  expect(states(earlier, mine({ suspend: true }))).toEqual([undefined, 'TakenOver']);
+  expect(states(earlier)).toEqual([undefined]);
+});
+
+it('takes over only the namespace that is covered', () => {
+  const both = generated(selecting({ namespaces: ['shop', 'data'] }));
+
+  expect(decideOwners([both, mine()]).namespacesOf(both)).toEqual(['data']);
+});
+
+it("does not name another team's scenario", () => {
+  const [standing] = decideOwners([generated(), { ...mine(), namespace: 'team' }]).standings.values();
+
+  expect(standing?.message).toContain('a scenario in another namespace');
+});
+
+it('keeps exactly one of any equal scenarios, whatever their order', () => {
+  const facts = fc.record({ minute: fc.nat(20), isGenerated: fc.boolean() });
+  fc.assert(
+    fc.property(fc.array(facts, { minLength: 1, maxLength: 5 }), (all) => {
+      const scenarios = all.map(({ minute, isGenerated }, index) => ({
+        ...(isGenerated ? generated : mine)({}, pointOf(new Date(minute * 60_000).toISOString())),
+        name: `s${index}`,
+      }));
+      const ownersIn = (order: ScenarioObject[]) => order.filter((one) => !duplicatesAmong(order).has(one));
+
+      expect(ownersIn(scenarios)).toHaveLength(1);
+      expect(ownersIn(scenarios.toReversed())).toEqual(ownersIn(scenarios));
+    }),
+  );
+});
+
+it.each([
+  [{}, false, 0],
+  [{ only: ['*'] }, false, 0],
+  [{ only: ['mine'] }, false, 1],
+  [{}, true, 1],
+])(
+  'a group %j with includeDeleted=%s starts %i deleted applications, and names the rest',
+  (group, includeDeleted, count) => {
+    const deleted = mine({}, { ownership: { state: 'NamespaceDeleted', since, message: 'deleted' } });
+
+    const { owners, leftOut } = selectOwners(
+      { kind: 'Failover', namespace: deleted.namespace, group: { ...source, ...group }, includeDeleted },
+      [deleted],
+    );
+
+    expect([owners.length, leftOut.filter(({ isDeleted }) => isDeleted).length]).toEqual([count, 1 - count]);
+  },
+);
+
+it('in a store, drops a predecessor only if newer points have all of its application', () => {
+  const earlier = { ...generated(selecting({ namespaces: ['shop', 'data'] })), capturedAt: since };
+  const dropped = (...newer: ScenarioObject[]) => [
+    ...storedDuplicates([
+      earlier,
+      ...newer.map((one) => ({ ...one, capturedAt: '2026-02-01T00:00:00Z' })),
+    ]).keys(),
+  ];
+
+  expect(dropped(mine(), app('data'))).toEqual([earlier]);
+  expect(dropped(mine())).toEqual([]);
+  expect(dropped(mine(selecting({ includeKinds: ['ConfigMap'] })), app('data'))).toEqual([]);
+});

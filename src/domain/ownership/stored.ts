@@ -1,0 +1,34 @@
+/** Decides whether the store's record of a scenario keeps `antipode recover` from starting its application. Pure. */
+import type { OwnerRecord } from '../../api/owner-record.ts';
+import { isAhead } from '../protection/point-age.ts';
+import { millis } from '../time.ts';
+import { describeSince, type LeftOutScenario, OWNERSHIP_STATES } from './states.ts';
+
+/**
+ * @param capturedAt of the scenario's newest point. One that is clearly later shows that the record is outdated.
+ * @param at the time to go back to. What was retired later was still running then.
+ */
+export function storedRetirement(
+  { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
+  capturedAt: string,
+  at = Infinity,
+): Omit<LeftOutScenario, 'key'> | undefined {
+  const holds = (since: string): boolean =>
+    Date.parse(since) <= at && !isAhead(millis(Date.parse(since) - Date.parse(capturedAt)));
+  if (ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut && holds(ownership.since))
+    return { message: describeSince(ownership), isDeleted: ownership.state === 'NamespaceDeleted' };
+  return deletedAt !== undefined && holds(deletedAt)
+    ? { message: describeSince({ message: 'its DRScenario was deleted', since: deletedAt }), isDeleted: true }
+    : undefined;
+}
+
+/** For a scenario that is recovered whatever its record says. */
+export function storedWarnings(
+  record: OwnerRecord | 'unreadable' | undefined,
+  capturedAt: string,
+): readonly string[] {
+  if (record === 'unreadable')
+    return ['it may be retired: its record in the store is damaged, or signed with another key'];
+  const retirement = record && storedRetirement(record, capturedAt);
+  return retirement === undefined ? [] : [retirement.message];
+}
