@@ -37,6 +37,9 @@ export function volumesText(
 }
 
 const notesOf = ({ unprotected, transfers, ...volume }: VolumeLine, style: Style): readonly string[] => [
+  ...(volume.prefill?.seenAt === undefined
+    ? []
+    : [style.dim(`  pre-filled volume last checked at ${line(volume.prefill.seenAt)}`)]),
   ...preparationNotes(volume).map((note) => `  ${line(note)}`),
   ...(unprotected === undefined ? [] : [style.warning(`  not protected: ${line(unprotected.message)}`)]),
   ...transfers.map(

@@ -5,6 +5,7 @@ import { releasedBucket, releasedObjects } from '../../test/support/released.ts'
 import { silent } from '../../test/support/silent-log.ts';
 import { drPolicySpec } from '../api/v1alpha1/dr-policy.ts';
 import { generateScenarios } from '../domain/policy/generate.ts';
+import { instant } from '../domain/time.ts';
 import { fenceName, placementIn } from '../fencing/policy.ts';
 import { listMoveRecords } from '../replication/points/move-records.ts';
 import { readMarker } from '../replication/points/ownership-marker.ts';
@@ -61,7 +62,14 @@ test.each(points.slice(2))('the regional copy of $name opens', async ({ name, va
   const region = memoryCluster('eu-west', { '': ['Secret'] });
   region.put(...(await releasedObjects(VERSION, 'regional-copy.yaml', '')));
   const maker = { owner: { ...scenario, objective: manifest.objective }, store: store.location };
-  const copies = regionalCopies({ store, maker, region: region.cluster, memory: undefined, log: silent });
+  const copies = regionalCopies({
+    clock: { now: () => instant(0) },
+    store,
+    maker,
+    region: region.cluster,
+    memory: undefined,
+    log: silent,
+  });
 
   const copy = await copies.open(name, signal);
 

@@ -6,7 +6,9 @@ import { firstFew } from '../domain/first-few.ts';
 import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
 import { findMissingPacks } from './check.ts';
 import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
+import { fingerprintOf } from './fingerprint.ts';
 import { withUnlock } from './locks.ts';
+import { REPLACES_TAG } from './replacement.ts';
 import { EXIT, failureOf, query, type Restic, type ResticRun, type RunOptions } from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
 import { FileSampler } from './sample-files.ts';
@@ -28,6 +30,9 @@ export interface BackupPlace {
 
 export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
   const { restic, volume } = place;
+  const { replaces } = operation;
+  if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(asSource(volume, operation.exclude)))
+    return { kind: 'Differs' };
   // Runs beside the preparations, which need little memory.
   const checking = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
 
@@ -45,6 +50,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const args = [
     ...source.skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
+    ...(replaces === undefined ? [] : [`--tag=${REPLACES_TAG}${replaces.snapshot}`]),
     parent === undefined ? '--force' : `--parent=${parent}`,
   ];
   const run = await saveSnapshot(operation, args, restic, { cwd, progress: { bytesTotal: bytes } });
@@ -58,6 +64,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
         ...result,
         sample,
         ...((await isUnchanged(result, operation, restic)) && { isUnchanged: true }),
+        ...(replaces && { hasReplaced: true }),
         ...(sweeper && { sweptTo: sweeper.position }),
         ...(exclude.length > 0 && { hasExcluded: true }),
       }

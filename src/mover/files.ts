@@ -17,8 +17,10 @@ export interface Volume {
   readonly skipped: readonly string[];
 }
 
-/** The restic option that excludes exactly this absolute path, whatever characters it has. */
-export const excludeOption = (path: string): string => `--exclude=${path.replaceAll(/[\\*?[\]]/g, '\\$&')}`;
+/** The restic pattern for exactly this absolute path, whatever characters it has. */
+export const literalPattern = (path: string): string => path.replaceAll(/[\\*?[\]]/g, '\\$&');
+
+export const excludeOption = (path: string): string => `--exclude=${literalPattern(path)}`;
 
 export interface Entry {
   /** Below the root, with a leading slash. */

@@ -154,7 +154,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       onLine?.(line);
       if (progress === undefined) return;
       // A listing makes progress with each path.
-      if (line.startsWith('/')) movedAt = clock.tick();
+      if (line.startsWith('/') || line.startsWith('{"name":')) movedAt = clock.tick();
       const message = line.startsWith('{') ? parseJson(line) : undefined;
       if (!isFields(message)) return;
       if (message['message_type'] === 'summary') summary = message;

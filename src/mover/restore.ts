@@ -25,13 +25,12 @@ import { fingerprintOf } from './fingerprint.ts';
 import { EXIT, type FileError, failureOf, type Restic, type ResticRun } from './restic.ts';
 import { writeAttributes } from './root-attributes.ts';
 import { asNewVolume, asTarget } from './server-folders.ts';
+import { type TrialPlace, tryDownload } from './trial-download.ts';
 
 /** Marks a file that differs from the snapshot. */
 const CHANGED_MTIME_SECONDS = 1.234_567;
 
-export interface RestorePlace {
-  readonly restic: Restic;
-  readonly volume: string;
+export interface RestorePlace extends TrialPlace {
   readonly onWarning: (message: string) => void;
   /** Copies the files of an older volume into this one. */
   readonly seed: () => Promise<void>;
@@ -48,11 +47,8 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   if (reread === undefined && fingerprint !== undefined && fingerprint === fingerprintOf(target))
     return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint };
   const isEmpty = topLevel(target).length === 0;
-  // The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read.
-  if (!isEmpty) {
-    const listed = await confirmingDamage(() => restic(['ls', snapshot, '--no-lock'], { progress: {} }));
-    if (listed.code !== EXIT.ok) return failureOf(listed);
-  }
+  const unreadable = isEmpty ? undefined : await whyUnreadable(operation, place);
+  if (unreadable !== undefined) return unreadable;
   if (operation.hasSeed) await place.seed();
   const canTrustTimestamps = await applyDiff(operation, restic, target);
   unlinkForRecreation(target, canTrustTimestamps);
@@ -106,6 +102,17 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
     wasDownloaded: isEmpty && !operation.hasSeed,
     fingerprint: fingerprintOf(target),
   };
+}
+
+/** The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read. */
+async function whyUnreadable(
+  operation: RestoreOperation,
+  place: RestorePlace,
+): Promise<MoverResult | undefined> {
+  const { snapshot, needsTrial } = operation;
+  if (needsTrial === true) return tryDownload(operation, place);
+  const listed = await confirmingDamage(() => place.restic(['ls', snapshot, '--no-lock'], { progress: {} }));
+  return listed.code === EXIT.ok ? undefined : failureOf(listed);
 }
 
 /** restic hashes a marked file, and downloads the parts that differ. */

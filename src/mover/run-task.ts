@@ -8,8 +8,8 @@ import { backUp } from './backup.ts';
 import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
 import { prune } from './prune.ts';
+import { restoreOrReplacement } from './replacement.ts';
 import { createRestic, type MoverContext } from './restic.ts';
-import { restore } from './restore.ts';
 import { copySeed } from './seed.ts';
 import { asSource } from './server-folders.ts';
 
@@ -44,5 +44,12 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
       (error: unknown) =>
         onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
     );
-  return restore(operation, { restic, volume, seed, onWarning });
+  return restoreOrReplacement(operation, {
+    restic,
+    volume,
+    scratch,
+    scratchBytes: parsed.data.scratchBytes,
+    seed,
+    onWarning,
+  });
 }

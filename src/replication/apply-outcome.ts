@@ -2,6 +2,7 @@
 import type { KubeObject } from '../api/object.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
+import type { VolumeGuard } from '../domain/mover/set-aside.ts';
 import type { Clock, Instant, Millis } from '../domain/time.ts';
 
 /** Why an object was not applied and how to fix it. The outcome's `message` contains both. */
@@ -78,6 +79,8 @@ export interface RestoreOptions {
   readonly conflicts: 'Report' | 'Recreate';
   /** The current `spec.replication.volumes`. Defaults to the settings at capture time. */
   readonly volumes?: VolumesSpec;
+  /** Keeps a pre-filled volume from being overwritten while a loss is unconfirmed. */
+  readonly guard?: VolumeGuard | undefined;
   /** A damaged volume copy may be replaced by an earlier one that is no older than this. Default: by none. */
   readonly oldestData?: Instant | undefined;
   /**

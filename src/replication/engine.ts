@@ -5,6 +5,7 @@
 
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-set-aside.ts';
 import type { Grant } from '../domain/access/grant.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
@@ -12,21 +13,22 @@ import type { Instant, Millis } from '../domain/time.ts';
 import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { ApplyOutcome, DryRunBudget, DryRunProgress, RestoreOptions } from './apply-outcome.ts';
-import {
-  type KeptPoint,
-  type NewerPoints,
-  type NewerPointsQuery,
-  type PointSummary,
-  type Pruned,
-  type PruneRequest,
+import type {
+  KeptPoint,
+  NewerPoints,
+  NewerPointsQuery,
+  PointSummary,
+  Pruned,
+  PruneRequest,
 } from './kept-points.ts';
-import { type Verification } from './points/ownership-marker.ts';
+import type { Verification } from './points/ownership-marker.ts';
 import type { TransformedPoint } from './points/transformed-point.ts';
 import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
 import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
 import type { ComparisonRequest } from './volumes/mover/compare.ts';
 import type { HandOverState } from './volumes/mover/hand-over.ts';
+import type { Tending } from './volumes/mover/rescue.ts';
 import type { Staging, StagingProgress } from './volumes/mover/staging.ts';
 
 /** A manifest with the digest it was published under. */
@@ -136,7 +138,7 @@ export interface StandbyRequest extends Pick<OpenPoint, 'access'> {
 }
 
 export interface MaintenanceRequest
-  extends Pick<MaintainContext, 'task' | 'spec' | 'isCheckDue'>,
+  extends Pick<MaintainContext, 'task' | 'spec' | 'isCheckDue' | 'guard' | 'seenSince'>,
     Pick<OpenPoint, 'access'> {
   readonly scenario: ScenarioIdentity;
   /** Name of the newest verified recovery point. */
@@ -243,6 +245,8 @@ export interface Engine {
    * @throws KubeError, StoreError, PointDamagedError, InvalidTransformsError
    */
   maintainVolumes(request: MaintenanceRequest, recovery: Cluster, signal: AbortSignal): Promise<Maintained>;
+  /** Lists, uploads and releases the pre-filled volumes that were set aside in a region. @throws KubeError, StoreError */
+  tendSetAside?(request: Tending, scenario: ScenarioIdentity, signal: AbortSignal): Promise<SetAsideVolume[]>;
   /**
    * Does the next step of comparing the pre-filled volumes with a point, and repairs what differs.
    * @returns undefined once all have been compared

@@ -41,6 +41,7 @@ import { pointsInUse, removeOrphanedSnapshots } from './volumes/clean/clean.ts';
 import { maintainVolumes } from './volumes/maintain.ts';
 import type { Mover } from './volumes/mover/access.ts';
 import { comparePrefilled } from './volumes/mover/compare.ts';
+import { tendSetAside } from './volumes/mover/rescue.ts';
 import { handOverStep } from './volumes/mover/reserve-volume.ts';
 import { createPvcPreparer } from './volumes/place/prepare-pvcs.ts';
 import { createDriverKnowledge } from './volumes/snapshot/driver-knowledge.ts';
@@ -138,8 +139,10 @@ export function nativeEngine({
     ...(mover?.bucket && {
       fillVolume: (request, owner, signal) =>
         handOverStep({ ...request, mover, maker: makerFor(owner) }, undefined, signal),
+      tendSetAside: (request, scenario, signal) =>
+        tendSetAside({ ...request, mover, maker: makerFor(scenario) }, signal),
       regionalCopies: (scenario, region) =>
-        regionalCopies({ store, memory, log, region, maker: makerFor(scenario) }),
+        regionalCopies({ store, memory, clock, log, region, maker: makerFor(scenario) }),
     }),
     prune: async (scenario, request, signal) => {
       const owner = { ...scenario, objective };
@@ -207,7 +210,14 @@ export function nativeEngine({
         oldestData === undefined
           ? undefined
           : (reading: AbortSignal) => volumesBefore(point.manifest, oldestData, deps, reading);
-      const volumes = createPvcPreparer({ ...placing, maker, mover, earlier, request: options.volumes });
+      const volumes = createPvcPreparer({
+        ...placing,
+        maker,
+        mover,
+        earlier,
+        guard: options.guard,
+        request: options.volumes,
+      });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);
     },
     handOver: (point, target, signal) =>

@@ -176,6 +176,9 @@ export const preparedBy = z.enum(['Profile', 'HeldHook', 'Hook']);
 const prefill = z.object({
   state: z.enum(['Ready', 'Failed']).describe('Result of the last refresh.'),
   asOf: timestamp.optional().describe('For Ready: the instant of the data in the volume.'),
+  seenAt: timestamp
+    .optional()
+    .describe('When a Pod last read the volume. Two hours later, the state is Failed.'),
   message: messageText.optional().describe('For Failed: the cause and the fix.'),
 });
 export type PrefillStatus = z.infer<typeof prefill>;

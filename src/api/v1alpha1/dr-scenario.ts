@@ -15,6 +15,7 @@ import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
 import { replicatorsStatus } from './dr-scenario-replicators.ts';
 import { dependencies, resources } from './dr-scenario-selection.ts';
+import { setAsideStatus } from './dr-scenario-set-aside.ts';
 import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
 import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
@@ -140,6 +141,9 @@ export const drScenarioStatus = z.object({
     .optional()
     .describe('Internal: when the RPO was not met, for `kubectl dr region audit`.'),
   replicators: replicatorsStatus.optional().describe('State and lag of each replicator.'),
+  setAside: setAsideStatus
+    .optional()
+    .describe('Pre-filled volumes from before a mass deletion, which are kept until it is confirmed.'),
   transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus
     .optional()

@@ -9,7 +9,7 @@ import {
   drExecutionStatus,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
-import { type DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
@@ -19,6 +19,7 @@ import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
 import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import type { VolumeGuard } from '../../domain/mover/set-aside.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
@@ -42,7 +43,7 @@ export interface RunningWorld {
   readonly plan: ExecutionPlan;
   readonly steps: readonly StepStatus[];
   readonly scenario:
-    | { readonly kind: 'accepted'; readonly spec: DRScenarioSpec }
+    | { readonly kind: 'accepted'; readonly spec: DRScenarioSpec; readonly guard?: VolumeGuard }
     /** The scenario exists, but `status.acceptedSpec` is currently missing. */
     | { readonly kind: 'unknown' }
     | Abandoned;
@@ -148,9 +149,11 @@ async function effectiveScenario(
     return { kind: 'abandoned', reason: 'FailoverBegan', message };
   }
   // A move keeps the direction in which it was planned.
-  const { acceptedSpec: written, placement } = found.status;
+  const { acceptedSpec: written, placement, vanished, volumes } = found.status;
   const acceptedSpec = written && oriented(written, plan.move ?? placement);
-  return acceptedSpec === undefined ? { kind: 'unknown' } : { kind: 'accepted', spec: acceptedSpec };
+  return acceptedSpec === undefined
+    ? { kind: 'unknown' }
+    : { kind: 'accepted', spec: acceptedSpec, guard: { vanished, volumes } };
 }
 
 /**

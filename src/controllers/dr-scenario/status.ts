@@ -56,6 +56,7 @@ import { whyReplicatorsPause } from './replicators/request.ts';
 import type { StandbyView } from './standby/standby-view.ts';
 import type { Inspection } from './volumes/inspection.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
+import { setAsideStatus } from './volumes/set-aside.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
 
 export interface JobResults extends DnsOutcome, Pick<DRScenarioStatus, 'calls' | 'neededBy'> {
@@ -148,6 +149,7 @@ export function statusFor(
     replication: replicationStatus(before, decision, outcome.capture, outcome.replication, now),
     graph: (source && graphOf(source, decision.acceptedGeneration)) ?? before.graph,
     volumes,
+    setAside: setAsideStatus(outcome.maintenance?.setAside, before.setAside),
     transfers: outcome.transfers?.length === 0 ? undefined : outcome.transfers?.slice(),
     replicators: replicators.length === 0 ? undefined : replicators,
     data: dataOf(claims),
@@ -249,7 +251,12 @@ function conditionUpdates(
     dnsCondition(inputs, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
-    sourceIntactCondition(inputs, vanished, points),
+    sourceIntactCondition(
+      inputs,
+      vanished,
+      points,
+      outcome.maintenance?.setAside?.volumes ?? inputs.parsed.status.setAside,
+    ),
     retentionCondition(effectiveSpec),
   ];
   return [

@@ -8,9 +8,11 @@ import {
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION as HOLDS,
 } from './fill-journal.ts';
+import { AFTER_LOSS_ANNOTATION } from './set-aside.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
 import { nextAction, type StagingGoal } from './staging-action.ts';
 import { busyState, handOverStage, idleState, type StagingState } from './staging-state.ts';
+import { evidencePatch } from './volume-evidence.ts';
 
 const NOW = instant(minutes(1000));
 const ago = (count: number): string => toRfc3339(instant(NOW - minutes(count)));
@@ -24,6 +26,8 @@ const goalFor = (purpose: StagingGoal['purpose']): StagingGoal => ({
   bytes: 1,
   claim: 'shop/data',
   reread: undefined,
+  lastGood: undefined,
+  isSetAside: false,
   startTimeout: minutes(5),
 });
 
@@ -105,4 +109,58 @@ test('a hand-over starts exactly if the volume has the snapshot, and was just co
       );
     }),
   );
+});
+
+const sampleOf = (files: number) => ({ files, hashes: [], encrypted: 0, modifiedAt: 0 });
+const holding = (snapshot: string, seenAt: number = NOW) => ({
+  [HOLDS]: snapshot,
+  ...evidencePatch({
+    rotation: { startedAt: NOW, count: 1, done: 0, readAt: NOW },
+    seenAt,
+    equal: { snapshot, fingerprint: 'f', summary: { sample: sampleOf(100), bytes: 2 ** 30 } },
+  }),
+});
+
+const withOldData: readonly StagingState[] = [
+  idle(holding('old')),
+  idle({ [HOLDS]: 'old' }),
+  idle({ ...holding('old'), [HOLDS]: undefined, [FILLING]: 'new' }),
+  idle(holding('old'), { unsuitable: 'resized' }),
+  busyState(object({ annotations: holding('old') }), object({ deletionTimestamp: ago(3) }), false),
+  handOverStage(marked(STAGED, 'Bound', 'old', 11), object()),
+  unclaimed(SHOP, 'Available', 'old', 11),
+];
+
+test.each(PURPOSES)('%s never overwrites or deletes a volume from before an unconfirmed loss', (purpose) => {
+  for (const state of withOldData) {
+    const { kind } = nextAction(state, { ...goalFor(purpose), lastGood: 'point-1' }, NOW);
+    expect(['SetAside', 'DeleteClaim', 'ReportAbsent']).toContain(kind);
+  }
+});
+
+test('a hand-over never deletes a volume that was set aside, and never creates one', () => {
+  const goal = { ...goalFor('HandOver'), sameAs: 'old', isSetAside: true };
+  for (const state of [...withOldData, { kind: 'Absent' } as const])
+    expect(['AdoptSnapshot', 'StartPod', 'ReportAbsent']).toContain(nextAction(state, goal, NOW).kind);
+});
+
+test('the volume that takes the place of one that was set aside is refreshed, until another loss', () => {
+  const state = idle({ ...holding('old'), [AFTER_LOSS_ANNOTATION]: 'point-1' });
+  const during = (lastGood: string) => nextAction(state, { ...goalFor('Refresh'), lastGood }, NOW).kind;
+  expect([during('point-1'), during('point-9')]).toEqual(['StartPod', 'SetAside']);
+});
+
+test.each<[string, StagingState, number, string]>([
+  ['an emptied copy', idle(holding('old')), 0, 'SetAside'],
+  ['a copy with as many files', idle(holding('old')), 100, 'StartPod'],
+  ['a volume on a cordoned node', idle(holding('new'), { unsuitable: 'no node' }), 100, 'SetAside'],
+])('a hand-over that knows of no loss meets %s', (_, state, files, kind) => {
+  expect(nextAction(state, { ...goalFor('HandOver'), sample: sampleOf(files) }, NOW).kind).toBe(kind);
+});
+
+test('a volume with the right snapshot is compared unless it was seen recently', () => {
+  const reread = { since: NOW, period: minutes(10_000), seenSince: instant(NOW - minutes(50)) };
+  const after = (age: number) =>
+    nextAction(idle(holding('new', NOW - minutes(age))), { ...goalFor('Refresh'), reread }, NOW).kind;
+  expect([after(49), after(51), after(-60)]).toEqual(['ReportFilled', 'StartPod', 'StartPod']);
 });

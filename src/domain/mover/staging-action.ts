@@ -1,22 +1,33 @@
 /**
  * Decides the next action for a staging volume. Only three actions destroy data: `StartPod` overwrites the volume,
- * and `Replace` and `Discard` delete it. Pure.
+ * and `Replace` and `Discard` delete it. `nextAction` lets none of them touch the last good data. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { ResticCopy } from '../protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, minutes } from '../time.ts';
 import {
+  COMPARED_ANNOTATION,
   type FillGoal,
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION,
   isComparisonSkipped,
   isFilled,
 } from './fill-journal.ts';
+import { heldContent, predatesLoss, wouldBeDestroyed } from './set-aside.ts';
 import type { BusyState, HandOverStage, IdleState, StagingState } from './staging-state.ts';
 import type { MoverResult } from './task.ts';
-import { evidenceOf, type Reread, sameContentPatch, sliceToReread } from './volume-evidence.ts';
+import {
+  evidenceOf,
+  isComparisonDue,
+  namesOfContent,
+  type Reread,
+  sameContentPatch,
+  sliceToReread,
+} from './volume-evidence.ts';
 
-export interface StagingGoal extends FillGoal, Pick<ResticCopy, 'sameAs' | 'bytes'> {
+export interface StagingGoal
+  extends FillGoal,
+    Pick<ResticCopy, 'sameAs' | 'bytes' | 'sample' | 'excludedPaths'> {
   /**
    * Refresh: hold the snapshot, in the background. Compare: the same for a planned move, if there is a volume.
    * HandOver: hold it, and be reserved for `claim`.
@@ -28,6 +39,12 @@ export interface StagingGoal extends FillGoal, Pick<ResticCopy, 'sameAs' | 'byte
   readonly pointSnapshot: string;
   readonly reread: Reread | undefined;
   readonly startTimeout: Millis;
+  /** The recovery point that has `snapshot`, if it is known. */
+  readonly point?: string;
+  /** The guard's answer for this PVC: its last good point, while a loss is unconfirmed. */
+  readonly lastGood: string | undefined;
+  /** The state is that of a volume that was set aside with the content of `snapshot`. */
+  readonly isSetAside: boolean;
 }
 
 type Staged = { readonly staged: KubeObject };
@@ -43,7 +60,8 @@ export type StagingAction =
   | ({ readonly kind: 'DeletePod'; readonly message: string } & Pod)
   | { readonly kind: 'AwaitPodDeletion' }
   /** The volume already has the content of the snapshot. */
-  | ({ readonly kind: 'AdoptSnapshot'; readonly annotations: object } & Staged)
+  | { readonly kind: 'AdoptSnapshot'; readonly journal: KubeObject; readonly annotations: object }
+  | { readonly kind: 'SetAside'; readonly journal: KubeObject; readonly content: string }
   | ({ readonly kind: 'Replace'; readonly because: string } & Staged)
   | ({ readonly kind: 'RefuseFolder'; readonly owner: string } & Staged & Volume)
   // The steps of a hand-over, in order. The caller creates the application's PVC after `Reserve`.
@@ -67,6 +85,40 @@ const STUCK_AFTER = minutes(2);
 const ABANDONED_AFTER = minutes(10);
 
 export function nextAction(state: StagingState, goal: StagingGoal, now: Instant): StagingAction {
+  const action = towardsGoal(state, goal, now);
+  return goal.isSetAside ? forSetAside(action, goal) : guarded(action, goal, now);
+}
+
+/** Sets the volume aside if the action would destroy data that may exist nowhere else. */
+function guarded(action: StagingAction, goal: StagingGoal, now: Instant): StagingAction {
+  if (action.kind !== 'StartPod' && action.kind !== 'Replace' && action.kind !== 'Discard') return action;
+  const journal = action.kind === 'Discard' ? action.volume : action.staged;
+  const content = heldContent(journal);
+  if (content === undefined || (action.kind === 'StartPod' && namesOfContent(goal).includes(content)))
+    return action;
+  const isGuarded = goal.lastGood !== undefined && predatesLoss(journal, [goal.lastGood]);
+  // The source may be gone, and nothing has shown yet that the bucket can fill another volume.
+  const isReplacedInOutage =
+    action.kind === 'Replace' &&
+    goal.purpose === 'HandOver' &&
+    journal.metadata.annotations?.[COMPARED_ANNOTATION] === undefined;
+  const isUnjudgedLoss = goal.purpose !== 'Refresh' && wouldBeDestroyed(journal, goal, now);
+  if (!isGuarded && !isReplacedInOutage && !isUnjudgedLoss) return action;
+  // The volume is retained. Its PVC must go first, or the next refresh would find and use it.
+  if (action.kind === 'Discard' && action.staged !== undefined)
+    return { kind: 'DeleteClaim', staged: action.staged };
+  return { kind: 'SetAside', journal, content };
+}
+
+/** A volume that was set aside is only compared and handed over. If that is not possible, the usual one is filled. */
+function forSetAside(action: StagingAction, { pointSnapshot }: StagingGoal): StagingAction {
+  if (action.kind === 'CreateClaim' || action.kind === 'Replace') return { kind: 'ReportAbsent' };
+  return action.kind === 'Discard'
+    ? { kind: 'AdoptSnapshot', journal: action.volume, annotations: { [HOLDS_ANNOTATION]: pointSnapshot } }
+    : action;
+}
+
+function towardsGoal(state: StagingState, goal: StagingGoal, now: Instant): StagingAction {
   switch (state.kind) {
     case 'Absent':
       return { kind: goal.purpose === 'Compare' ? 'ReportAbsent' : 'CreateClaim' };
@@ -96,8 +148,11 @@ function whenIdle(state: IdleState, goal: StagingGoal, now: Instant): StagingAct
   if (state.kind === 'InSharedFolder') return { ...state, kind: 'RefuseFolder' };
   const { staged, volume } = state;
   const annotations = sameContentPatch(staged, goal);
-  if (annotations !== undefined) return { kind: 'AdoptSnapshot', staged, annotations };
-  const isReadDue = sliceToReread(evidenceOf(staged, now), goal.reread, goal.bytes, now) !== undefined;
+  if (annotations !== undefined) return { kind: 'AdoptSnapshot', journal: staged, annotations };
+  const evidence = evidenceOf(staged, now);
+  const isReadDue =
+    isComparisonDue(evidence, goal.reread, now) ||
+    sliceToReread(evidence, goal.reread, goal.bytes, now) !== undefined;
   if (volume === undefined || isReadDue || !isFilled(staged.metadata.annotations, goal, now))
     return { kind: 'StartPod', staged };
   return goal.purpose === 'HandOver' ? { kind: 'Mark', staged, volume } : { kind: 'ReportFilled', staged };

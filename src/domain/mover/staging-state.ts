@@ -7,8 +7,9 @@
  *                               └──────────────────── refresh or comparison ──────────────┤
  *   Delivered ◄─ Reserved ◄─ Released ◄─ Releasing ◄─ Marked ◄──────── hand-over ─────────┘
  */
-import { textAt } from '../../api/fields.ts';
+import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { fromRfc3339, type Millis, millis } from '../time.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
 import { podState } from './pod.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
@@ -86,4 +87,12 @@ export function idleState(
   if (folderOwner !== undefined) return { kind: 'InSharedFolder', staged, volume, owner: folderOwner };
   const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
   return { kind: holds !== undefined && filling === undefined ? 'Holding' : 'Incomplete', staged, volume };
+}
+
+/** From its creation to its end, by the clocks of its own cluster. */
+export function runTimeOf(pod: KubeObject): Millis {
+  const [container] = arrayAt(pod, 'status', 'containerStatuses');
+  const start = fromRfc3339(pod.metadata.creationTimestamp ?? '');
+  const end = fromRfc3339(textAt(container, 'state', 'terminated', 'finishedAt') ?? '');
+  return millis(start === undefined || end === undefined ? 0 : Math.max(0, end - start));
 }

@@ -95,6 +95,8 @@ const backup = z.object({
   exclude: z.array(z.string()).optional(),
   /** The volume is a file-by-file copy, with new inodes and ctimes. Earlier images read every file. */
   hasNewInodes: z.boolean().optional(),
+  /** The copy stands in for this lost snapshot. The result is `Differs` unless the volume has the fingerprint. */
+  replaces: z.object({ snapshot: snapshotId, fingerprint: z.string() }).optional(),
   /** Host names of prune Pods that are known to have ended. Their locks may be removed. */
   endedHosts: z.array(z.string()),
 });
@@ -118,6 +120,10 @@ const restore = z.object({
   reread: slice.optional(),
   /** The volume's fingerprint when it was last equal to the snapshot. If it still has it, the bucket is not needed. */
   fingerprint: z.string().optional(),
+  /** The volume has a complete copy, so it is changed only after a trial download. Earlier images skip that. */
+  needsTrial: z.boolean().optional(),
+  /** If some files exceed the trial's limits, any missing pack ends the task, even one that they may not need. */
+  needsAllPacks: z.boolean().optional(),
   /** Names in the top directory that belong to the storage. */
   serverFolders: z.array(z.string()).optional(),
 });
@@ -275,6 +281,8 @@ export const moverResult = z.discriminatedUnion('kind', [
     wasRepaired: z.boolean().optional(),
     /** The task had paths to exclude, and the image supports that. */
     hasExcluded: z.boolean().optional(),
+    /** The same for `replaces`. */
+    hasReplaced: z.boolean().optional(),
     discard,
   }),
   z.object({
@@ -291,7 +299,7 @@ export const moverResult = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),
   z.object({ kind: z.literal('Checked') }),
-  /** The device does not have the content that the task assumed. */
+  /** The volume does not have the content that the task assumed. */
   z.object({ kind: z.literal('Differs') }),
   z.object({
     kind: z.literal('Pruned'),

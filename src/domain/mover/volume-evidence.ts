@@ -4,7 +4,8 @@ import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { ResticCopy } from '../protection/point.ts';
-import { type Instant, instant, type Millis } from '../time.ts';
+import { type Instant, instant, type Millis, millis, minutes } from '../time.ts';
+import { contentSample } from './content-sample.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
 import { afterSlice, dueSlice, firstRotation, rotation, WHOLE } from './rotation.ts';
 import type { MoverResult, Slice } from './task.ts';
@@ -16,9 +17,18 @@ const volumeEvidence = z.object({
   /** When the last Pod was started, and the last one that ended without failing, by the operator's clock. */
   startedAt: z.number().optional(),
   answeredAt: z.number().optional(),
+  /** When a Pod last found or made it equal to a snapshot. Adopting a snapshot with the same content reads nothing. */
+  seenAt: z.number().optional(),
   /** The volume's fingerprint when it was last equal to a snapshot. */
   equal: z
-    .object({ snapshot: z.string(), fingerprint: z.string(), sameAs: z.string().optional() })
+    .object({
+      snapshot: z.string(),
+      fingerprint: z.string(),
+      sameAs: z.string().optional(),
+      /** A recovery point that has the snapshot. */
+      point: z.string().optional(),
+      summary: z.object({ sample: contentSample, bytes: z.number() }).optional(),
+    })
     .optional(),
   /** Of a device: the snapshots that earlier Pods may have begun to write since then, and that of the last Pod. */
   attempted: z.array(z.string()).optional(),
@@ -35,10 +45,15 @@ export const evidencePatch = (evidence: VolumeEvidence): Readonly<Record<string,
   [ANNOTATION]: JSON.stringify(evidence),
 });
 
-type Content = Pick<ResticCopy, 'snapshot' | 'sameAs'>;
+type Content = Pick<ResticCopy, 'snapshot' | 'sameAs'> & { readonly point?: string | undefined };
 
 /** Snapshots with the same result have the same files and metadata. */
 export const contentIdOf = ({ snapshot, sameAs }: Content): string => sameAs ?? snapshot;
+
+/** A fill whose result was recorded late knows only the snapshot. */
+export const namesOfContent = (copy: Content): readonly string[] => [
+  ...new Set([contentIdOf(copy), copy.snapshot]),
+];
 
 /** @returns the patch with which a volume holds `goal` without being written, if it holds another snapshot with that content */
 export function sameContentPatch(
@@ -47,12 +62,12 @@ export function sameContentPatch(
 ): Readonly<Record<string, string>> | undefined {
   const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
   const { equal, ...evidence } = evidenceOf(staged, instant(0));
-  const { snapshot, sameAs } = goal;
+  const { snapshot, sameAs, point } = goal;
   if (equal === undefined || equal.snapshot !== holds || filling !== undefined) return undefined;
   return holds !== snapshot && contentIdOf(equal) === contentIdOf(goal)
     ? {
         [HOLDS_ANNOTATION]: snapshot,
-        ...evidencePatch({ ...evidence, equal: { ...equal, snapshot, sameAs } }),
+        ...evidencePatch({ ...evidence, equal: { ...equal, snapshot, sameAs, point } }),
       }
     : undefined;
 }
@@ -62,6 +77,27 @@ export interface Reread {
   /** One Pod that starts after this satisfies the request, even if its image cannot compare content. */
   readonly since: Instant;
   readonly period?: Millis;
+  /** At least the fingerprint must have been compared since then. */
+  readonly seenSince?: Instant;
+}
+
+/** How often the fingerprint of an unchanged volume is compared. The rest of the hour is for its Pod to get a slot. */
+export const comparisonIntervalOf = (checkPeriod: Millis): Millis =>
+  millis(Math.min(minutes(50), checkPeriod / 3));
+
+const SEEN_LIFETIME = minutes(120);
+
+export const isRecentlySeen = (seenAt: number | undefined, now: Instant): boolean =>
+  seenAt !== undefined && Math.abs(now - seenAt) <= SEEN_LIFETIME;
+
+export function isComparisonDue(
+  { seenAt = 0, answeredAt = 0 }: VolumeEvidence,
+  reread: Reread | undefined,
+  now: Instant,
+): boolean {
+  if (reread?.seenSince === undefined) return false;
+  const isSince = (time: number, since: number): boolean => time >= Math.min(since, now) && time <= now;
+  return !isSince(seenAt, reread.seenSince) && !isSince(answeredAt, reread.since);
 }
 
 export function sliceToReread(
@@ -78,16 +114,25 @@ export function sliceToReread(
 export function afterRestored(
   before: VolumeEvidence,
   { snapshot, fingerprint, reread }: Extract<MoverResult, { kind: 'Restored' }>,
-  { bytes, ...goal }: Content & Pick<ResticCopy, 'bytes'>,
+  { bytes, sample, ...goal }: Content & Pick<ResticCopy, 'bytes' | 'sample'>,
+  ranFor: Millis = millis(0),
 ): VolumeEvidence {
   // The Pod may have been started for another snapshot.
-  const sameAs = goal.snapshot === snapshot ? goal.sameAs : undefined;
+  const known = {
+    ...(before.equal?.snapshot === snapshot && before.equal),
+    ...(goal.snapshot === snapshot && {
+      ...(goal.sameAs !== undefined && { sameAs: goal.sameAs }),
+      ...(goal.point !== undefined && { point: goal.point }),
+      ...(sample && { summary: { sample, bytes } }),
+    }),
+  };
   const { rotation: state, startedAt = 0 } = before;
   return {
     rotation: reread === undefined ? state : afterSlice(state, reread, bytes, instant(startedAt)),
     startedAt,
     answeredAt: startedAt,
-    equal: fingerprint === undefined ? undefined : { snapshot, fingerprint, sameAs },
+    seenAt: startedAt + ranFor,
+    equal: fingerprint === undefined ? undefined : { ...known, snapshot, fingerprint },
   };
 }
 

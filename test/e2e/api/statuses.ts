@@ -150,7 +150,17 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       readBack: { at: time, nextAt: time, problem: 'Damaged', message: 'its repository is damaged' },
       fullRead: { millis: 1500, bytes: 8192 },
       restored: { region: 'eu-north', at: time },
-      prefill: { state: 'Failed', asOf: time, message: 'the volume is too small for the data' },
+      prefill: { state: 'Failed', asOf: time, seenAt: time, message: 'the volume is too small for the data' },
+    },
+  ],
+  setAside: [
+    {
+      region: 'eu-north',
+      volume: 'PVC antipode-data/shop-data',
+      claim: 'PersistentVolumeClaim/shop/data-db-0',
+      point: 'shop-1',
+      state: 'OnlyCopy',
+      message: 'it is a block copy',
     },
   ],
   transfers: [

@@ -7,6 +7,7 @@ import { DAMAGE_ACTIONS } from './damage.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
 import { OUTAGE_ACTIONS } from './outages.ts';
 import { PROTECTION_ACTIONS } from './protection.ts';
+import { RESCUE_ACTIONS } from './rescue.ts';
 
 export const ACTIONS: Actions = {
   ...EXECUTION_ACTIONS,
@@ -15,6 +16,7 @@ export const ACTIONS: Actions = {
   ...ADMINISTRATION_ACTIONS,
   ...OUTAGE_ACTIONS,
   ...DAMAGE_ACTIONS,
+  ...RESCUE_ACTIONS,
   disaster: {
     weight: 3,
     choices: (world) =>

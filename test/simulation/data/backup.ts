@@ -5,7 +5,7 @@
 import type { BackupOperation } from '../../../src/domain/mover/task.ts';
 import { Sweeper } from '../../../src/mover/sweep.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
-import { looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
+import { fingerprintOf, looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
 import { findMissingPacks } from './maintenance.ts';
 import { digestOf } from './records.ts';
 import { packOf } from './repository.ts';
@@ -17,7 +17,9 @@ const ROOT = { uid: 0, gid: 0, mode: 0o755, attributes: {} };
 
 export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic): Stages {
   const { repository } = restic;
-  const { point, owner, previous, exclude = [] } = operation;
+  const { point, owner, previous, replaces, exclude = [] } = operation;
+  if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(walk(disk.files, exclude)))
+    return { kind: 'Differs' };
   yield 'write';
   restic.openOrCreate();
   const source = walk(disk.files, exclude);
@@ -35,7 +37,7 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
   const upload = restic.upload(files, operation.hasNewInodes === true ? disk.id : '');
 
   yield 'write';
-  const snapshot = restic.commit(upload, { point, owner, time });
+  const snapshot = restic.commit(upload, { point, owner, time, replaces: replaces?.snapshot });
   restic.unlock();
   if (missing !== undefined) return { ...missing, discard: [snapshot] };
   const { bytesUploaded, tree } = upload;
@@ -50,6 +52,7 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
     discard: parent?.temporary ?? [],
     sample: sampleOf(source),
     sweptTo,
+    ...(replaces && { hasReplaced: true }),
     ...(isUnchanged && { isUnchanged }),
     ...(exclude.length > 0 && { hasExcluded: true }),
   };

@@ -79,6 +79,7 @@ export async function backUp(site: MoverSite, files: Tree, more?: Partial<Backup
 export function describeMover(aSite: () => Promise<MoverSite>): void {
   describeCopies(aSite);
   describeDamage(aSite);
+  describeLastCopy(aSite);
   describeInterruptions(aSite);
 }
 
@@ -236,6 +237,49 @@ function describeDamage(aSite: () => Promise<MoverSite>): void {
     });
     expect(await site.run(backupOf())).toMatchObject({ reason: 'ResticFailed' });
     expect(site.read('target')).toEqual({ last: file('last') });
+  });
+}
+
+function describeLastCopy(aSite: () => Promise<MoverSite>): void {
+  test.each(['delete', 'corrupt'] as const)(
+    'the last copy survives a refresh after we %s a pack',
+    async (how) => {
+      const site = await aSite();
+      const files = { 'in [a]/changed': file('old'), removed: file('removed') };
+      const first = await backUp(site, files);
+      await site.run(restoreOf(first));
+      site.remove('source', 'removed');
+      const second = await backUp(site, { 'in [a]/changed': file('new', 20_000) });
+      const refresh = restoreOf(second, { base: first.snapshot, needsTrial: true });
+      site.harm(site.keys('data'), how);
+
+      expect(await site.run(refresh)).toMatchObject(DAMAGED);
+      expect(site.read('target')).toEqual(files);
+
+      await backUp(site, {}, { integrity: 'Repair' });
+      expect(await site.run(refresh)).toMatchObject({ kind: 'Restored' });
+      expect(site.read('target')).toEqual(site.read('source'));
+    },
+  );
+
+  test('the last copy replaces a lost snapshot if it is unchanged, until the replacement is damaged too', async () => {
+    const site = await aSite();
+    const lost = await backUp(site, { a: file('a') });
+    const filled = await site.run(restoreOf(lost));
+    assert(filled.kind === 'Restored' && filled.fingerprint !== undefined);
+    const replaces = { snapshot: lost.snapshot, fingerprint: filled.fingerprint };
+    site.harm(site.keys('snapshots'), 'delete');
+    site.remove('target', 'a');
+
+    expect(await backUp(site, {}, { replaces })).toMatchObject({ hasReplaced: true });
+    expect(await site.run(restoreOf(lost))).toMatchObject({ kind: 'Restored', snapshot: lost.snapshot });
+    expect(site.read('target')).toEqual({ a: file('a') });
+
+    site.write('source', { a: file('other', 20_000) });
+    expect(await site.run(backupOf({ replaces }))).toEqual({ kind: 'Differs' });
+    site.harm(site.keys('data'), 'delete');
+    await backUp(site, {}, { integrity: 'Repair' });
+    expect(await site.run(restoreOf(lost))).toMatchObject({ reason: 'ResticFailed' });
   });
 }
 

@@ -23,6 +23,7 @@ const record = z.discriminatedUnion('kind', [
     time: z.number(),
     point: z.string(),
     owner: z.string(),
+    replaces: z.string().optional(),
     /** The pack that stands for the directory listings. */
     tree: z.string(),
     /** All packs that it needs, including `tree`. */

@@ -118,7 +118,7 @@ export class Restic {
   /** Saves a snapshot with the tags and time of `original`, without uploading file contents. @returns its ID */
   rewrite(original: RecordOf<'snapshots'>, files: Files): string {
     const tree = treeOf(files, original.tree);
-    return this.commit(this.#upload(files, tree, [tree]), original);
+    return this.commit(this.#upload(files, tree, [tree]), { ...original, replaces: undefined });
   }
 
   #upload(files: Files, tree: Pack, available: readonly Pack[]): Upload {
@@ -133,11 +133,21 @@ export class Restic {
   /** Writes the index and the snapshot of an upload. @returns the snapshot's ID */
   commit(
     { files, tree, packs, added }: Upload,
-    { point, owner, time }: Pick<RecordOf<'snapshots'>, 'point' | 'owner' | 'time'>,
+    { point, owner, time, replaces }: Pick<RecordOf<'snapshots'>, 'point' | 'owner' | 'time' | 'replaces'>,
   ): string {
     const { repository } = this;
     const nonce = this.#caller.dice.next();
     if (added.length > 0) repository.write({ kind: 'index', packs: added });
-    return repository.write({ kind: 'snapshots', nonce, time, point, owner, tree, packs, files: [...files] });
+    return repository.write({
+      kind: 'snapshots',
+      nonce,
+      time,
+      point,
+      owner,
+      replaces,
+      tree,
+      packs,
+      files: [...files],
+    });
   }
 }

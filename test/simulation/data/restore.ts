@@ -67,7 +67,8 @@ export function* restore(
   // An empty volume is seeded before the repository is opened.
   if (found !== undefined) {
     yield 'read';
-    list(snapshot, restic);
+    const listed = list(snapshot, restic);
+    if (operation.needsTrial === true) tryDownload(listed, target.files, restic);
   }
   if (seed !== undefined) copySeed(walk(seed.files, serverFolders), target, restic.now);
 
@@ -108,10 +109,22 @@ export function* restore(
   };
 }
 
+/** The trial has no size limit here. @throws MoverError */
+function tryDownload(wanted: Files, present: Files, restic: Restic): void {
+  const needed = [...wanted].filter(([path, file]) => {
+    const old = present.get(path);
+    return old === undefined || !(looksUnchanged(old, file) || hasSameContent(old, file));
+  });
+  if (downloadable(needed, restic).length < needed.length) throw damage('a pack is missing or damaged');
+}
+
 /** @throws MoverError */
-function list(id: string, restic: Restic): Files {
+function list(wanted: string, restic: Restic): Files {
   const { repository } = restic;
   restic.open();
+  const id = repository.has('snapshots', wanted)
+    ? wanted
+    : (repository.all('snapshots').find(({ replaces }) => replaces === wanted)?.id ?? wanted);
   if (!repository.has('snapshots', id))
     throw new MoverError(failure('ResticFailed', `failed to find snapshot ${id.slice(0, 8)}`));
   const snapshot = repository.read('snapshots', id);

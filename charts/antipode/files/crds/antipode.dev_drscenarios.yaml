@@ -7060,6 +7060,45 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                setAside:
+                  description: Pre-filled volumes from before a mass deletion, which are kept until it is confirmed.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      region:
+                        description: Where it is.
+                        type: string
+                        maxLength: 253
+                      volume:
+                        description: Its kind and name.
+                        type: string
+                        maxLength: 600
+                      claim:
+                        description: The PVC whose data it has, as `PersistentVolumeClaim/namespace/name`.
+                        type: string
+                        maxLength: 600
+                      point:
+                        description: The recovery point that restores this data.
+                        type: string
+                        maxLength: 253
+                      state:
+                        description: Whether the store has the data too. A Restore needs InStore, and a failover does not.
+                        type: string
+                        enum:
+                          - InStore
+                          - Uploading
+                          - OnlyCopy
+                      message:
+                        description: 'For OnlyCopy: why it cannot be uploaded.'
+                        type: string
+                        maxLength: 4096
+                    required:
+                      - region
+                      - volume
+                      - state
+                  maxItems: 128
+                  x-kubernetes-list-type: atomic
                 transfers:
                   description: Copies of volume data that are in progress.
                   type: array
@@ -7289,6 +7328,11 @@ spec:
                               - Failed
                           asOf:
                             description: 'For Ready: the instant of the data in the volume.'
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          seenAt:
+                            description: When a Pod last read the volume. Two hours later, the state is Failed.
                             type: string
                             format: date-time
                             maxLength: 40

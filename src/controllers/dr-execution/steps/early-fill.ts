@@ -12,7 +12,7 @@ export async function fillWhileWaiting(
   if (context.world.plan.move?.planned !== true) return { kind: 'waiting', message };
   return inRegion(context, signal, async ({ engine, identity, point, options, target }) => {
     const state = await engine.compareVolumes?.(
-      { scenario: identity, point, volumes: options.volumes },
+      { scenario: identity, point, volumes: options.volumes, guard: options.guard },
       target,
       signal,
     );

@@ -59,6 +59,7 @@ export async function inRegion(
     options: {
       conflicts,
       volumes,
+      guard: world.scenario.kind === 'accepted' ? world.scenario.guard : undefined,
       oldestData: oldestFallbackOf(world),
       ...(overwrites && { overwrites }),
       ...(plan.move?.returns && { returnsTo: plan.move.to.namespaces }),

@@ -119,7 +119,14 @@ async function comparePrefills(
 ): Promise<Observation | undefined> {
   const since = fromRfc3339(world.execution.status.startedAt ?? '') ?? instant(0);
   const state = await engine.compareVolumes?.(
-    { scenario: identity, point, volumes: options.volumes, since, isDryRun: world.isDryRun === true },
+    {
+      scenario: identity,
+      point,
+      volumes: options.volumes,
+      guard: options.guard,
+      since,
+      isDryRun: world.isDryRun === true,
+    },
     target,
     signal,
   );

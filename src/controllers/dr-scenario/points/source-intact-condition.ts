@@ -4,7 +4,9 @@
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
+import { describeSetAside } from '../../../domain/mover/set-aside.ts';
 import { intactPointUpTo, keptPoints } from '../../../domain/protection/last-good-data.ts';
 import { hasDeletionMarker, withoutDeletionMarker } from '../../../domain/protection/mass-deletion.ts';
 import { afterConfirmation, afterJudgement, openLosses } from '../../../domain/protection/source-losses.ts';
@@ -43,14 +45,20 @@ export function sourceIntactCondition(
   { object, parsed, points }: ScenarioInputs,
   vanished: State,
   listed: readonly PointStatus[],
+  setAside: readonly SetAsideVolume[] = [],
 ): ConditionUpdate | undefined {
-  const { namespace = '' } = object.metadata;
+  const { namespace = '', name } = object.metadata;
   if (vanished?.point !== undefined) {
     const keep =
       withoutDeletionMarker(points.objects?.get(vanished.point)?.keep, massDeletionMarker(vanished)) ?? null;
     const patch = JSON.stringify({ spec: { keep } }).replaceAll("'", String.raw`\u0027`);
     const confirmCommand = `kubectl -n ${namespace} patch recoverypoint ${vanished.point} --type=merge -p '${patch}'`;
-    const message = `${vanished.message}. ${adviceFor(vanished, listed)}: ${confirmCommand}`;
+    const rescueOf = (claim: string | undefined): string | undefined => {
+      const volume = setAside.find((one) => one.claim === claim) ?? setAside[0];
+      const more = setAside.length > 1 ? '. status.setAside lists the other volumes' : '';
+      return volume && `${describeSetAside(volume, { namespace, name })}${more}`;
+    };
+    const message = `${vanished.message}. ${adviceFor(vanished, listed, rescueOf)}: ${confirmCommand}`;
     return { type: 'SourceIntact', status: 'False', reason: 'MuchVanished', message };
   }
   const known = findCondition(parsed.status.conditions ?? [], 'SourceIntact');
@@ -59,7 +67,11 @@ export function sourceIntactCondition(
   return { type: 'SourceIntact', status: 'True', reason: 'NothingVanished', message };
 }
 
-function adviceFor(vanished: NonNullable<State>, listed: readonly PointStatus[]): string {
+function adviceFor(
+  vanished: NonNullable<State>,
+  listed: readonly PointStatus[],
+  rescueOf: (claim: string | undefined) => string | undefined,
+): string {
   const kept =
     keptPoints({ vanished }).length === 1
       ? 'That recovery point is exempt from retention'
@@ -71,7 +83,7 @@ function adviceFor(vanished: NonNullable<State>, listed: readonly PointStatus[])
       intact === undefined
         ? 'no earlier point is intact'
         : `${intact} is the last intact point to restore from`;
-    return `${kept}, but ${point} is damaged or missing in the store, and ${remedy}. A pre-filled volume may still have the files: see status.volumes. To give up the remaining copies, confirm the deletion`;
+    return `${kept}, but ${point} is damaged or missing in the store, and ${remedy}. ${rescueOf(claim) ?? 'A pre-filled volume that still has the files will appear in status.setAside'}. To give up the remaining copies, confirm the deletion`;
   }
   return vanished.needsConfirmation
     ? `${kept}. If the files are needed, restore the PVC from that point or fail over to it by name. If this is routine, list the PVC in spec.replication.volumes.mover.volatile. Then confirm`

@@ -6,8 +6,9 @@ import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts'
 import { pruneIntervalOf } from '../../../domain/mover/expired-snapshots.ts';
 import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
 import { keptPoints, mayPruneRepositories } from '../../../domain/protection/last-good-data.ts';
+import { comparisonIntervalOf } from '../../../domain/mover/volume-evidence.ts';
 import { isBucket } from '../../../domain/store-url.ts';
-import { between, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
+import { between, fromRfc3339, instant, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
@@ -28,8 +29,14 @@ import {
   removeUsedCopies,
   syncRegionalCopy,
 } from '../points/regional-copy.ts';
+import { isTendingDue, type SetAsideRequest, type SetAsideResult, tendRegions } from './set-aside.ts';
 
-interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'>, CopyRequest {
+interface Request
+  extends Omit<MaintenanceRequest, 'task' | 'isCheckDue' | 'seenSince'>,
+    CopyRequest,
+    SetAsideRequest {
+  /** When a user last requested a capture, which also compares every pre-filled volume. */
+  readonly requestedAt: number;
   /** Instant of the recovery point (RFC 3339). */
   readonly asOf: string;
   readonly departure: Departure | undefined;
@@ -51,6 +58,9 @@ export interface MaintenanceResult {
   /** Why the last check of a repository failed. */
   readonly checkProblem?: string | undefined;
   readonly copy?: CopyResult | undefined;
+  readonly setAside?: SetAsideResult | undefined;
+  /** Whether the volumes that were set aside have had a turn since the last refresh. */
+  readonly wasTended?: boolean;
   /** The last task. */
   readonly task: MaintenanceRequest['task'];
 }
@@ -72,7 +82,7 @@ export function maintenanceRequestOf(
   inputs: ScenarioInputs,
   { effectiveSpec, capture }: Decision,
 ): Request | undefined {
-  const { recoveryPoint: point } = inputs.parsed.status;
+  const { recoveryPoint: point, vanished, setAside = [], placement, lastExecution } = inputs.parsed.status;
   if (effectiveSpec === undefined || capture.kind === 'held' || point === undefined) return undefined;
   // Pre-filling starts from the region's old volumes, which are in use until it is fenced.
   if (isAwaitingFence(inputs.parsed.status, effectiveSpec.recovery.region)) return undefined;
@@ -87,6 +97,16 @@ export function maintenanceRequestOf(
     listed,
     mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
     lastGood: keptPoints(inputs.parsed.status)[0],
+    guard: { vanished },
+    setAside,
+    hasMoved: placement !== undefined,
+    lastExecution,
+    requestedAt: Math.max(
+      0,
+      ...inputs.executions.map(
+        ({ spec, status }) => (spec.kind === 'Capture' && fromRfc3339(status.startedAt ?? '')) || 0,
+      ),
+    ),
     departurePoint: inputs.parsed.status.placement?.departure?.recoveryPoint,
     departure: departureToRevert(inputs.parsed.status),
   };
@@ -112,6 +132,11 @@ async function work(
     return restore(request, last, deps, signal);
   }
   const { clock } = deps;
+  if (
+    isTendingDue(request, last.setAside, last.attemptedAt, clock.tick()) &&
+    !(last.wasTended === true && last.point !== request.point)
+  )
+    return { ...last, wasTended: true, setAside: await tendRegions(request, last.setAside, deps, signal) };
   const task = nextTask(request, last, { tick: clock.tick(), instant: clock.now() });
   if (task === 'Restore') return restore(request, last, deps, signal);
   if (isCopyCheckDue(last.copy, clock.tick()))
@@ -141,7 +166,9 @@ function nextTask(
   const isRereadDue =
     sinceRestore >= pause &&
     [...last.restores.values()].some(
-      ({ rotation }) => rotation !== undefined && dueAt(rotation, period) <= now.instant,
+      ({ rotation, seenAt = now.instant }) =>
+        (rotation !== undefined && dueAt(rotation, period) <= now.instant) ||
+        Math.abs(now.instant - seenAt) >= comparisonIntervalOf(period),
     );
   const isRestoreDue =
     last.point !== request.point || isRereadDue || (hasFailed(last) && sinceRestore >= RETRY_DELAY);
@@ -179,6 +206,7 @@ async function restore(
     region: spec.recovery.region,
     restores,
     copy,
+    setAside: last?.setAside,
     problem: typeof result === 'string' ? result : undefined,
     attemptedAt,
     restoredAt: restores.size > 0 && !hasProblem(restores) ? attemptedAt : last?.restoredAt,
@@ -198,7 +226,7 @@ const EXPECTED_ERRORS = [KubeError, StoreError, PointDamagedError, InvalidTransf
 
 /** @returns the message of an expected error */
 async function attempt(
-  request: MaintenanceRequest & Request,
+  request: Pick<MaintenanceRequest, 'task' | 'isCheckDue'> & Request,
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<Maintained | string> {
@@ -207,8 +235,14 @@ async function attempt(
   const engineOf = (spec: DRScenarioSpec) => deps.engine(spec, request.scenario);
   const asRestored: MaintenanceRequest['asRestored'] = (point, opening) =>
     asFailedBack(point, request, engineOf, opening);
+  const interval = comparisonIntervalOf(checkPeriodOf(request.spec.replication.volumes));
+  const seenSince = instant(Math.max(request.requestedAt, deps.clock.now() - interval));
   try {
-    return await engineOf(request.spec).maintainVolumes({ ...request, asRestored }, access.cluster, signal);
+    return await engineOf(request.spec).maintainVolumes(
+      { ...request, asRestored, seenSince },
+      access.cluster,
+      signal,
+    );
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof Error && EXPECTED_ERRORS.some((type) => error instanceof type)) return error.message;

@@ -87,3 +87,12 @@ test.each([
 test('a volume that was pre-filled in one region is not shown for another', () => {
   expect(after(after(copied, undefined).volumes, null, 'south').volumes[0]).not.toHaveProperty('prefill');
 });
+
+test.each([
+  [119, []],
+  [121, ['RestoreFailed']],
+])('a pre-filled volume that was last read %i minutes ago gives %j', (age, reasons) => {
+  const prefill = { state: 'Ready', seenAt: new Date(-age * 60_000).toISOString() } as const;
+  const known = after(copied, undefined).volumes.map((volume) => ({ ...volume, prefill }));
+  expect(after(known, null).reasons).toEqual(reasons);
+});

@@ -9,8 +9,9 @@ import {
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { databaseStatus } from '../../../domain/databases/guarantee.ts';
 import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
+import { isRecentlySeen } from '../../../domain/mover/volume-evidence.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import { type Instant, toRfc3339 } from '../../../domain/time.ts';
+import { instant as asInstant, fromRfc3339, type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { isRestoredByVelero, traitsOf } from '../../../domain/volumes/methods.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { ExecutionView } from '../../executions.ts';
@@ -62,7 +63,12 @@ export function volumeStatuses(
     const fresh = isRestored ? { region, at: toRfc3339(now) } : undefined;
     const restored = isSame && known.restored?.region === region ? known.restored : fresh;
     const checks = volume.repository !== undefined && checksOf(volume, known, observations, spec, now);
-    return { ...volume, ...(restored && { restored }), ...(prefill && { prefill }), ...checks };
+    return {
+      ...volume,
+      ...(restored && { restored }),
+      ...(prefill && { prefill: unlessExpired(prefill, now) }),
+      ...checks,
+    };
   });
 }
 
@@ -107,7 +113,16 @@ function prefillOf(
   const result = maintenance.restores.get(volume.claim);
   const message = maintenance.problem ?? result?.problem;
   if (message !== undefined) return { state: 'Failed', message };
-  return result?.isPrefilled === true ? { state: 'Ready', asOf: result.asOf ?? maintenance.asOf } : undefined;
+  if (result?.isPrefilled !== true) return undefined;
+  const seen = result.seenAt !== undefined && { seenAt: toRfc3339(asInstant(result.seenAt)) };
+  return { state: 'Ready', asOf: result.asOf ?? maintenance.asOf, ...seen };
+}
+
+function unlessExpired(prefill: PrefillStatus, now: Instant): PrefillStatus {
+  const { seenAt } = prefill;
+  if (seenAt === undefined || isRecentlySeen(fromRfc3339(seenAt), now)) return prefill;
+  const message = `its pre-filled volume has not been read since ${seenAt}. Check that the recovery region runs mover Pods of the operator's version, or raise its chart value mover.maxPods`;
+  return { state: 'Failed', seenAt, message };
 }
 
 /** Lists PVCs without a copy first, because the list is truncated. */

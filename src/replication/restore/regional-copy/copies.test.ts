@@ -10,9 +10,12 @@ import { aKey, keyringOf, withKeyring } from '../../../../test/support/store/key
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
-import { type Cluster } from '../../../kube/cluster.ts';
+import { firstRotation } from '../../../domain/mover/rotation.ts';
+import { evidencePatch, type VolumeEvidence } from '../../../domain/mover/volume-evidence.ts';
+import { instant, minutes } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { type Store } from '../../../store/store.ts';
+import type { Store } from '../../../store/store.ts';
 import { encryptedArchiveKey, manifestKey } from '../../points/layout.ts';
 import { moverMarks } from '../../volumes/mover/marks.ts';
 import { regionalCopies } from './copies.ts';
@@ -32,6 +35,7 @@ afterAll(() => rm(home, { recursive: true }));
 
 const maker = { owner: shop, store: 'bucket' };
 const namespace = 'antipode-data';
+const NOW = instant(minutes(1000));
 const RESTIC = {
   repository: 'dr.shop/shop.files',
   bytesUploaded: 1,
@@ -54,6 +58,7 @@ function aRegion() {
   const listed = new Set<string>();
   const copies = (changes: Partial<Cluster> = {}) =>
     regionalCopies({
+      clock: { now: () => NOW },
       store,
       maker,
       region: { ...region.cluster, ...changes },
@@ -67,12 +72,23 @@ function aRegion() {
     complete: async () => (await copies().complete(signal)).map(({ name }) => name),
     sync: (newest: string, changes?: Partial<Cluster>) =>
       copies(changes).sync({ newest, departure: undefined, listed: listed.add(newest) }, signal),
-    prefill: (snapshot: string) => {
+    prefill: (snapshot: string, changes: Partial<VolumeEvidence> = {}) => {
+      const evidence = {
+        rotation: firstRotation(NOW),
+        seenAt: NOW,
+        equal: { snapshot, fingerprint: 'f' },
+        ...changes,
+      };
       const { labels } = moverMarks(maker, 'staging', 'point', RESTIC.repository);
       region.put({
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
-        metadata: { namespace, name: 'files', labels, annotations: { [HOLDS_ANNOTATION]: snapshot } },
+        metadata: {
+          namespace,
+          name: 'files',
+          labels,
+          annotations: { [HOLDS_ANNOTATION]: snapshot, ...evidencePatch(evidence) },
+        },
       });
     },
   };
@@ -165,4 +181,17 @@ test('without permission to delete, Secrets are reused and emptied', async () =>
   await region.copies({ remove: refuse }).remove(signal);
 
   expect(region.secrets().map((secret) => secret['data'])).toEqual([{ part: '' }, { part: '' }]);
+});
+
+test('a copy is ready only with a recent fingerprint, and a failover accepts an old one', async () => {
+  const snapshot = 'a'.repeat(64);
+  const [region, name] = [aRegion(), await point(1, 'v', snapshot)];
+
+  region.prefill(snapshot, { equal: undefined });
+  expect((await region.sync(name))?.problem).toContain('shop/files');
+  expect(await region.complete()).toEqual([]);
+
+  region.prefill(snapshot, { seenAt: NOW - minutes(121) });
+  expect((await region.sync(name))?.problem).toContain('shop/files');
+  expect(await region.complete()).toEqual([name]);
 });

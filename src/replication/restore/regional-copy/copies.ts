@@ -5,6 +5,7 @@
  */
 import { firstFew } from '../../../domain/first-few.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
+import type { Clock } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Memory } from '../../../memory/size-limits.ts';
@@ -32,6 +33,7 @@ interface Context {
   readonly region: Cluster;
   readonly maker: PointOwner;
   readonly memory: Memory | undefined;
+  readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
 }
 
@@ -138,12 +140,12 @@ async function sync(
   if (typeof kept === 'string')
     context.log.warn({ problem: kept }, 'the last good point has no regional copy');
   for (const slot of free) await clearSlot(slot, signal);
-  const lacking = await notPrefilled(point.manifest, context, signal);
+  const lacking = await notPrefilled(point.manifest, context, signal, context.clock.now());
   return {
     problem:
       lacking.length === 0
         ? undefined
-        : `the newest data of ${firstFew(lacking, 3)} is not pre-filled. See status.volumes`,
+        : `the newest data of ${firstFew(lacking, 3)} is not pre-filled, or was not verified in the last two hours. See status.volumes, and check that the region has the operator's mover image`,
   };
 }
 

@@ -6,6 +6,8 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Rotation } from '../../../domain/mover/rotation.ts';
+import type { VolumeGuard } from '../../../domain/mover/set-aside.ts';
+import type { Guard } from '../../../domain/protection/last-good-data.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Instant, Millis } from '../../../domain/time.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
@@ -159,6 +161,9 @@ export interface MaintainContext {
   readonly mover: Mover | undefined;
   /** Whether data that is not pre-filled is to be restored as a check. */
   readonly isCheckDue: boolean;
+  readonly guard: Guard;
+  /** Pre-filled volumes that no Pod has read since then are compared, even if their source is unchanged. */
+  readonly seenSince: Instant;
   /** Names of the recovery points that exist or are being captured. */
   readonly pointsInUse: (signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
@@ -168,6 +173,8 @@ export interface RestoreResult {
   readonly isPrefilled: boolean;
   /** How far the content of the pre-filled volume has been compared. */
   readonly rotation?: Rotation;
+  /** When a Pod last read it (epoch milliseconds). */
+  readonly seenAt?: number | undefined;
   /** The time of its data (RFC 3339), if that is older than the point. */
   readonly asOf?: string | undefined;
 }
@@ -187,6 +194,7 @@ export interface ProvideContext extends VerificationTarget {
   /** Imports the snapshots of the recovery point. */
   readonly data: PvcDataSources;
   readonly mover?: Mover | undefined;
+  readonly guard?: VolumeGuard | undefined;
   /** Set if a damaged copy may be replaced by an earlier one. */
   readonly earlier?: EarlierVolumes | undefined;
   /** The current spec. Default: the spec at the time of the capture. */

@@ -3,6 +3,7 @@ import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
 import { NEEDS_BUCKET, snapshotKey } from '../../../domain/mover/repository.ts';
+import { lastGoodPointIn } from '../../../domain/mover/set-aside.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { getOne } from '../../../kube/requests.ts';
 import { omit } from '../../objects/editing.ts';
@@ -52,7 +53,7 @@ export const moverMethod: ReplicationMethod = {
     { restic },
     captured,
     existing,
-    { mover, maker, target, point, request, earlier },
+    { mover, maker, target, point, request, earlier, guard },
     signal,
   ) => {
     const spec = omit(fieldsAt(captured, 'spec') ?? {}, ['dataSource', 'dataSourceRef', 'selector']);
@@ -69,6 +70,7 @@ export const moverMethod: ReplicationMethod = {
       claim,
       restic,
       volumes: request,
+      lastGood: lastGoodPointIn(guard, restic.repository),
     };
     const state = await handOverStep(staging, earlier, signal);
     return state.kind === 'reserved'

@@ -15,6 +15,7 @@ import { describeRun, describeStart, recordResult, withWayOut } from './follow-f
 import { abandon, mark, observeHandOver, reserve } from './hand-over.ts';
 import { lacksTask, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim, volumesInFolderOf } from './remove.ts';
+import { setAside } from './set-aside.ts';
 import { releaseDevice } from './staged-device.ts';
 import {
   createStagedClaim,
@@ -40,7 +41,7 @@ export type Outcome =
  * controller writes to the same objects, so a write conflict only means that the step has to be repeated.
  */
 export async function withStagingLock<T>(
-  staging: Pick<Staging, 'region' | 'maker' | 'restic' | 'isSpare'> & {
+  staging: Pick<Staging, 'region' | 'maker' | 'restic' | 'isSpare' | 'aside'> & {
     readonly mover: Pick<Staging['mover'], 'slots'>;
   },
   signal: AbortSignal,
@@ -122,8 +123,11 @@ async function perform(
     case 'AwaitPodDeletion':
       return { kind: 'waiting', message: 'waiting for the previous mover Pod to end' };
     case 'AdoptSnapshot':
-      await patchOne(region, action.staged, { metadata: { annotations: action.annotations } }, signal);
+      await patchOne(region, action.journal, { metadata: { annotations: action.annotations } }, signal);
       return undefined;
+    case 'SetAside':
+      await setAside(action.journal, action.content, staging, signal);
+      return { kind: 'waiting', message: 'its pre-filled volume is set aside', isBrief: true };
     case 'Replace':
       return replace(action.because, staging, signal);
     case 'RefuseFolder':

@@ -1,6 +1,7 @@
 /** Compares the pre-filled volumes with a point during a planned move, and repairs what differs. */
 
 import { explainFailure } from '../../../domain/mover/pod.ts';
+import { lastGoodPointIn, type VolumeGuard } from '../../../domain/mover/set-aside.ts';
 import { failure } from '../../../domain/mover/task.ts';
 import type { Instant } from '../../../domain/time.ts';
 import { inParallel } from '../../../kube/parallel.ts';
@@ -8,11 +9,12 @@ import type { Mover } from './access.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { readHealth } from './health.ts';
 import { withChosenVolume } from './spare.ts';
-import { type Staging, type StagingProgress } from './staging.ts';
+import type { Staging, StagingProgress } from './staging.ts';
 
 export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
   /** The whole content must have been compared since then. Default: only as much as a hand-over needs. */
   readonly since?: Instant;
+  readonly guard: VolumeGuard | undefined;
   /** Only reports the repositories that are known to be damaged, and touches no volume. */
   readonly isDryRun?: boolean;
 }
@@ -21,7 +23,7 @@ const CONCURRENCY = 8;
 
 /** See Engine.compareVolumes. @throws KubeError, StoreError */
 export async function comparePrefilled(
-  { since, isDryRun = false, ...request }: ComparisonRequest & Pick<Staging, 'maker' | 'region'>,
+  { since, guard, isDryRun = false, ...request }: ComparisonRequest & Pick<Staging, 'maker' | 'region'>,
   mover: Mover | undefined,
   signal: AbortSignal,
 ): Promise<StagingProgress | undefined> {
@@ -34,7 +36,15 @@ export async function comparePrefilled(
       if (mover === undefined || restic === undefined || claim === undefined) return [];
       const reread = since === undefined ? undefined : { since };
       const state = await compareOne(
-        { ...request, mover, claim, restic, purpose: 'Compare', reread },
+        {
+          ...request,
+          mover,
+          claim,
+          restic,
+          purpose: 'Compare',
+          lastGood: lastGoodPointIn(guard, restic.repository),
+          reread,
+        },
         isDryRun,
         signal,
       );

@@ -8,6 +8,7 @@ import {
   HOLDS_ANNOTATION,
   LACKS_OWNERS_ANNOTATION,
 } from '../../../domain/mover/fill-journal.ts';
+import { type BusyState, runTimeOf } from '../../../domain/mover/staging-state.ts';
 import type { MoverFailure, MoverResult } from '../../../domain/mover/task.ts';
 import {
   afterRestored,
@@ -15,7 +16,7 @@ import {
   evidencePatch,
   withUnknownContent,
 } from '../../../domain/mover/volume-evidence.ts';
-import { instant } from '../../../domain/time.ts';
+import { instant, millis } from '../../../domain/time.ts';
 import { patchOne } from '../../../kube/requests.ts';
 import { diagnose, updateHealth } from './health.ts';
 import { goalOf, type Staging } from './staging.ts';
@@ -23,17 +24,17 @@ import { goalOf, type Staging } from './staging.ts';
 /** @returns the failure, unless the volume can be used. @throws KubeError, StoreError */
 export async function recordInJournal(
   result: MoverResult,
-  staged: KubeObject,
+  { pod, staged }: Pick<BusyState, 'pod' | 'staged'>,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<MoverFailure | undefined> {
   const { mover, region, restic } = staging;
   const { annotations: journal } = staged.metadata;
-  if (result.kind === 'Restored') await recordSuccess(result, staged, staging, signal);
+  if (result.kind === 'Restored') await recordSuccess(result, { pod, staged }, staging, signal);
   const evidence = evidenceOf(staged, mover.clock.now());
   const annotate = (annotations: object): Promise<KubeObject> =>
     patchOne(region, staged, { metadata: { annotations } }, signal);
-  if (result.kind === 'Differs') {
+  if (result.kind === 'Differs' && restic.blocks !== undefined) {
     mover.log.warn(
       { cluster: region.name, claim: objectKey(staging.claim) },
       'a pre-filled device has changed, so all its blocks are compared',
@@ -60,13 +61,15 @@ export async function recordInJournal(
 
 async function recordSuccess(
   result: Extract<MoverResult, { kind: 'Restored' }>,
-  staged: KubeObject,
+  { pod, staged }: Pick<BusyState, 'pod' | 'staged'>,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<void> {
   const { mover, region, restic, claim, purpose } = staging;
   const { snapshot, bytesWritten, lacksOwners, wasDownloaded, reread } = result;
-  const evidence = afterRestored(evidenceOf(staged, mover.clock.now()), result, restic);
+  const before = evidenceOf(staged, mover.clock.now());
+  const ranFor = millis(Math.min(runTimeOf(pod), mover.clock.now() - (before.startedAt ?? 0)));
+  const evidence = afterRestored(before, result, goalOf(staging), ranFor);
   const annotations = {
     ...afterFill(staged.metadata.annotations, { ...goalOf(staging), snapshot }, mover.clock.now()),
     ...evidencePatch(evidence),

@@ -9,8 +9,8 @@ import {
 import { explainFailure } from '../../../domain/mover/pod.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { type MoverResult } from '../../../domain/mover/task.ts';
-import { type Millis } from '../../../domain/time.ts';
+import type { MoverResult } from '../../../domain/mover/task.ts';
+import type { Millis } from '../../../domain/time.ts';
 import { getOne, removeOne } from '../../../kube/requests.ts';
 import { PVC, VOLUME } from '../kinds.ts';
 import { recordInJournal } from './fill-result.ts';
@@ -77,7 +77,7 @@ export async function recordResult(
   const { mover, region } = staging;
   const { scenario, transfer } = reportingOf(staging);
   mover.transfers.end(scenario, transfer);
-  const failed = await recordInJournal(result, staged, staging, signal);
+  const failed = await recordInJournal(result, { pod, staged }, staging, signal);
   // A failed request can leave the seed's alias volume without its PVC.
   const seed =
     (await getOne(region, VOLUME, { name: seedName(staged) }, signal)) ??

@@ -26,12 +26,13 @@ import { KubeError } from '../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
 import { PVC } from '../kinds.ts';
 import { isKnownToLackBlocks } from './health.ts';
-import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
+import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
+import { retire } from './set-aside.ts';
 import { handOversIn, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
-const LABELS = [SCENARIO_LABEL, PURPOSE_LABEL, MOVER_LABEL];
+const LABELS = [SCENARIO_LABEL, PURPOSE_LABEL, MOVER_LABEL, ASIDE_LABEL];
 
 export type HandOverState = StagingProgress | { readonly kind: 'reserved'; readonly volume: KubeObject };
 
@@ -52,9 +53,8 @@ export async function mark(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<undefined> {
-  const { region, restic, mover, insteadOf, isSpare } = staging;
-  if (isSpare !== undefined)
-    await removeStaging(region, stagingSelector({ ...staging, isSpare: !isSpare }), signal);
+  const { region, restic, mover, insteadOf } = staging;
+  await retireOthers(staging, signal);
   const metadata = {
     labels: Object.fromEntries(LABELS.map((label) => [label, staged.metadata.labels?.[label]])),
     annotations: {
@@ -68,6 +68,16 @@ export async function mark(
     },
   };
   await patchOne(region, volume, { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } }, signal);
+}
+
+/** The region becomes active, so nothing would refresh or remove the other volumes of this PVC. */
+async function retireOthers(staging: Staging, signal: AbortSignal): Promise<void> {
+  const { aside, isSpare, lastGood } = staging;
+  if (aside === undefined && isSpare === undefined) return;
+  for (const other of aside === undefined ? [!isSpare] : [false, true]) {
+    const selector = stagingSelector({ ...staging, aside: undefined, isSpare: other });
+    await retire(selector, [lastGood ?? []].flat(), staging, signal);
+  }
 }
 
 /** @throws KubeError */

@@ -10,6 +10,12 @@ export const MOVER_LABEL = 'antipode.dev/mover';
 /** On a PersistentVolume that the mover filled. Its PVC keeps this repository, even if a transform renames it. */
 export const REPOSITORY_ANNOTATION = 'antipode.dev/repository';
 
+/** On a staging volume that was set aside. Only the scenario that its value identifies deletes it. */
+export const ASIDE_LABEL = 'antipode.dev/set-aside';
+
+export const asideOwner = ({ owner }: Pick<PointOwner, 'owner'>): string =>
+  distinctName('by', [owner.uid], NAME_LIMIT);
+
 const NAME_LIMIT = 56;
 
 /** Readable, and unique for a repository in a store. */

@@ -1,10 +1,12 @@
 /** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
 import type { KubeObject } from '../../../api/object.ts';
 import { explainFailure } from '../../../domain/mover/pod.ts';
-import { checkPeriodOf, type Rotation } from '../../../domain/mover/rotation.ts';
+import { snapshotKey } from '../../../domain/mover/repository.ts';
+import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure } from '../../../domain/mover/task.ts';
-import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
+import { evidenceOf, type VolumeEvidence } from '../../../domain/mover/volume-evidence.ts';
+import { type Guard, keptPoints, lastGoodPoint } from '../../../domain/protection/last-good-data.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { between, fromRfc3339, laterBy, millis, parseDuration } from '../../../domain/time.ts';
 import { hasSpare } from '../../../domain/volumes/requested-strategy.ts';
@@ -18,11 +20,10 @@ import {
 } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { advance, withStagingLock } from './advance.ts';
-import { removeStaging } from './hand-over.ts';
 import { readHealth } from './health.ts';
-import { MOVER_LABEL, moverId } from './marks.ts';
+import { ASIDE_LABEL, MOVER_LABEL, moverId } from './marks.ts';
 import { pauseAfter } from './pods.ts';
-import { removeMoverObjects } from './remove.ts';
+import { retire, selectorFor } from './set-aside.ts';
 import { withChosenVolume } from './spare.ts';
 import { type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 
@@ -39,7 +40,7 @@ export async function prefill(
   context: MaintainContext,
   signal: AbortSignal,
 ): Promise<RestoreResults> {
-  const { maker, spec, isCheckDue } = context;
+  const { maker, spec, isCheckDue, guard, seenSince } = context;
   const { region, mover } = access;
   const keepsVolumes = spec.replication.volumes.mover?.prefill !== false;
   const smallest = volumes.toSorted((a, b) => (a.restic?.bytes ?? 0) - (b.restic?.bytes ?? 0)).slice(0, 1);
@@ -61,14 +62,19 @@ export async function prefill(
         restic,
         volumes: spec.replication.volumes,
         purpose: 'Refresh',
-        reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes) },
+        reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes), seenSince },
+        lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard)[0],
       } as const;
       const deadline = laterBy(
         fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
         parseDuration(spec.objectives.rpo) ?? millis(0),
       );
       return withChosenVolume(staging, hasSpare(source.claim, staging.volumes), signal).then(
-        async (chosen) => [source, await refresh(chosen, access, deadline, signal)] as const,
+        async (chosen) =>
+          [
+            source,
+            await refresh(await withRelatedLoss(chosen, guard, signal), access, deadline, signal),
+          ] as const,
       );
     }) ?? [],
   );
@@ -79,7 +85,7 @@ export async function prefill(
         { ...resultOf(result), isPrefilled: true, asOf: carriedFrom && instant },
       ]),
     );
-  await removeStaging(region, selectorOf(maker, 'staging'), signal);
+  await removeUnwanted([], access, context, signal);
   return new Map(
     results.flatMap(([, result]) =>
       volumes.map(({ claim }) => [claim, { problem: resultOf(result).problem, isPrefilled: false }]),
@@ -87,16 +93,30 @@ export async function prefill(
   );
 }
 
-const resultOf = (result: Rotation | string): Omit<RestoreResult, 'isPrefilled'> =>
-  typeof result === 'string' ? { problem: result } : { problem: undefined, rotation: result };
+const resultOf = (result: VolumeEvidence | string): Omit<RestoreResult, 'isPrefilled'> =>
+  typeof result === 'string'
+    ? { problem: result }
+    : { problem: undefined, rotation: result.rotation, seenAt: result.seenAt };
 
-/** @returns how far its content has been compared, or the cause and the fix if it does not hold the snapshot */
+/** A failover to the last good point also needs the other PVCs, so theirs are kept too if the store has lost them. */
+async function withRelatedLoss(staging: Staging, guard: Guard, signal: AbortSignal): Promise<Staging> {
+  const { mover, region, restic } = staging;
+  const [lastGood] = keptPoints(guard);
+  if (lastGood === undefined || staging.lastGood !== undefined) return staging;
+  const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
+  const held = staged && evidenceOf(staged, mover.clock.now()).equal?.snapshot;
+  const isLost =
+    held !== undefined && (await mover.store.get(snapshotKey(restic.repository, held), signal)) === undefined;
+  return isLost ? { ...staging, lastGood } : staging;
+}
+
+/** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot */
 async function refresh(
   staging: Staging,
   { settings }: MoverAccess,
   deadline: number,
   signal: AbortSignal,
-): Promise<Rotation | string> {
+): Promise<VolumeEvidence | string> {
   const { mover, region } = staging;
   // The volume may be the last intact copy, so it is left alone until the repair.
   const { damage } = await readHealth(mover.store, staging.restic.repository, signal);
@@ -108,7 +128,7 @@ async function refresh(
       const since = mover.clock.tick();
       for (let failures = 0; ; ) {
         const state = await withStagingLock(staging, signal, () => advance(staging, signal));
-        if (state.kind === 'filled') return evidenceOf(state.staged, mover.clock.now()).rotation;
+        if (state.kind === 'filled') return evidenceOf(state.staged, mover.clock.now());
         if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
           return state.message;
         await mover.clock.sleep(pauseAfter(between(since, mover.clock.tick())), signal);
@@ -120,8 +140,8 @@ async function refresh(
 /** Removes the staging volumes of PVCs that were deleted, excluded, or moved to another method or store. */
 async function removeUnwanted(
   wanted: readonly PointVolume[],
-  { region }: MoverAccess,
-  { maker, spec }: MaintainContext,
+  { mover, region }: MoverAccess,
+  { maker, spec, guard }: MaintainContext,
   signal: AbortSignal,
 ): Promise<void> {
   const ids = new Set(
@@ -135,7 +155,11 @@ async function removeUnwanted(
   );
   const labelSelector = selectorOf(maker, 'staging');
   const isUnwanted = (object: KubeObject): boolean =>
-    isOwnInAnyStore(object, maker) && !ids.has(object.metadata.labels?.[MOVER_LABEL] ?? '');
+    isOwnInAnyStore(object, maker) &&
+    object.metadata.labels?.[ASIDE_LABEL] === undefined &&
+    !ids.has(object.metadata.labels?.[MOVER_LABEL] ?? '');
   const claims = await listOf(region, PVC, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
-  if (claims.some(isUnwanted)) await removeMoverObjects(region, labelSelector, signal, isUnwanted);
+  const place = { mover, maker, region };
+  for (const selector of new Set(claims.filter(isUnwanted).map((claim) => selectorFor(claim, place))))
+    await retire(selector, keptPoints(guard), place, signal);
 }

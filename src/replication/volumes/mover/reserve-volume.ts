@@ -1,6 +1,8 @@
 /** Gets an execution a volume that has the data of a recovery point and is reserved for the application's PVC. */
+
+import { namesOfContent } from '../../../domain/mover/volume-evidence.ts';
 import { millis } from '../../../domain/time.ts';
-import { withStagingLock } from './advance.ts';
+import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { advanceOrFallBack, type EarlierVolumes } from './fallback.ts';
 import type { HandOverState } from './hand-over.ts';
 import { withChosenVolume } from './spare.ts';
@@ -17,11 +19,25 @@ export async function handOverStep(
   signal: AbortSignal,
 ): Promise<HandOverState> {
   const staging = await withChosenVolume({ ...request, purpose: 'HandOver' }, false, signal);
+  let fromAside: Outcome | undefined;
   for (let poll = 0; ; poll += 1) {
-    const state = await withStagingLock(staging, signal, () => advanceOrFallBack(staging, earlier, signal));
+    if (poll === 0 || fromAside !== undefined) fromAside = await advanceSetAside(staging, signal);
+    const state =
+      fromAside ??
+      (await withStagingLock(staging, signal, () => advanceOrFallBack(staging, earlier, signal)));
     if (state.kind === 'absent' || state.kind === 'filled')
       throw new Error(`a hand-over ended as ${state.kind}`);
     if (state.kind !== 'waiting' || state.isBrief !== true || poll === BRIEF_POLLS) return state;
     await staging.mover.clock.sleep(BRIEF_POLL, signal);
   }
+}
+
+/** @returns undefined unless a usable volume was set aside with the wanted content */
+async function advanceSetAside(usual: Staging, signal: AbortSignal): Promise<Outcome | undefined> {
+  for (const aside of namesOfContent(usual.restic)) {
+    const staging = { ...usual, aside };
+    const outcome = await withStagingLock(staging, signal, () => advance(staging, signal));
+    if (outcome.kind !== 'absent') return outcome;
+  }
+  return undefined;
 }

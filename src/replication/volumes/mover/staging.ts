@@ -9,8 +9,9 @@ import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { folderNaming } from '../../../domain/mover/folders.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
+import { AFTER_LOSS_ANNOTATION } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { type StagingAction, type StagingGoal } from '../../../domain/mover/staging-action.ts';
+import type { StagingAction, StagingGoal } from '../../../domain/mover/staging-action.ts';
 import type { Slice } from '../../../domain/mover/task.ts';
 import { evidenceOf, type Reread, sliceToReread } from '../../../domain/mover/volume-evidence.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
@@ -45,6 +46,9 @@ export interface Staging {
   readonly reread?: Reread | undefined;
   /** It is the second of the PVC's two volumes; see spare.ts. */
   readonly isSpare?: boolean;
+  /** It is the volume that was set aside with this content. */
+  readonly aside?: string | undefined;
+  readonly lastGood?: StagingGoal['lastGood'];
 }
 
 export type StagingProgress =
@@ -58,11 +62,26 @@ export type StagingProgress =
   /** The cause and the fix. Calling again starts another attempt. */
   | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };
 
-export const goalOf = ({ restic, purpose, reread, claim, insteadOf, volumes }: Staging): StagingGoal => ({
+export const goalOf = ({
+  restic,
+  purpose,
+  reread,
+  claim,
+  insteadOf,
+  volumes,
+  point,
+  lastGood,
+  aside,
+}: Staging): StagingGoal => ({
   purpose,
   snapshot: restic.snapshot,
   sameAs: restic.sameAs,
   bytes: restic.bytes,
+  sample: restic.sample,
+  excludedPaths: restic.excludedPaths,
+  ...(insteadOf === undefined && { point: point.manifest.name }),
+  lastGood,
+  isSetAside: aside !== undefined,
   pointSnapshot: (insteadOf ?? restic).snapshot,
   claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
   isForHandOver: purpose !== 'Refresh' && reread === undefined,
@@ -76,11 +95,19 @@ export const rereadOf = (
   { mover: { clock }, reread, restic }: Staging,
 ): Slice | undefined => sliceToReread(evidenceOf(staged, clock.now()), reread, restic.bytes, clock.now());
 
-/** Stands for the repository in the labels of a staging volume. */
-export const stagingKey = ({ restic, isSpare }: Pick<Staging, 'restic' | 'isSpare'>): string =>
-  isSpare === true ? `spare:${restic.repository}` : restic.repository;
+export const asideKey = (content: string): string => `${content}/set-aside`;
 
-export const stagingSelector = (staging: Pick<Staging, 'maker' | 'restic' | 'isSpare'>): string =>
+/** Stands for the repository in the labels of a staging volume. */
+export function stagingKey({
+  restic,
+  isSpare,
+  aside,
+}: Pick<Staging, 'restic' | 'isSpare' | 'aside'>): string {
+  if (aside !== undefined) return asideKey(aside);
+  return isSpare === true ? `spare:${restic.repository}` : restic.repository;
+}
+
+export const stagingSelector = (staging: Pick<Staging, 'maker' | 'restic' | 'isSpare' | 'aside'>): string =>
   moverSelector(staging.maker, 'staging', stagingKey(staging));
 
 /** On a staging PVC that is filled as a device. */
@@ -133,6 +160,7 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
       annotations: {
         ...folderNaming(claim.metadata.annotations, found.object),
         ...annotations,
+        ...(staging.lastGood !== undefined && { [AFTER_LOSS_ANNOTATION]: staging.lastGood }),
         ...(restic.blocks && { [BLOCKS_ANNOTATION]: 'true' }),
       },
     },

@@ -6,12 +6,14 @@ import { isRawBlock, whyUnfitForBlocks } from '../../../domain/mover/block-copy.
 import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import type { PodRequest } from '../../../domain/mover/pod.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
+import { heldContent } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { MoverTask, RestoreOperation } from '../../../domain/mover/task.ts';
 import {
   evidenceOf,
   evidencePatch,
   heldSnapshots,
+  namesOfContent,
   withAttempt,
 } from '../../../domain/mover/volume-evidence.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
@@ -120,7 +122,9 @@ async function launch(
     snapshot,
     hasSeed: old !== undefined,
     reread: rereadOf(staged, staging),
-    fingerprint: evidence.equal?.snapshot === snapshot ? evidence.equal.fingerprint : undefined,
+    fingerprint: namesOfContent(restic).includes(heldContent(staged) ?? '')
+      ? evidence.equal?.fingerprint
+      : undefined,
   };
   if (root === undefined)
     return start({ ...common, kind: 'RestoreBlocks', bytes, held: heldSnapshots(evidence) }, target, {
@@ -132,6 +136,9 @@ async function launch(
     kind: base === snapshot ? 'Compare' : 'Restore',
     root,
     base: base !== snapshot && isTiny(restic) ? undefined : base,
+    // A planned move still has its source, and its application may be down.
+    needsTrial: heldContent(staged) !== undefined && staging.purpose !== 'Compare',
+    needsAllPacks: staging.purpose === 'Refresh',
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
     serverFolders: await serverFoldersOf(staged, staging, signal),
   };
@@ -142,9 +149,10 @@ async function launch(
 const isTiny = ({ bytes, sample }: Staging['restic']): boolean =>
   bytes <= 32 * 2 ** 20 && sample !== undefined && sample.files <= 2_000;
 
-async function serverFoldersOf(
+/** @throws KubeError */
+export async function serverFoldersOf(
   staged: KubeObject,
-  { region, volumes }: Staging,
+  { region, volumes }: Pick<Staging, 'region' | 'volumes'>,
   signal: AbortSignal,
 ): Promise<string[]> {
   const name = textAt(staged, 'spec', 'storageClassName') ?? '';

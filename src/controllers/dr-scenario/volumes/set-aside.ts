@@ -1,0 +1,90 @@
+/** The part of the volume maintenance that lists, uploads and releases the volumes that were set aside. */
+
+import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { keptPoints } from '../../../domain/protection/last-good-data.ts';
+import { between, minutes, type Tick } from '../../../domain/time.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import type { MaintenanceRequest } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
+import type { CopyDeps } from '../points/regional-copy.ts';
+
+export interface SetAsideRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'guard'> {
+  /** From the status. */
+  readonly setAside: readonly SetAsideVolume[];
+  /** A move can leave volumes in the region that is now active. */
+  readonly hasMoved: boolean;
+  /** Changes with each execution, which may have set a volume aside, used one, or found damage. */
+  readonly lastExecution: unknown;
+}
+
+export interface SetAsideResult {
+  readonly volumes: readonly SetAsideVolume[];
+  readonly occasion: string;
+  readonly isComplete: boolean;
+  readonly at: Tick;
+}
+
+const INTERVAL = minutes(1);
+
+const occasionOf = ({ guard, lastExecution }: SetAsideRequest): string =>
+  JSON.stringify([keptPoints(guard), lastExecution]);
+
+export function isTendingDue(
+  request: SetAsideRequest,
+  last: SetAsideResult | undefined,
+  refreshedAt: Tick,
+  now: Tick,
+): boolean {
+  if (last?.occasion !== occasionOf(request)) return true;
+  if (last.isComplete && last.volumes.some(({ state }) => state === 'Uploading')) return true;
+  if (keptPoints(request.guard).length > 0 && refreshedAt > last.at) return true;
+  return (!last.isComplete || last.volumes.length > 0) && between(last.at, now) >= INTERVAL;
+}
+
+/** A region that cannot be read keeps its entries. */
+export async function tendRegions(
+  request: SetAsideRequest,
+  last: SetAsideResult | undefined,
+  deps: CopyDeps,
+  signal: AbortSignal,
+): Promise<SetAsideResult> {
+  const { scenario, spec, guard, hasMoved } = request;
+  const known = last?.volumes ?? request.setAside;
+  // An upload can take hours, so the status shows it first.
+  const mayUpload = known.some(({ state }) => state !== 'InStore');
+  const tend = async (region: string): Promise<readonly SetAsideVolume[] | undefined> => {
+    const access = deps.clusters.region(region, scenario);
+    if (access.kind === 'unavailable') return undefined;
+    try {
+      const tending = { guard, mayUpload, volumes: spec.replication.volumes, region: access.cluster };
+      return (await deps.engine(spec, scenario).tendSetAside?.(tending, scenario, signal)) ?? [];
+    } catch (error) {
+      if (signal.aborted || !(error instanceof KubeError || error instanceof StoreError)) throw error;
+      deps.log.warn(
+        { scenario: keyText(scenario), problem: error.message },
+        'cannot check for volumes that were set aside, will retry',
+      );
+      return undefined;
+    }
+  };
+  const regions = [spec.recovery.region, ...(hasMoved ? [spec.source.region] : [])];
+  const found = await Promise.all(regions.map(tend));
+  return {
+    volumes: regions
+      .flatMap((name, index) => found[index] ?? known.filter(({ region }) => region === name))
+      .slice(0, MAX_VOLUME_STATUSES),
+    occasion: occasionOf(request),
+    isComplete: !found.includes(undefined),
+    at: deps.clock.tick(),
+  };
+}
+
+export function setAsideStatus(
+  result: SetAsideResult | undefined,
+  before: SetAsideVolume[] | undefined,
+): SetAsideVolume[] | undefined {
+  if (result === undefined) return before;
+  return result.volumes.length === 0 ? undefined : [...result.volumes];
+}

@@ -1,0 +1,28 @@
+/**
+ * A lost snapshot can be uploaded again from a volume that was set aside. The new one has another ID, and names the
+ * lost one in a tag. Tags are authenticated by the repository's key, so access to the bucket cannot redirect a restore.
+ */
+import { arrayAt, textAt } from '../api/fields.ts';
+import type { MoverResult, RestoreOperation } from '../domain/mover/task.ts';
+import { query } from './restic.ts';
+import { type RestorePlace, restore } from './restore.ts';
+
+export const REPLACES_TAG = 'replaces=';
+
+export async function restoreOrReplacement(
+  operation: RestoreOperation,
+  place: RestorePlace,
+): Promise<MoverResult> {
+  const result = await restore(operation, place);
+  if (result.kind !== 'Failed' || result.reason !== 'ResticFailed') return result;
+  const { value } = await query(place.restic, ['snapshots', `--tag=${REPLACES_TAG}${operation.snapshot}`]);
+  // A repair keeps the tags of a snapshot from which it has removed files, and names the original.
+  const intact = arrayAt(value).findLast((found) => textAt(found, 'original') === undefined);
+  const snapshot = textAt(intact, 'id');
+  if (snapshot === undefined) return result;
+  const again = await restore(
+    { ...operation, snapshot, base: undefined, mustBeEmpty: false, hasSeed: false },
+    place,
+  );
+  return again.kind === 'Restored' ? { ...again, snapshot: operation.snapshot } : again;
+}

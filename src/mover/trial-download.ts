@@ -1,0 +1,82 @@
+/**
+ * restic changes a volume in place, so a refresh that meets a damaged pack would leave it with parts of two snapshots,
+ * just when it is the last copy. The files that differ are therefore first refreshed in scratch space.
+ */
+import { copyFileSync, lstatSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { numberAt, parseJson, textAt } from '../api/fields.ts';
+import type { MoverFailure, RestoreOperation } from '../domain/mover/task.ts';
+import { findMissingPacks } from './check.ts';
+import { confirmingDamage } from './damage.ts';
+import { ifAccessible, literalPattern } from './files.ts';
+import { EXIT, failureOf, type Restic } from './restic.ts';
+
+const MAX_BYTES = 256 * 2 ** 20;
+/** Each is an argument of up to 4 KiB. */
+const MAX_FILES = 400;
+
+export interface TrialPlace {
+  readonly restic: Restic;
+  readonly volume: string;
+  readonly scratch: string;
+  readonly scratchBytes: number | undefined;
+}
+
+/**
+ * Never changes the volume.
+ * @returns why the volume cannot be brought to the snapshot
+ */
+export async function tryDownload(
+  { snapshot, needsAllPacks }: RestoreOperation,
+  place: TrialPlace,
+): Promise<MoverFailure | undefined> {
+  const { restic, volume, scratchBytes = Number.POSITIVE_INFINITY } = place;
+  const trial = { paths: new Set<string>(), room: Math.min(MAX_BYTES, scratchBytes / 8), isPartial: false };
+  const onLine = (line: string): void => {
+    const file = differingFile(parseJson(line), volume);
+    if (file === undefined || trial.paths.has(file.path)) return;
+    if (file.bytes > trial.room || trial.paths.size === MAX_FILES) trial.isPartial = true;
+    else {
+      trial.paths.add(file.path);
+      trial.room -= file.bytes;
+    }
+  };
+  const listed = await confirmingDamage(() =>
+    restic(['ls', snapshot, '--no-lock', '--json'], { progress: {}, onLine }),
+  );
+  if (listed.code !== EXIT.ok) return failureOf(listed);
+  const missing = trial.isPartial && needsAllPacks === true ? await findMissingPacks(restic) : undefined;
+  return missing ?? (trial.paths.size === 0 ? undefined : download(snapshot, [...trial.paths], place));
+}
+
+const fileAt = (path: string) => [ifAccessible(() => lstatSync(path))].find((stats) => stats?.isFile());
+
+function differingFile(node: unknown, volume: string): { path: string; bytes: number } | undefined {
+  const [path, size = 0] = [textAt(node, 'path'), numberAt(node, 'size')];
+  if (path === undefined || textAt(node, 'type') !== 'file' || size === 0) return undefined;
+  const present = fileAt(join(volume, path));
+  return present?.size === size && Math.floor(present.mtimeMs) === Date.parse(textAt(node, 'mtime') ?? '')
+    ? undefined
+    : { path, bytes: Math.max(size, present?.size ?? 0) };
+}
+
+async function download(
+  snapshot: string,
+  paths: readonly string[],
+  { restic, volume, scratch }: TrialPlace,
+): Promise<MoverFailure | undefined> {
+  const target = mkdtempSync(join(scratch, 'trial'));
+  // With the old content in place, restic downloads only the parts that the refresh needs.
+  for (const path of paths.filter((one) => fileAt(join(volume, one)) !== undefined))
+    ifAccessible(() => {
+      mkdirSync(dirname(join(target, path)), { recursive: true });
+      copyFileSync(join(volume, path), join(target, path));
+    });
+  const includes = paths.map((path) => `--include=${literalPattern(path)}`);
+  const args = ['restore', snapshot, `--target=${target}`, '--exclude-xattr=*', '--no-lock', '--json'];
+  const run = await confirmingDamage(() => restic([...args, ...includes], { progress: {} }));
+  ifAccessible(() => rmSync(target, { recursive: true }));
+  // Scratch space may refuse owners and names that the volume accepts.
+  const wasRead = run.summary !== undefined && run.damage === undefined && run.stopped === undefined;
+  return run.code === EXIT.ok || wasRead ? undefined : failureOf(run);
+}
