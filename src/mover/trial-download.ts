@@ -8,7 +8,7 @@ import { numberAt, parseJson, textAt } from '../api/fields.ts';
 import type { MoverFailure, RestoreOperation } from '../domain/mover/task.ts';
 import { findMissingPacks } from './check.ts';
 import { confirmingDamage } from './damage.ts';
-import { ifAccessible, literalPattern } from './files.ts';
+import { ifAccessible, literalPattern, walk } from './files.ts';
 import { EXIT, failureOf, type Restic } from './restic.ts';
 
 const MAX_BYTES = 256 * 2 ** 20;
@@ -45,9 +45,17 @@ export async function tryDownload(
     restic(['ls', snapshot, '--no-lock', '--json'], { progress: {}, onLine }),
   );
   if (listed.code !== EXIT.ok) return failureOf(listed);
+  // The listing has filled restic's cache, and a Pod that exceeds its scratch space is evicted.
+  if (bytesIn(place.scratch) > scratchBytes * 0.75) {
+    trial.paths.clear();
+    trial.isPartial = true;
+  }
   const missing = trial.isPartial && needsAllPacks === true ? await findMissingPacks(restic) : undefined;
   return missing ?? (trial.paths.size === 0 ? undefined : download(snapshot, [...trial.paths], place));
 }
+
+const bytesIn = (root: string): number =>
+  [...walk({ root, skipped: [] })].reduce((sum, { stats }) => sum + stats.size, 0);
 
 const fileAt = (path: string) => [ifAccessible(() => lstatSync(path))].find((stats) => stats?.isFile());
 

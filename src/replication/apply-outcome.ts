@@ -81,6 +81,8 @@ export interface RestoreOptions {
   readonly volumes?: VolumesSpec;
   /** Keeps a pre-filled volume from being overwritten while a loss is unconfirmed. */
   readonly guard?: VolumeGuard | undefined;
+  /** The application is down, and its source still has all data. */
+  readonly isPlannedMove?: boolean;
   /** A damaged volume copy may be replaced by an earlier one that is no older than this. Default: by none. */
   readonly oldestData?: Instant | undefined;
   /**

@@ -216,6 +216,7 @@ export function nativeEngine({
         mover,
         earlier,
         guard: options.guard,
+        isPlannedMove: options.isPlannedMove,
         request: options.volumes,
       });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);

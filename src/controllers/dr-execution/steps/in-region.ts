@@ -60,6 +60,7 @@ export async function inRegion(
       conflicts,
       volumes,
       guard: world.scenario.kind === 'accepted' ? world.scenario.guard : undefined,
+      isPlannedMove: plan.move?.planned === true,
       oldestData: oldestFallbackOf(world),
       ...(overwrites && { overwrites }),
       ...(plan.move?.returns && { returnsTo: plan.move.to.namespaces }),

@@ -195,6 +195,7 @@ export interface ProvideContext extends VerificationTarget {
   readonly data: PvcDataSources;
   readonly mover?: Mover | undefined;
   readonly guard?: VolumeGuard | undefined;
+  readonly isPlannedMove?: boolean | undefined;
   /** Set if a damaged copy may be replaced by an earlier one. */
   readonly earlier?: EarlierVolumes | undefined;
   /** The current spec. Default: the spec at the time of the capture. */

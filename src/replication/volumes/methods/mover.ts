@@ -53,7 +53,7 @@ export const moverMethod: ReplicationMethod = {
     { restic },
     captured,
     existing,
-    { mover, maker, target, point, request, earlier, guard },
+    { mover, maker, target, point, request, earlier, guard, isPlannedMove },
     signal,
   ) => {
     const spec = omit(fieldsAt(captured, 'spec') ?? {}, ['dataSource', 'dataSourceRef', 'selector']);
@@ -70,6 +70,7 @@ export const moverMethod: ReplicationMethod = {
       claim,
       restic,
       volumes: request,
+      isPlannedMove,
       lastGood: lastGoodPointIn(guard, restic.repository),
     };
     const state = await handOverStep(staging, earlier, signal);

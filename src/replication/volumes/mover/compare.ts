@@ -42,6 +42,7 @@ export async function comparePrefilled(
           claim,
           restic,
           purpose: 'Compare',
+          isPlannedMove: true,
           lastGood: lastGoodPointIn(guard, restic.repository),
           reread,
         },

@@ -48,6 +48,7 @@ export interface Staging {
   readonly isSpare?: boolean;
   /** It is the volume that was set aside with this content. */
   readonly aside?: string | undefined;
+  readonly isPlannedMove?: boolean | undefined;
   readonly lastGood?: StagingGoal['lastGood'];
 }
 

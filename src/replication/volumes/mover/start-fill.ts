@@ -137,7 +137,7 @@ async function launch(
     root,
     base: base !== snapshot && isTiny(restic) ? undefined : base,
     // A planned move still has its source, and its application may be down.
-    needsTrial: heldContent(staged) !== undefined && staging.purpose !== 'Compare',
+    needsTrial: heldContent(staged) !== undefined && staging.isPlannedMove !== true,
     needsAllPacks: staging.purpose === 'Refresh',
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
     serverFolders: await serverFoldersOf(staged, staging, signal),
