@@ -5,8 +5,9 @@ export const drPolicyReasons = {
   InvalidSpec: 'The spec cannot be read. The existing scenarios are unchanged.',
   ScenarioRejected: 'The API server rejected a generated scenario. The message has the cause.',
   SourceUnavailable:
-    'The source region cannot be read. No scenario is added, and the coverage is the last known one.',
-  SourceLeft: 'Most applications have left the source region. No scenario is added until they return.',
+    'The source region cannot be read. New namespaces get no scenario, and the coverage is the last known one.',
+  SourceLeft:
+    'Most applications have left the source region. New namespaces get no scenario until they return.',
   SourceRebuilt: 'The source cluster was replaced. No scenario is added until you confirm the new one.',
   // Covered
   Covered: 'Every namespace and PVC is protected, or ignored on purpose.',

@@ -17,7 +17,7 @@ import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 
-export interface DeletionChecks {
+interface DeletionChecks {
   /** @returns the deletion, as last observed */
   check(key: Key, inputs: ScenarioInputs): NotOwner | undefined;
   cancel(key: Key): void;
