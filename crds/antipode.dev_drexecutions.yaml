@@ -258,7 +258,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 skipPreflight:
-                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down.'
+                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down. For a Restore: start although the preflight checks would fail.'
                   type: boolean
                 keep:
                   description: 'For a Capture: exempts its recovery point from retention, with the execution''s name as the reason.'
@@ -390,7 +390,7 @@ spec:
                         type: object
                         properties:
                           step:
-                            description: ID of a restore, DNS, check or scenario step in status.steps, or `withdraw`.
+                            description: ID of a restore, DNS, check or scenario step in status.steps, `withdraw` or `recapture`.
                             type: string
                             minLength: 1
                             maxLength: 600
@@ -2210,7 +2210,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -2242,6 +2242,7 @@ spec:
                           - Stop
                           - Swap
                           - Start
+                          - Recapture
                           - Scenario
                       phase:
                         description: Step phase.

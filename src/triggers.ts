@@ -19,6 +19,7 @@ import { resourceOf } from './controllers/resources.ts';
 import { RECORD_LABEL } from './dns/external-dns.ts';
 import { isAutomatic } from './domain/execution/admit.ts';
 import { isEndPhase } from './domain/execution/ended.ts';
+import { isHalfRestored, recaptureStart } from './domain/execution/restore-frame.ts';
 import { priorityOf } from './domain/failover-queue/snapshot.ts';
 import { notificationsOf } from './domain/notify/from-status.ts';
 import { homeRegionOf } from './domain/shards.ts';
@@ -96,6 +97,7 @@ export function startTriggers(
     { of: generationAndEnd, act: (key) => executions.add(keyText(key)) },
     { of: generation, act: executionChanged },
     { of: phase, act: executionChanged },
+    { of: restoreStage, act: executionChanged },
     notifyReaction,
   ]);
   const pointChanged = (key: Key, object: KubeObject | undefined): void => {
@@ -164,6 +166,8 @@ const testRequest = ({ metadata }: KubeObject): string => metadata.annotations?.
 const verdict = (object: KubeObject): string => storedRegion(object).status?.verdict ?? '';
 const withheld = (object: KubeObject): string => String(storedRegion(object).status?.withheld !== undefined);
 const phase = (object: KubeObject): string => storedExecution(object).status?.phase ?? '';
+const restoreStage = (object: KubeObject): string =>
+  `${isHalfRestored(storedExecution(object))} ${recaptureStart(storedExecution(object))}`;
 const generationAndEnd = (execution: KubeObject): string =>
   `${generation(execution)} ${isEndPhase(phase(execution))}`;
 const isJustCreatedByScenario = (execution: KubeObject | undefined): boolean =>

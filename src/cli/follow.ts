@@ -57,6 +57,8 @@ export async function follow(
           if (step.finishedAt === undefined || printedSteps.has(step.id)) continue;
           printedSteps.add(step.id);
           print(`${stepLine(step)}\n`);
+          // There is still time to cancel.
+          if (step.kind === 'Prepare') for (const note of step.notes ?? []) print(`warning: ${line(note)}\n`);
         }
         if (hasEnded(execution)) return { kind: 'ended', execution };
         for (const text of waitingLines(steps)) print(`${text}\n`);

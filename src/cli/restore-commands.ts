@@ -2,7 +2,6 @@
 import { Option } from 'commander';
 import { inPlaceConsequences, undoRequest } from '../domain/execution/pvc-restore.ts';
 import { activeRegionOf, type ScenarioFacts } from '../domain/overview/facts.ts';
-import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
 import { since } from './durations.ts';
@@ -19,6 +18,8 @@ import { type AddCommand, withAnswerOptions, withObjective } from './with-object
 
 type RestoreOptions = StartOptions & YesOption & Pick<ExecutionRequest, 'inPlace' | 'copyTo'>;
 
+const SKIP_PREFLIGHT = ['--skip-preflight', 'start even if the preflight checks would fail'] as const;
+
 export const addRestoreCommands: AddCommand = (program, cli, ended) => {
   const restore = withStartOptions(
     program
@@ -33,6 +34,7 @@ export const addRestoreCommands: AddCommand = (program, cli, ended) => {
         'inPlace',
       ),
     )
+    .option(...SKIP_PREFLIGHT)
     .option('--yes', 'with --in-place: skip the confirmation prompt; required without a terminal');
   restore.action(async (scenario: string, named: string[], options: RestoreOptions) => {
     const { inPlace, copyTo, point, at, yes } = options;
@@ -59,6 +61,7 @@ export const addRestoreCommands: AddCommand = (program, cli, ended) => {
     .description('Undo an in-place restore: swap the volumes that it replaced back in')
     .argument('<execution>', 'name of the DRExecution that restored the PVCs')
     .option('--reason <text>', 'reason, recorded in the report')
+    .option(...SKIP_PREFLIGHT)
     .option('--no-wait', 'return immediately instead of waiting for the result')
     .action(async (name: string, options: StartOptions & YesOption) => ended(await undo(name, options, cli)));
 };
@@ -97,7 +100,7 @@ function confirm(
   )(
     announcement(
       `Replace volume data of ${scenario.name} in ${activeRegionOf(scenario)} with ${data}`,
-      inPlaceConsequences(objects.map(pvcNameFromKey), scenario),
+      inPlaceConsequences({ objects, undo: undone }, scenario),
     ),
   );
   return promptForName(scenario.name, 'replace the data', options, cli);

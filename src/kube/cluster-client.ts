@@ -248,7 +248,7 @@ async function remove(
   { transport }: Client,
   type: ResourceType,
   key: Key,
-  { uid, resourceVersion, propagation }: RemoveOptions,
+  { uid, resourceVersion, propagation, dryRun }: RemoveOptions,
   signal: AbortSignal,
 ): Promise<boolean> {
   const options = {
@@ -256,6 +256,8 @@ async function remove(
     kind: 'DeleteOptions',
     propagationPolicy: propagation ?? 'Background',
     preconditions: { uid, resourceVersion },
+    // The API server ignores the query of a deletion that has a body.
+    ...(dryRun === true && { dryRun: ['All'] }),
   };
   try {
     const response = await transport.call(

@@ -90,6 +90,8 @@ export interface RemoveOptions {
   readonly resourceVersion?: string;
   /** Default 'Background'. */
   readonly propagation?: Propagation;
+  /** Runs admission, but deletes nothing. */
+  readonly dryRun?: boolean;
 }
 
 export interface Releasing {

@@ -87,7 +87,7 @@ export function createReadCache(cluster: Cluster, clock: Pick<Clock, 'tick'>): R
     mergePatch: (type, key, patch, signal) => stored(type, cluster.mergePatch(type, key, patch, signal)),
     remove: (type, key, signal, options) =>
       track(type, cluster.remove(type, key, signal, options), (watched, isDeleted) => {
-        if (isDeleted) recordDeleted(watched, key, options?.uid, clock.tick());
+        if (isDeleted && options?.dryRun !== true) recordDeleted(watched, key, options?.uid, clock.tick());
       }),
     informer: (type, options, signal) => {
       const informer = cluster.informer(type, options, signal);

@@ -16,16 +16,24 @@ import { creating } from '../fencing/policy.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { keyText } from '../kube/reconciler.ts';
-import { listIn } from '../kube/requests.ts';
+import { getOne, listIn } from '../kube/requests.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, PODS, PVCS } from '../kube/resource-types.ts';
 import { type RestoreRecord, recordName, updateRestoreRecord } from './record.ts';
 
 const API_VERSION = 'admissionregistration.k8s.io/v1';
 
-/** Only a PVC with this value of the data annotation is admitted. */
-export const passOf = ({ id }: RestoreRecord): string => `restore/${id}`;
+const PASS_PREFIX = 'restore/';
 
-export const stoppedSide = ({ pvcs, members }: RestoreRecord, { name }: Cluster): Side => ({
+/** Whether an in-place restore has given the PVC its volume. */
+export const wasSwapped = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[DATA_ANNOTATION]?.startsWith(PASS_PREFIX) === true;
+
+/** Only a PVC with this value of the data annotation is admitted. */
+export const passOf = ({ id }: RestoreRecord): string => `${PASS_PREFIX}${id}`;
+
+type Held = Pick<RestoreRecord, 'members'> & { readonly pvcs: readonly KubeObject[] };
+
+export const stoppedSide = ({ pvcs, members }: Held, { name }: Cluster): Side => ({
   region: name,
   namespaces: [...new Set(pvcs.flatMap(({ metadata }) => metadata.namespace ?? []))],
   members,
@@ -69,13 +77,17 @@ function holdPolicy(record: RestoreRecord, { namespaces }: Side): readonly KubeO
   ];
 }
 
+/** @throws KubeError */
+export const hasHold = async ({ cluster, scenario }: FenceTarget, signal: AbortSignal): Promise<boolean> =>
+  (await getOne(cluster, ADMISSION_POLICIES, { name: recordName(scenario) }, signal)) !== undefined;
+
 const isHoldEnforced = (cluster: Cluster, record: RestoreRecord, signal: AbortSignal): Promise<boolean> =>
   isEnforced(cluster, recordName(record.scenario), messageOf(record), stoppedSide(record, cluster), signal);
 
 /** The Pods that use the PVCs or wait for them. @throws KubeError */
 export async function podsOf(
   cluster: Cluster,
-  record: RestoreRecord,
+  record: Held,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
   const pods = await listIn(cluster, PODS, stoppedSide(record, cluster), signal);

@@ -7,7 +7,7 @@ import { parseJson, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { RESTORE_RECORD_PREFIX, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { MOVER_NAMESPACE } from '../domain/mover/settings.ts';
-import { type DrTestOwner, drTestMetadata } from '../dr-test/ownership.ts';
+import { type DrTestOwner, drTestMetadata, drTestOwnerOf } from '../dr-test/ownership.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
@@ -30,6 +30,10 @@ const content = z.object({
   pvcs: z.array(z.custom<KubeObject>((pvc) => textAt(pvc, 'metadata', 'name') !== undefined)),
   /** The Pods that were stopped, or their controllers, as `Kind/namespace/name`. */
   members: z.array(z.string()),
+  /** The reclaim policy that the volume of each PVC ends up with, by `namespace/name`. */
+  reclaimPolicies: z.record(z.string(), z.enum(['Retain', 'Delete'])).optional(),
+  /** What a rollback waits for, for the scenario's status. */
+  waitsFor: z.string().optional(),
 });
 type Content = z.infer<typeof content>;
 
@@ -40,9 +44,16 @@ export interface RestoreRecord extends Content {
 export const recordName = (scenario: ScenarioName): string =>
   `${RESTORE_RECORD_PREFIX}${scenarioLabel(scenario)}`;
 
-function parseRecord(object: KubeObject | undefined): RestoreRecord | undefined {
+/** @returns undefined if it is damaged, or another ConfigMap */
+export function parseRecord(object: KubeObject | undefined): RestoreRecord | undefined {
   const { data } = content.safeParse(parseJson(textAt(object, 'data', 'record') ?? ''));
-  return object && data && { ...data, object };
+  if (object === undefined || data === undefined) return undefined;
+  // Without its label and its owner, no cleanup would ever end it.
+  const isWhole =
+    object.metadata.name === recordName(data.scenario) &&
+    object.metadata.labels?.[RECORD_LABEL] === data.id &&
+    drTestOwnerOf(object) !== undefined;
+  return isWhole ? { ...data, object } : undefined;
 }
 
 /** @returns undefined if it is missing or damaged. @throws KubeError */

@@ -3,7 +3,7 @@
  * swap, its rollback and a later undo are all this one operation. Each call does the next step, so it resumes anywhere.
  */
 import { at, fieldsAt, textAt } from '../api/fields.ts';
-import type { KubeObject } from '../api/object.ts';
+import { type KubeObject, objectKey } from '../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { drTestIdentity } from '../domain/dr-test/namespace-names.ts';
 import { parseQuantity } from '../domain/quantity.ts';
@@ -12,11 +12,14 @@ import { DATA_ANNOTATION } from '../domain/volumes/pvc-data-state.ts';
 import { endRetention, freePvc, namesPvc, retirePvc } from '../fencing/divergence/kept-volumes.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
 import { describeTerminating } from '../fencing/stop-pods.ts';
+import { KubeError } from '../kube/errors.ts';
 import { keyText } from '../kube/reconciler.ts';
 import { listIn, patchOne } from '../kube/requests.ts';
 import { NAMESPACES, PODS, PVCS } from '../kube/resource-types.ts';
 import { omit } from '../replication/objects/editing.ts';
 import { normalize } from '../replication/objects/normalize.ts';
+import { blockerFromError } from '../replication/restore/blockers.ts';
+import { isServerError } from '../replication/restore/dry-run/answer.ts';
 import { selectorOf, volumeNameOf } from '../replication/volumes/kinds.ts';
 import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
 import { setReclaimPolicy, volumeOfClaim } from '../replication/volumes/mover/remove.ts';
@@ -35,6 +38,25 @@ export function unbound(pvc: KubeObject): KubeObject {
     ...normal,
     spec: omit(fieldsAt(normal, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']),
   };
+}
+
+/**
+ * The policies of the PVCs' current volumes, which those that replace them take over. An undo passes on only Retain,
+ * because the volume that returns may have been retained for a reason of its own.
+ * @throws KubeError
+ */
+export async function reclaimPoliciesOf(
+  { cluster }: FenceTarget,
+  pvcs: readonly KubeObject[],
+  isUndo: boolean,
+  signal: AbortSignal,
+): Promise<RestoreRecord['reclaimPolicies']> {
+  const policies: RestoreRecord['reclaimPolicies'] = {};
+  for (const pvc of pvcs) {
+    const policy = textAt(await volumeOfClaim(pvc, cluster, signal), 'spec', 'persistentVolumeReclaimPolicy');
+    if (policy === 'Retain' || (policy === 'Delete' && !isUndo)) policies[keyText(pvc.metadata)] = policy;
+  }
+  return policies;
 }
 
 function recreated(pvc: KubeObject, volume: KubeObject, record: RestoreRecord): KubeObject {
@@ -97,7 +119,7 @@ export async function bindPvc(
     if (user !== undefined) return describeTerminating([user]);
     const isOriginal = volumeNameOf(live) === volumeNameOf(pvc);
     await retirePvc(place, live, record.keptUntil, signal, isOriginal ? record.execution : undefined);
-    return `waiting for the deletion of the old ${name}, which has the finalizers ${finalizers.join(', ')}`;
+    return `waiting for the deletion of the old ${name}, which has the finalizers ${finalizers.join(', ')}. If another controller's finalizer stays, remove it with: kubectl -n ${pvc.metadata.namespace} edit pvc ${pvc.metadata.name}`;
   }
   if (textAt(live, 'status', 'phase') !== 'Bound') return `waiting for ${name} to be bound`;
   // The deployer keeps owning its fields.
@@ -124,9 +146,12 @@ export async function releasePvcs(
 ): Promise<string | undefined> {
   const { cluster } = place;
   if (found.state === 'Released') return undefined;
-  const rollingBack = found.state === 'Stopped' ? await putBack(place, found, signal) : undefined;
-  if (rollingBack !== undefined) return `rolling back: ${rollingBack}`;
-  const record = await updateRestoreRecord(place, found, { state: 'Settled' }, signal);
+  const waitsFor = found.state === 'Stopped' ? await putBack(place, found, signal) : undefined;
+  if (waitsFor !== undefined) {
+    if (waitsFor !== found.waitsFor) await updateRestoreRecord(place, found, { waitsFor }, signal);
+    return `rolling back: ${waitsFor}`;
+  }
+  const record = await updateRestoreRecord(place, found, { state: 'Settled', waitsFor }, signal);
   // No Pod has used a new volume that a rollback has released.
   for (const volume of await handOversIn(cluster, stagingOf(record), signal))
     if (textAt(volume, 'status', 'phase') === 'Released')
@@ -135,8 +160,8 @@ export async function releasePvcs(
   for (const { metadata } of record.pvcs) {
     const live = await cluster.get(PVCS, metadata, signal);
     const volume = live && (await volumeOfClaim(live, cluster, signal));
-    if (volume !== undefined && live?.metadata.deletionTimestamp === undefined)
-      await endRetention(cluster, volume, signal);
+    if (volume === undefined || live?.metadata.deletionTimestamp !== undefined) continue;
+    await endRetention(cluster, volume, signal, record.reclaimPolicies?.[keyText(metadata)]);
   }
   const waiting = await liftHold(place, record, now, signal);
   if (waiting === undefined) await updateRestoreRecord(place, record, { state: 'Released' }, signal);
@@ -154,7 +179,10 @@ async function putBack(
       continue;
     const volume = await volumeOfClaim(pvc, cluster, signal);
     if (volume === undefined) return `PersistentVolume ${volumeNameOf(pvc)} was deleted: recreate it`;
-    const waiting = await bindPvc(place, record, pvc, volume, signal);
+    const waiting = await bindPvc(place, record, pvc, volume, signal).catch((error: unknown) => {
+      if (!(error instanceof KubeError) || isServerError(error) || error.code === 'Conflict') throw error;
+      return blockerFromError(objectKey(pvc), error).message;
+    });
     if (waiting !== undefined) return waiting;
   }
   return undefined;

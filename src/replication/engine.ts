@@ -49,6 +49,8 @@ export interface Regions {
   readonly isSourceHealthy?: boolean;
   /** Whether someone waits for a point of this moment, so that nothing is taken from watches. */
   readonly isRequested?: boolean;
+  /** Throws if what was read must not become a point. A failover can use even an unverified point in the store. */
+  readonly beforePublish?: () => Promise<void>;
   /**
    * Whether the application has been stopped for a planned move. The capture must then contain every write, so it
    * reuses no point or cached object and resumes no earlier capture. It runs no hooks, because no Pods are running.

@@ -146,6 +146,17 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Terminating the Pods of a fenced region',
     edits: [{ file: 'src/fencing/fence.ts', from: 'if (pods.length === 0)', to: 'if (true)' }],
   },
+  // Exposed by an in-place restore whose rollback is stuck.
+  'restore-frame': {
+    description: 'Capturing nothing while the record of a restore shows half-swapped PVCs',
+    edits: [
+      {
+        file: 'src/controllers/dr-scenario/capture/capture-with-spec.ts',
+        from: 'throw new UnsettledRestoreError(obstacle)',
+        to: 'return',
+      },
+    ],
+  },
   // Exposed by any move with the mover, if the StorageClass deletes released volumes.
   'hand-over-retains-volume': {
     description: "Retaining a filled volume while it is handed over to the application's PVC",

@@ -96,7 +96,8 @@ function serving(
       recordCall('patch', type);
       return writeAndNotify(merged(mustGet(objects, keyOf(type, key), name), patch));
     },
-    remove: async (type, key) => {
+    remove: async (type, key, _signal, { dryRun = false } = {}) => {
+      if (dryRun) return objects.has(keyOf(type, key));
       recordCall('remove', type);
       const existed = objects.has(keyOf(type, key));
       remove(keyOf(type, key));

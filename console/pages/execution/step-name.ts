@@ -21,6 +21,7 @@ const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> =
   Clone: (name) => `Test the replica of ${name}`,
   Fill: (pvc) => `Prepare a volume for ${shortName(pvc)}`,
   Stop: () => 'Stop the Pods',
+  Recapture: () => 'Capture the restored state',
   Swap: () => 'Swap the volumes',
   Start: () => 'Start the Pods',
   Scenario: (key) => key,

@@ -2,7 +2,6 @@
 import { useState } from 'preact/hooks';
 import { inPlaceConsequences, undoRequest } from '../../../src/domain/execution/pvc-restore.ts';
 import type { ExecutionObject, ScenarioObject } from '../../../src/domain/overview/facts.ts';
-import { pvcNameFromKey } from '../../../src/domain/volumes/unprotected.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import type { NewExecution } from '../../live/world.ts';
@@ -32,7 +31,7 @@ export function ReplaceDialog({ title, scenario, request, onLeave }: Props) {
   return (
     <Dialog title={title} onLeave={onLeave} onConfirm={confirm}>
       <ul>
-        {inPlaceConsequences((request.objects ?? []).map(pvcNameFromKey), scenario).map((text) => (
+        {inPlaceConsequences(request, scenario).map((text) => (
           <li key={text}>{formatMessage(text)}</li>
         ))}
       </ul>

@@ -37,7 +37,9 @@ export const control = z
             .string()
             .min(1)
             .max(600)
-            .describe('ID of a restore, DNS, check or scenario step in status.steps, or `withdraw`.'),
+            .describe(
+              'ID of a restore, DNS, check or scenario step in status.steps, `withdraw` or `recapture`.',
+            ),
           comment: z
             .string()
             .min(1)

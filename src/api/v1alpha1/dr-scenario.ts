@@ -121,6 +121,15 @@ export const drScenarioStatus = z.object({
     .describe(
       'Internal: a mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.',
     ),
+  unsettledRestore: z
+    .object({
+      region: objectName.describe('The region in which the Restore ran.'),
+      obstacle: messageText
+        .optional()
+        .describe('Why PVCs may be half swapped, and the remedy. It blocks captures and planned moves.'),
+    })
+    .optional()
+    .describe('Set from the first change of a Restore until the next successful capture.'),
   failoverDeniedBy: z
     .string()
     .max(64)

@@ -16,7 +16,12 @@ import type { Refusal } from '../../domain/execution/admit.ts';
 import { type ExecutionPlan, isMove, kindOf } from '../../domain/execution/plan-kind.ts';
 import { describePvcRestore, restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
-import { type ExecutionReport, type ReportFacts, reportOf } from '../../domain/execution/report.ts';
+import {
+  type ExecutionReport,
+  type ReportFacts,
+  reportOf,
+  restoreWarnings,
+} from '../../domain/execution/report.ts';
 import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
 import { describeServing, servingOf } from '../../domain/execution/serving.ts';
 import { isKnownToRunPods } from '../../domain/execution/workload-evidence.ts';
@@ -167,7 +172,8 @@ export function nextStatus(
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
   const [reason, success] = describeSuccess(plan, steps, report);
-  const message = dataState ?? (kept === undefined ? success : `${success}. ${kept}`);
+  const result = dataState ?? (kept === undefined ? success : `${success}. ${kept}`);
+  const message = truncate([result, ...restoreWarnings(plan, steps)].join('. Warning: '), MAX_STATUS_MESSAGE);
   const update = condition('Complete', 'True', reason, message);
   return { ...ended, phase: 'Succeeded', message, report, conditions: conditions(update) };
 }
@@ -197,7 +203,10 @@ function describeSuccess(
     case 'PlannedMove':
       return ['Moved', `moved to ${region}: lost ${lost}, ${summary}`];
     case 'Restore':
-      return ['Restored', `restored objects in ${region} to their state ${lost} earlier: ${summary}`];
+      return [
+        'Restored',
+        `restored objects in ${region} to their state ${lost} earlier: ${summary}. To restore more of that state, use --point ${recoveryPoint}`,
+      ];
     case 'Test':
       break;
   }

@@ -18,6 +18,7 @@ import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
 import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts';
+import { describeInterruption, restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import type { VolumeGuard } from '../../domain/mover/set-aside.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -133,10 +134,13 @@ async function effectiveScenario(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<RunningWorld['scenario']> {
+  const ofPvcs = restoresPvcData(execution.spec)
+    ? describeInterruption(execution.status.steps ?? [])
+    : undefined;
   if (found === undefined || found.uid !== plan.scenarioUid) {
     const consequence =
       plan.drill === undefined ? 'restored objects are kept' : "the DR test's resources are being removed";
-    const message = `DRScenario ${execution.spec.scenario} was deleted during this execution; ${consequence}`;
+    const message = `DRScenario ${execution.spec.scenario} was deleted during this execution; ${ofPvcs ?? consequence}`;
     return { kind: 'abandoned', reason: 'ScenarioDeleted', message };
   }
   const failover = isMove(plan) ? undefined : await concurrentMove(execution, objective, signal);
@@ -145,7 +149,7 @@ async function effectiveScenario(
       plan.drill === undefined
         ? `no further objects are restored in ${plan.recoveryRegion}, and those already restored are kept`
         : `the DR test is aborted, and its resources in ${plan.recoveryRegion} are being removed`;
-    const message = `DRExecution ${failover} is moving the application: ${consequence}`;
+    const message = `DRExecution ${failover} is moving the application: ${ofPvcs ?? consequence}`;
     return { kind: 'abandoned', reason: 'FailoverBegan', message };
   }
   // A move keeps the direction in which it was planned.

@@ -132,6 +132,7 @@ export function planExecution(
   const steps = replicators.length > 0 ? afterReplicators(planned.steps, spec, wanted, use) : planned.steps;
   const last = [
     ...moveChecks.map(({ name }) => checkStep(name)),
+    ...(kind === 'Restore' ? [pendingStep('Recapture')] : []),
     ...(suspends ? [pendingStep('Resume')] : []),
   ];
   return {

@@ -177,7 +177,10 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
   const common = {
     clusters: {
       objective,
-      region: (name: string) => ({ kind: 'available' as const, cluster: partialCluster(name, regional) }),
+      region: (name: string) => ({
+        kind: 'available' as const,
+        cluster: partialCluster(name, { discover: async () => [], ...regional }),
+      }),
     },
     engine: () => engine,
     outlines: new Map(),

@@ -7,11 +7,16 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../domain/access/spec.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
-import { isSwappingVolumes } from '../../domain/execution/pvc-restore.ts';
+import { isHalfRestored } from '../../domain/execution/restore-frame.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import { ownershipDenial } from '../../domain/ownership/states.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
-import { nextCapture, repairCapture, soonestCapture } from '../../domain/protection/capture-schedule.ts';
+import {
+  captureAfterRestore,
+  nextCapture,
+  repairCapture,
+  soonestCapture,
+} from '../../domain/protection/capture-schedule.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
 import {
   type Acceptance,
@@ -126,7 +131,9 @@ function decideWithSpec(
   const hasNoRecoveryData =
     explainDataElsewhere(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
   const usual = inputs.parsed.status.recoveryPoint?.damage === undefined ? nextCapture : repairCapture;
-  const plan = isUntried || hasNoRecoveryData ? soonestCapture : usual;
+  const { unsettledRestore } = inputs.parsed.status;
+  const afterRestore = unsettledRestore && captureAfterRestore(unsettledRestore.obstacle !== undefined);
+  const plan = afterRestore ?? (isUntried || hasNoRecoveryData ? soonestCapture : usual);
   return {
     ...base,
     activeRegion,
@@ -179,7 +186,7 @@ function captureBlocker(
   away: readonly DivertedRecord[],
   running: ExecutionView | undefined,
 ): CaptureDecision | undefined {
-  const busy = running ?? inputs.executions.find(({ status }) => isSwappingVolumes(status));
+  const busy = running ?? inputs.executions.find(isHalfRestored);
   if (busy !== undefined) {
     return { kind: 'held', reason: 'ExecutionRunning', message: `execution ${busy.name} is running` };
   }

@@ -12,11 +12,13 @@ import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicator
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { hasSteps } from '../../domain/execution/move-kinds.ts';
+import { isHalfRestored, unsettledRestoreAfter } from '../../domain/execution/restore-frame.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
 import { isVerifiedFor, wasVerified } from '../../domain/protection/point-data.ts';
 import { newestFirst } from '../../domain/protection/point-order.ts';
 import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
+import { isCaptureRequested } from '../../domain/protection/requested-capture.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
 import { pointExpiry, recordRpo } from '../../domain/region/rpo-history.ts';
 import { describeLagging } from '../../domain/replicators/lag.ts';
@@ -99,6 +101,12 @@ export function statusFor(
   const points = limitPoints(offered);
   const vanished = massDeletionAfter(inputs, outcome.capture);
   const recoveryPoint = currentPoint(before, points, decision);
+  const restores = inputs.executions.filter(({ spec }) => spec.kind === 'Restore');
+  const unsettledRestore = unsettledRestoreAfter(before.unsettledRestore, {
+    region: decision.activeRegion,
+    isRestoring: restores.some(isHalfRestored) || isCaptureRequested(restores, before, now),
+    capture: outcome.capture,
+  });
   const drTest = drTestView(inputs, decision, now);
   const source = sourceViewOf(outcome.capture, outcome.preview);
   const sampled = outcome.capture?.kind === 'succeeded' ? outcome.capture.restored : undefined;
@@ -144,6 +152,7 @@ export function statusFor(
     recoveryPoints: points,
     recoveryKey: keyStateOf(inputs, outcome.capture).key,
     vanished,
+    unsettledRestore,
     failoverDeniedBy: decision.failover.kind === 'denied' ? decision.failover.rule : undefined,
     missingPoints: missing.length === 0 ? undefined : [...missing],
     replication: replicationStatus(before, decision, outcome.capture, outcome.replication, now),

@@ -116,3 +116,61 @@ describe('a Restore of selected objects restores', () => {
     ]);
   });
 });
+
+describe('a Restore also brings back what no unit waits for', () => {
+  const binding = (kind: string, where: string, role: string) =>
+    anObject(`${kind}Binding`, where, {
+      roleRef: { kind, name: role },
+      subjects: [{ kind: 'ServiceAccount', namespace: 'shop', name: 'db' }],
+    });
+  const paths = ['db', 'old'].map((name) => ({ backend: { service: { name } } }));
+  const needed = [
+    anObject('Namespace', 'shop'),
+    aWorkload(
+      'StatefulSet',
+      'shop/db',
+      { serviceAccountName: 'db' },
+      { volumeClaimTemplates: [{ metadata: { name: 'data' } }] },
+    ),
+    anObject('PersistentVolumeClaim', 'shop/data-db-0', { spec: { storageClassName: 'fast' } }),
+    anObject('StorageClass', 'fast'),
+    anObject('ServiceAccount', 'shop/db', { imagePullSecrets: [{ name: 'registry' }] }),
+    anObject('Secret', 'shop/registry'),
+    binding('Role', 'shop/db', 'leader'),
+    anObject('Role', 'shop/leader'),
+    binding('ClusterRole', 'db', 'nodes'),
+    anObject('ClusterRole', 'nodes'),
+    anObject('Service', 'shop/db', { spec: { selector: { app: 'db' } } }),
+    anObject('Ingress', 'shop/all', { spec: { rules: [{ http: { paths } }] } }),
+    anObject('ValidatingWebhookConfiguration', 'db', {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      webhooks: [{ clientConfig: { service: { namespace: 'shop', name: 'db' } } }],
+    }),
+  ];
+  const others = [
+    anObject('ClusterRole', 'other'),
+    aWorkload('Deployment', 'shop/old'),
+    anObject('Service', 'shop/old', { spec: { selector: { app: 'old' } } }),
+  ];
+  const all = new Map([...needed, ...others].map((object) => [objectKey(object), object]));
+  const entries = [...all.keys()].map((key) => ({
+    key,
+    apiVersion: 'v1',
+    digest: '',
+    resourceVersion: '',
+    bytes: 0,
+  }));
+  const whole = {
+    manifest: { objects: entries, units: [], edges: [] },
+    object: (key: string) => all.get(key),
+  };
+
+  it.each([
+    ['StatefulSet/shop/db', others],
+    ['Namespace/shop', others.slice(0, 1)],
+  ])('for %s', (name, omitted) => {
+    expect([...excludedKeys(whole, { objects: [name] }, moved)]).toEqual(
+      omitted.map((object) => objectKey(object)),
+    );
+  });
+});

@@ -3,12 +3,17 @@
  * in the execution's `leaveOut`, and those outside its `objects`. Exclusions also apply to older points, because no
  * newer point can be captured after a region is lost. Pure.
  */
-import { type KubeObject, type ObjectRef, parseRefKey } from '../../api/object.ts';
+import { type KubeObject, type ObjectRef, objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { exclusionMatcher } from '../graph/exclusion.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { cachedInventory } from '../graph/inventory.ts';
 import { definedKinds } from '../graph/kind-names.ts';
 import type { KindLookup } from '../graph/kinds.ts';
+import { linksIn } from '../graph/references.ts';
 import { type Resources } from '../graph/select.ts';
+import { servesByRule } from '../graph/serving-kinds.ts';
+import { findServingObjects } from '../graph/serving-objects.ts';
 import { isPassive } from '../graph/standalone-objects.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { objectsOfUnit } from '../protection/unit-objects.ts';
@@ -71,25 +76,54 @@ function matching(
   return (key) => refsOf(key, renamed).some(matches);
 }
 
-/** Expands the chosen objects to their units and transitive dependencies, including each dependency's whole unit. */
+/**
+ * Expands the chosen objects to their units, their transitive dependencies with each one's whole unit, and the objects
+ * that serve any of these, such as bindings, routes and webhooks.
+ */
 function withDependencies(chosen: readonly string[], point: PointObjects): ReadonlySet<string> {
-  const { objects, units, edges } = point.manifest;
-  const known = new Set(objects.map(({ key }) => key));
-  const needs = new Map<string, string[]>();
-  for (const { from, to } of edges.flatMap(({ because }) => because))
-    needs.set(from, [...(needs.get(from) ?? []), to]);
+  const { units, edges } = point.manifest;
+  const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
+  const known = new Set(point.manifest.objects.map(({ key }) => key));
+  // The manifest has only the edges that order its units.
+  const links = linksIn(cachedInventory(objects), true).filter(({ certainty }) => certainty === 'certain');
+  const needs = groupBy([...edges.flatMap(({ because }) => because), ...links], ({ from }) => from);
   const unitOf = new Map(units.flatMap(({ id, objects: members }) => members.map((key) => [key, id])));
   const wanted = new Set<string>();
-  const open = chosen.flatMap((key) => [key, ...includedWith(key, point)]);
-  for (let key = open.pop(); key !== undefined; key = open.pop()) {
-    if (wanted.has(key) || !known.has(key)) continue;
-    wanted.add(key);
-    for (const need of needs.get(key) ?? []) open.push(need, ...unitMembers(unitOf.get(need) ?? need, point));
-    const namespace = parseRefKey(key)?.namespace;
-    if (namespace !== undefined) open.push(`Namespace/${namespace}`);
+  const add = (roots: readonly string[], follows: (rule: string) => boolean): void => {
+    const open = [...roots];
+    for (let key = open.pop(); key !== undefined; key = open.pop()) {
+      if (wanted.has(key) || !known.has(key)) continue;
+      wanted.add(key);
+      for (const { to, rule } of needs.get(key) ?? []) {
+        if (!follows(rule)) continue;
+        const unit = unitOf.get(to) ?? to;
+        open.push(to, ...(unit === unitOf.get(key) ? [] : unitMembers(unit, point)));
+      }
+      const namespace = parseRefKey(key)?.namespace;
+      if (namespace !== undefined) open.push(`Namespace/${namespace}`);
+    }
+  };
+  add(
+    chosen.flatMap((key) => [key, ...includedWith(key, point)]),
+    () => true,
+  );
+  for (let before = 0; before < wanted.size; ) {
+    before = wanted.size;
+    const served = objects.filter((object) => wanted.has(objectKey(object)));
+    const serving = findServingObjects(served, objects, () => false).filter(
+      ({ rule }) => !NOT_NEEDED.includes(rule),
+    );
+    // A shared route or binding does not bring back the others that it serves.
+    add(
+      serving.map(({ object }) => objectKey(object)),
+      (rule) => !servesByRule(rule) && rule !== 'binding-subject',
+    );
   }
   return wanted;
 }
+
+/** A release's history and the other workloads behind a Service may have been deleted on purpose. */
+const NOT_NEEDED: readonly string[] = ['helm-release', 'answers-service'];
 
 /** Returns the names that match no object in the point. */
 export function unmatchedNames(

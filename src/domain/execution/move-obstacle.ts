@@ -8,7 +8,12 @@ import type { Violation } from './admission-rules.ts';
 
 /** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
 export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>
-  fencingObstacle(status) ?? (skipPreflight ? undefined : preflightObstacle(status));
+  fencingObstacle(status) ?? swapObstacle(status) ?? (skipPreflight ? undefined : preflightObstacle(status));
+
+const swapObstacle = ({ unsettledRestore }: DRScenarioStatus): Violation | undefined =>
+  unsettledRestore?.obstacle === undefined
+    ? undefined
+    : { rule: 'PreflightFailed', message: unsettledRestore.obstacle };
 
 /** These states concern a risk that a move does not increase. */
 const TOLERATED_STATES: readonly FencingStateName[] = [

@@ -7,6 +7,7 @@ import type { PointManifest } from '../protection/point.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
+import { recaptureStart } from './restore-frame.ts';
 import { hasBegun } from './rollback.ts';
 import { pendingStep, type StepKind, subjectOf } from './step-kinds.ts';
 
@@ -44,7 +45,7 @@ export function pvcRestoreSteps(
   const [problem] = keys.flatMap((key) =>
     undo !== undefined && key.startsWith('PersistentVolumeClaim/') ? [] : (whyNoFiles(key, manifest) ?? []),
   );
-  const swapping: readonly StepKind[] = inPlace === true ? ['Stop', 'Swap', 'Start'] : [];
+  const swapping: readonly StepKind[] = inPlace === true ? ['Stop', 'Swap', 'Start', 'Recapture'] : [];
   return (
     problem ?? [
       pendingStep('Prepare'),
@@ -60,23 +61,24 @@ export const restoredPvcKeys = (steps: readonly StepStatus[] = []): readonly str
 export const hasSucceeded = (steps: readonly StepStatus[], kind: StepKind): boolean =>
   steps.some((step) => step.kind === kind && step.phase === 'Succeeded');
 
-/** Whether a PVC may be missing right now, so that a capture would be incomplete. */
-export const isSwappingVolumes = ({ phase, steps = [] }: DRExecutionStatus): boolean =>
-  phase === 'Running' && hasBegun(steps, 'Stop') && !hasSucceeded(steps, 'Swap');
-
 /** The PVCs whose volume was replaced on request since a time, which is therefore no sign of a mistake. */
 export const pvcsReplacedSince = (
   time: string,
   executions: readonly { readonly status: DRExecutionStatus }[],
 ): readonly string[] =>
-  executions.flatMap(({ status: { steps = [] } }) =>
-    steps.some(
+  executions.flatMap(({ status }) => {
+    const { steps = [], plan, findings } = status;
+    const isSwapped = steps.some(
       ({ kind, phase, finishedAt = '' }) =>
         kind === 'Swap' && (phase === 'Running' || (phase === 'Succeeded' && finishedAt >= time)),
-    )
-      ? restoredPvcKeys(steps)
-      : [],
-  );
+    );
+    if (isSwapped) return restoredPvcKeys(steps);
+    // A deleted PVC that is recreated from an older point has lost data, and no volume retains it.
+    const hasLostNothing = recaptureStart({ status }) !== undefined && (plan?.pointCapturedAt ?? '') >= time;
+    return (findings?.pvcs ?? [])
+      .filter(({ kind }) => hasLostNothing && kind === 'proven')
+      .map(({ claim }) => claim);
+  });
 
 /** Says which data the PVCs have after the execution has ended. */
 export function describePvcRestore(
@@ -89,20 +91,42 @@ export function describePvcRestore(
     spec.undo === undefined ? `the data of ${plan.recoveryPoint}` : `the data that ${spec.undo} replaced`;
   if (spec.copyTo !== undefined)
     return hasSucceeded(steps, 'Fill')
-      ? `restored ${data} as PVC ${spec.copyTo}, beside ${pvcs} in ${plan.recoveryRegion}. The copy is not protected; delete it when you are done`
+      ? `restored ${data} as PVC ${spec.copyTo}, beside ${pvcs} in ${plan.recoveryRegion}. The copy is not protected until a workload mounts it; delete it when you are done`
       : `${pvcs} is unchanged`;
   if (hasSucceeded(steps, 'Swap'))
     return `restored ${data} into ${pvcs}. To get the replaced data back: kubectl dr undo ${name} -n ${namespace}`;
   return hasSucceeded(steps, 'Start') || !hasBegun(steps, 'Stop')
     ? `the data of ${pvcs} is unchanged`
-    : `the data of ${pvcs} is retained, but the Pods may still be stopped. Antipode keeps trying to start them on the original volumes`;
+    : `the data of ${pvcs} is retained, but the Pods may still be stopped. kubectl dr status shows what keeps them from starting on the original volumes`;
 }
 
-/** What a user confirms before an in-place restore. @param pvcs as `namespace/name` */
+/** Says what becomes of the PVCs if the execution ends early. The region's cleanup does the rest. */
+export function describeInterruption(steps: readonly StepStatus[]): string {
+  const pvcs = firstFew(restoredPvcKeys(steps).map(pvcNameFromKey), 5);
+  if (!hasBegun(steps, 'Stop')) return `the data of ${pvcs} is unchanged`;
+  if (!hasSucceeded(steps, 'Swap'))
+    return `the swap is being rolled back, so ${pvcs} gets its original data back`;
+  return hasSucceeded(steps, 'Start')
+    ? `${pvcs} keeps the restored data`
+    : `${pvcs} keeps the restored data if its Pods were already starting, and is rolled back otherwise`;
+}
+
+export const excludedPathWarnings = (key: string, paths: readonly string[] = []): readonly string[] =>
+  paths.length === 0
+    ? []
+    : [
+        `the restored volume of ${pvcNameFromKey(key)} lacks the excluded paths ${firstFew(paths, 10)}, which stay only on the original volume`,
+      ];
+
+/** What a user confirms before an in-place restore. */
 export function inPlaceConsequences(
-  pvcs: readonly string[],
+  { objects = [], undo }: Pick<DRExecutionSpec, 'objects' | 'undo'>,
   { spec, status }: Pick<ScenarioObject, 'spec' | 'status'>,
 ): readonly string[] {
+  const pvcs = objects.map(pvcNameFromKey);
+  const excluded = (status.volumes ?? [])
+    .filter(({ claim }) => undo === undefined && pvcs.includes(pvcNameFromKey(claim)))
+    .flatMap(({ claim, excludedPaths }) => excludedPathWarnings(claim, excludedPaths));
   const stem = (pvc: string): string => pvc.replace(/-\d+$/, '-');
   const others = (status.volumes ?? [])
     .map(({ claim }) => pvcNameFromKey(claim))
@@ -111,6 +135,7 @@ export function inPlaceConsequences(
   return [
     `the Pods that use ${firstFew(pvcs, 10)} keep running until the data is ready, and are down while the volumes are swapped`,
     `the current data is kept for ${spec.failover.keepDivergence ?? '30d'}, so that this can be undone`,
+    ...excluded.map((warning) => `warning: ${warning}`),
     ...(peers.length === 0
       ? []
       : [

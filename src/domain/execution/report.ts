@@ -112,7 +112,8 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
       ...warningsOf(facts),
       ...(manifest === undefined ? [] : pvcWarnings(manifest, claims, verifications)),
       ...dataNotes.slice(0, MAX_LISTED),
-      ...differenceWarnings(steps),
+      ...restoreWarnings(plan, steps),
+      ...differenceWarnings(steps.filter((step) => kind !== 'Restore' || step.kind === 'Restore')),
     ],
     ...(claims.length === 0 ? {} : { claims }),
     ...(replicators.length === 0 ? {} : { replicators }),
@@ -215,6 +216,14 @@ function unrecoveredWarnings(steps: readonly StepStatus[]): string[] {
   ];
 }
 
+/** What the checks, the volumes and the capture of a Restore have noted, latest first. */
+export const restoreWarnings = (plan: ExecutionPlan, steps: readonly StepStatus[]): readonly string[] =>
+  steps
+    .filter(({ kind }) => kindOf(plan) === 'Restore' && kind !== 'Restore')
+    .toReversed()
+    .flatMap(({ notes = [] }) => notes)
+    .slice(0, MAX_LISTED);
+
 /** Warns about objects that were restored with differences. */
 function differenceWarnings(steps: readonly StepStatus[]): string[] {
   const notes = steps.flatMap((step) => step.notes ?? []);
@@ -228,7 +237,7 @@ const span = (from: Instant, to: Instant): Millis => millis(Math.max(0, Math.rou
 
 function lastOutcome(steps: readonly StepStatus[]): Instant | undefined {
   const moments = steps
-    .filter((step) => step.kind !== 'Report' && step.kind !== 'Resume' && step.finishedAt !== undefined)
+    .filter((step) => !['Report', 'Resume', 'Recapture'].includes(step.kind) && step.finishedAt !== undefined)
     .map((step) => fromRfc3339(step.finishedAt ?? ''))
     .filter((moment) => moment !== undefined);
   return moments.toSorted((a, b) => a - b).at(-1);

@@ -39,7 +39,7 @@ export const canStillRollBack = (steps: Steps): boolean => !has(steps, 'Reopen')
 
 /** Drops the parts of a request that could leave both regions fenced, or swap volumes under running Pods. */
 export function effectiveRequest(steps: Steps, request: Request): Request {
-  if (hasBegun(steps, 'Start')) return { ...request, isRetry: false };
+  if (hasBegun(steps, 'Stop') || hasBegun(steps, 'Start')) return { ...request, isRetry: false };
   if (!has(steps, 'Close')) return request;
   if (has(steps, 'Reopen'))
     return {

@@ -106,6 +106,12 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     isInevitable: true,
   },
   Restore: { ...STEP_TIMEOUT, id: 'restore/', doing: 'restoring', needs: listedNeeds },
+  Recapture: {
+    ...STEP_TIMEOUT,
+    id: 'recapture',
+    doing: 'capturing the restored state',
+    needs: after('Prepare', 'Restore', 'Swap', 'Start'),
+  },
   DNS: {
     id: 'dns/',
     doing: 'switching',

@@ -45,6 +45,12 @@ const confirmationRequired: Rule = (facts) => {
   );
 };
 
+/** The message already ends with the remedy, so `next` is not set. */
+const restoreIncomplete: Rule = ({ scenario }) => {
+  const why = scenario.status.unsettledRestore?.obstacle;
+  return why === undefined ? undefined : { urgency: 'Act', state: 'Restore incomplete', why };
+};
+
 const pointsMissing: Rule = ({ scenario: { namespace, status } }) => {
   const names = (status.missingPoints ?? []).map(({ name }) => name);
   if (names.length === 0) return undefined;
@@ -250,6 +256,7 @@ const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
     state: 'Recovery point incomplete',
     next: 'fix the cause, or list the object in spec.resources.exclude if the recovery region has its own',
   },
+  RestoreUnsettled: { urgency: 'Look', state: 'Restore not captured' },
   PointIncomplete: NOT_VERIFIED,
   RestoreFailed: { urgency: 'Broken', state: 'Data restore failed' },
   VolumeDataDamaged: { urgency: 'Broken', state: 'Data damaged' },
@@ -341,6 +348,7 @@ const RULES: readonly Rule[] = [
   regionDown,
   plannedMoveFailed,
   moved,
+  restoreIncomplete,
   confirmationRequired,
   notAccepted,
   recoveryLost,

@@ -95,6 +95,19 @@ export const requestedCapture = ({ last, now }: CaptureHistory): NextCapture => 
   because: 'a DRExecution has requested a capture',
 });
 
+/** An attempt that finds half-swapped PVCs ends after one request, so it needs no backoff. */
+const SWAP_POLL = seconds(15);
+
+/** The newest point has the state from before a restore, so it is replaced as soon as possible. */
+export const captureAfterRestore =
+  (isBlocked: boolean) =>
+  (history: CaptureHistory): NextCapture => {
+    const { last, now, consecutiveFailures } = history;
+    if (last === undefined || (consecutiveFailures > 0 && !isBlocked)) return nextCapture(history);
+    const delay = waitFor(isBlocked ? SWAP_POLL : MIN_PAUSE, between(last.endedAt, now));
+    return { delay, because: 'a restore has changed the application' };
+  };
+
 /** Damaged volume data is copied again at once, unless the last attempt has just failed to. */
 export const repairCapture = (history: CaptureHistory): NextCapture =>
   history.consecutiveFailures + (history.consecutivePartials ?? 0) > 0

@@ -6,6 +6,7 @@ import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-e
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
+import { recaptureStart } from '../execution/restore-frame.ts';
 import { ownershipDenial } from '../ownership/states.ts';
 import { formatDuration, fromRfc3339, type Instant, instant, minutes, parseDuration } from '../time.ts';
 import { currentAsOf } from './point-age.ts';
@@ -18,15 +19,25 @@ export type CaptureProgress =
 const timeOf = (text = ''): number => fromRfc3339(text) ?? 0;
 const failed = (message: string): CaptureProgress => ({ kind: 'failed', message });
 
+/** The newest point, if it has everything that was written before the request. */
+export function pointSince(
+  requestedAt: Instant,
+  { recoveryPoint: point }: DRScenarioStatus,
+  now: Instant,
+): DRScenarioStatus['recoveryPoint'] {
+  const asOf = (point && isIntact(point) ? currentAsOf(point) : undefined) ?? 0;
+  return asOf >= requestedAt && asOf <= now ? point : undefined;
+}
+
 /** A capture that was already running at the time of the request decides nothing. */
 export function captureProgress(
   requestedAt: Instant,
   status: DRScenarioStatus,
   now: Instant,
 ): CaptureProgress {
-  const { recoveryPoint: point, replication = {}, volumes = [], acceptedSpec } = status;
-  const asOf = (point && isIntact(point) ? currentAsOf(point) : undefined) ?? 0;
-  if (point !== undefined && asOf >= requestedAt && asOf <= now) {
+  const { replication = {}, volumes = [], acceptedSpec } = status;
+  const point = pointSince(requestedAt, status, now);
+  if (point !== undefined) {
     const empty = (point.claims ?? 0) - (point.claimsWithData ?? 0);
     return empty === 0
       ? { kind: 'captured', point: point.name }
@@ -70,13 +81,15 @@ export const isCaptureRequested = (
   scenario: DRScenarioStatus,
   now: Instant,
 ): boolean =>
-  executions.some(
-    ({ spec, status }) =>
-      hasJustFailedToCapture(status, scenario, now) ||
-      (spec.kind === 'Capture' &&
-        status.phase === 'Running' &&
-        captureProgress(instant(timeOf(status.startedAt)), scenario, now).kind === 'waiting'),
-  );
+  executions.some(({ spec, status }) => {
+    if (hasJustFailedToCapture(status, scenario, now)) return true;
+    if (status.phase !== 'Running') return false;
+    const requestedAt = spec.kind === 'Capture' ? status.startedAt : recaptureStart({ status });
+    return (
+      requestedAt !== undefined &&
+      captureProgress(instant(timeOf(requestedAt)), scenario, now).kind === 'waiting'
+    );
+  });
 
 /** A move's final capture may have found a loss, which only a capture of the scenario can put into its status. */
 const hasJustFailedToCapture = (

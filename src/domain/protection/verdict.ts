@@ -8,6 +8,7 @@ import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
 import { type RegionFacts } from '../execution/admit.ts';
+import { NOT_RECAPTURED } from '../execution/restore-frame.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
@@ -29,6 +30,7 @@ export interface Gap {
     | 'UnmetNeeds'
     | 'DeletionUnconfirmed'
     | 'RecoveryRegionLost'
+    | 'RestoreUnsettled'
     | 'PointIncomplete'
     | 'VolumeDataNotCopied'
     | Unprotected['reason'];
@@ -87,12 +89,20 @@ function whyExpired({
   return late && `replicator ${late.name} was not seen to be current within the RPO of ${objectives.rpo}`;
 }
 
-function contentGaps({ status: { recoveryPoint: point, vanished, volumes } }: Evidence): Gap[] {
+function contentGaps({
+  status: { recoveryPoint: point, vanished, volumes, unsettledRestore },
+}: Evidence): Gap[] {
   // `volumes` is from the last capture. An older point takes its place if that one is lost, or the status is new.
   const needed = volumes?.filter(isCopied).length ?? point?.claims ?? 0;
   const unseen = volumes === undefined ? needed : needed - (point?.claimsWithData ?? needed);
   const isDamageListed = volumes?.some(({ readBack }) => readBack?.problem === 'Damaged') === true;
   return [
+    ...gapIf(
+      'RestoreUnsettled',
+      unsettledRestore &&
+        (unsettledRestore.obstacle ??
+          `${NOT_RECAPTURED}. Wait for the capture, or fix what the Replicated condition reports`),
+    ),
     ...gapIf('UnmetNeeds', point?.unmetNeeds),
     ...gapIf(
       'DeletionUnconfirmed',

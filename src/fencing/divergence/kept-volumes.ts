@@ -102,21 +102,23 @@ export const namesPvc = (volume: KubeObject, { metadata }: KubeObject): boolean 
   textAt(volume, 'spec', 'claimRef', 'namespace') === metadata.namespace &&
   textAt(volume, 'spec', 'claimRef', 'name') === metadata.name;
 
-/** Gives a retained volume its original reclaim policy back. @throws KubeError */
+/** Gives a retained volume its original reclaim policy back, or any volume the given one. @throws KubeError */
 export async function endRetention(
   cluster: Cluster,
-  { metadata }: KubeObject,
+  volume: KubeObject,
   signal: AbortSignal,
+  policy?: string,
 ): Promise<void> {
+  const { metadata } = volume;
   const { labels = {}, annotations = {}, resourceVersion } = metadata;
-  if (labels[KEPT_LABEL] === undefined) return;
+  if (labels[KEPT_LABEL] === undefined && (policy === undefined || policy === policyOf(volume))) return;
   const patch = {
     metadata: {
       resourceVersion,
       labels: { [KEPT_LABEL]: null, [REPLACED_LABEL]: null },
       annotations: { [POLICY_ANNOTATION]: null },
     },
-    spec: { persistentVolumeReclaimPolicy: annotations[POLICY_ANNOTATION] },
+    spec: { persistentVolumeReclaimPolicy: policy ?? annotations[POLICY_ANNOTATION] },
   };
   await cluster.mergePatch(PERSISTENT_VOLUMES, metadata, patch, signal);
 }

@@ -272,13 +272,14 @@ async function conclude(
 }
 
 async function publishPoint(
-  { deps, scenario, key, spec, view, inputsKey, last }: Capture,
+  { deps, scenario, key, spec, view, inputsKey, last, regions }: Capture,
   unnamed: Draft,
   { included, chosen, forbidden }: Collection,
   baselines: ScenarioBaselines,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy, log, cache, store, manifests, objective } = deps;
+  await regions.beforePublish?.();
   const sequence = await nextPointSequence(store, scenario, manifests, log, signal);
   const desiredName = pointName(scenario, unnamed.capturedAt);
   const name = unnamed.name === '' ? await freeName(store, desiredName, busy, signal) : unnamed.name;

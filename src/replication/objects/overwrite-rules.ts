@@ -228,7 +228,7 @@ function regeneratedSecretNote(captured: KubeObject, existing: KubeObject): stri
   return 'its controller regenerated it before it could be restored, and its content differs from the source: restored data may still need the original values';
 }
 
-function isDefaultServiceAccount({ apiVersion, kind, metadata }: KubeObject): boolean {
+export function isDefaultServiceAccount({ apiVersion, kind, metadata }: KubeObject): boolean {
   return kind === 'ServiceAccount' && groupOf(apiVersion) === '' && metadata.name === 'default';
 }
 

@@ -160,8 +160,8 @@ export const pvcAlreadyExists = (key: string, cluster: string): RestoreBlocker =
   blocker(
     'refused',
     key,
-    `this PVC already exists in ${cluster}, and Antipode never overwrites its data`,
-    'stop the workloads that use it, delete it there, then restore it again',
+    `this PVC already exists in ${cluster}, so its data is unchanged`,
+    'replace the data with --in-place, which can be undone, or restore it beside the PVC with --copy-to. Without the mover, see docs/recover/restore-objects.md#restore-the-data-of-a-pvc',
   );
 
 /** For a PVC that is to be recreated. @param where the location of its data */

@@ -12,6 +12,8 @@ import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { isImposed } from '../objects/adoption-rules.ts';
+import { isBare } from '../objects/field-managers.ts';
+import { isDefaultServiceAccount } from '../objects/overwrite-rules.ts';
 import { beingDeleted, foreign, type RestoreBlocker, serviceAccountMissing } from './blockers.ts';
 import type { DesiredObject, RestoreContext } from './context.ts';
 import { decideInTarget } from './decide-in-target.ts';
@@ -98,6 +100,14 @@ async function reconcileObject(
   const existing =
     target.presence.takeStandby(key) ?? (await target.cluster.get(type, captured.metadata, signal));
   const { cluster } = target;
+  // The cluster recreates this one at once, without its pull secrets and its cloud identity.
+  if (
+    overwrites !== undefined &&
+    existing !== undefined &&
+    isDefaultServiceAccount(existing) &&
+    isBare(existing)
+  )
+    return complement(replay, desired, existing, signal);
   // An imposed object goes on to the ownership decision, which reports it.
   const mayReplace = existing === undefined || !isImposed(captured, existing, scenario, grantOf(cluster));
   if (overwrites !== undefined && (mayReplace || !overwrites.has(key))) {

@@ -66,6 +66,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   recoveryPoints: [point],
   recoveryKey: { id: 'age1abc', encrypts: true },
   missingPoints: [point],
+  unsettledRestore: { region: 'eu-west', obstacle: 'the restore is incomplete' },
   failoverDeniedBy: 'MaxDataLoss',
   vanished: {
     volumes: [

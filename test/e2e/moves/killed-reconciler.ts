@@ -109,7 +109,10 @@ function killableCluster(cluster: Cluster, write: Write): Cluster {
     },
     replace: (object, signal) => write(of('replace', object), () => cluster.replace(object, signal)),
     mergePatch: (type, ...rest) => write(of('patch', type), () => cluster.mergePatch(type, ...rest)),
-    remove: (type, ...rest) => write(of('remove', type), () => cluster.remove(type, ...rest)),
+    remove: (type, key, signal, options) => {
+      const send = () => cluster.remove(type, key, signal, options);
+      return options?.dryRun === true ? send() : write(of('remove', type), send);
+    },
   };
 }
 

@@ -177,7 +177,8 @@ test('a Restore recreates a deleted object once', async () => {
   await lab.source.kubectl(['-n', APP, 'delete', 'deployment/db']);
 
   const objects = [`Deployment/${APP}/db`];
-  const { message, kills, creations } = await executeWithKills('undo', { kind: 'Restore', objects });
+  const control = { skip: [{ step: 'recapture', comment: 'no scenario controller runs' }] };
+  const { message, kills, creations } = await executeWithKills('undo', { kind: 'Restore', objects, control });
 
   expect(message).toMatch('restored objects in eu-west');
   expect(kills).toMatch('Deployment in eu-west');

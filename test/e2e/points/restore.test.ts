@@ -73,6 +73,12 @@ beforeAll(async () => {
     ...NAMESPACES.map(aNamespace),
     ...GAMES.map((name) => game(name, { rules: 'old' })),
     player,
+    {
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
+      metadata: { name: 'default', namespace: 'games' },
+      automountServiceAccountToken: false,
+    },
   ]);
   await apply(lab.objective, [
     aNamespace(NAMESPACE),
@@ -138,6 +144,7 @@ it('restores a deleted namespace with its contents, which clears the mass deleti
 
   expect(status).toMatchObject({ phase: 'Succeeded' });
   expect(await Promise.all(GAMES.map(dataOf))).toHaveLength(GAMES.length);
+  expect(await inSource('get', 'sa/default', '-o', 'jsonpath={.automountServiceAccountToken}')).toBe('false');
   await untilScenarioIs(
     'source intact again',
     (seen) => conditionIn(seen, 'SourceIntact')?.status === 'True',

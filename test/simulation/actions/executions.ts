@@ -2,8 +2,9 @@
 
 import { readHistory, usablePoints } from '../invariants/history.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
+import { restoreRecordName } from '../invariants/restores.ts';
 import { claimsOf } from '../world/applications.ts';
-import { OPERATOR_NAMESPACE } from '../world/installation.ts';
+import { MOVER_NAMESPACE, OPERATOR_NAMESPACE } from '../world/installation.ts';
 import {
   applicationOf,
   type Execution,
@@ -188,6 +189,29 @@ export const EXECUTION_ACTIONS: Actions = {
         withPoint(world, scenario, volume, `restore ${named(scenario)} ${pvc} --copy-to ${volume}-copy`),
       ),
     ),
+  },
+  'damage-restore-record': {
+    needs: ['restore-in-place'],
+    weight: 0.3,
+    choices: forEachScenario((world, scenario) => {
+      const region = world.cluster(scenario.status?.activeRegion ?? 'west');
+      const metadata = { namespace: MOVER_NAMESPACE, name: restoreRecordName(scenario) };
+      // The engineer on call does not rebind the PVCs of a swap, so only a leftover record is damaged.
+      return (
+        !region.isDown &&
+        pvcsOf(world, scenario).length > 0 &&
+        choice('', () => {
+          const record = region.api.create({ kind: 'ConfigMap', metadata, data: { record: '{' } });
+          world.lastEditAt = world.now;
+          // No status reports it once its scenario has moved or was deleted.
+          world.scheduler.after(300_000, () => {
+            const left = region.api.get('ConfigMap', metadata.namespace, metadata.name);
+            const isReported = scenarios(world).some(({ status }) => status?.unsettledRestore?.obstacle);
+            if (left?.metadata.uid === record.metadata.uid && !isReported) region.api.remove(left);
+          });
+        })
+      );
+    }),
   },
   undo: {
     command: 'undo',

@@ -4,6 +4,8 @@ export const CHECKS = {
   'not-recovered': 'Green means recoverable',
   'need-not-shown': 'Green means recoverable',
   'loss-above-promise': 'Green means recoverable',
+  'half-restored-point': 'Green means recoverable',
+  'restore-not-captured': 'Green means recoverable',
   'loss-above-report': 'Green means recoverable',
   'damage-not-noticed': 'Green means recoverable',
   'last-copy-destroyed': 'Good data is kept',

@@ -19,6 +19,7 @@ import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
 import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
 import { checkRecords } from './records.ts';
+import { watchRestores } from './restores.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { checkTestCopies } from './teams.ts';
 
@@ -89,5 +90,6 @@ export function monitor(world: World): Stopwatch {
       if (object.kind === 'Pod' && object.metadata.namespace?.startsWith('drill-')) checkTestCopies(world);
     });
   watchEffects(world);
+  watchRestores(world);
   return stopwatch;
 }

@@ -14,6 +14,7 @@ import {
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { confirmDeletion } from './last-copy.ts';
+import { restoreRecordName } from './restores.ts';
 
 interface Case {
   readonly world: World;
@@ -57,6 +58,14 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   [
     /kubectl dr open/,
     (given) => dr(given.world, `open ${named(given.scenario)} ${regionWithUsers(given)} --yes`),
+  ],
+  [
+    /the restore record, .* in (\w+), is missing or damaged/,
+    ({ world, scenario, value }) => {
+      const { api } = world.cluster(value);
+      for (const object of api.everything())
+        if (object.metadata.name === restoreRecordName(scenario)) api.remove(object);
+    },
   ],
   [/kubectl dr key install/, ({ world }) => dr(world, `key install ${world.keyFile}`)],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],

@@ -26,6 +26,17 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     before: ['switchover team-a/login', 'expect-unattended'],
     steps: ['failback team-a/login'],
   },
+  restore: { setup: '', steps: ['restore-in-place team-a/login'] },
+  'restore-objects': {
+    setup: '',
+    before: ['edit-settings login'],
+    steps: ['restore-objects team-a/login ConfigMap/login/settings'],
+  },
+  undo: {
+    setup: 'binding=WaitForFirstConsumer',
+    before: ['restore-in-place team-a/login', 'expect-unattended'],
+    steps: ['undo Restore login'],
+  },
   test: { setup: '', steps: ['test team-a/login'] },
   'region-failover': {
     setup: CONNECTED,

@@ -69,7 +69,14 @@ function showScenario(metrics: Metrics, clock: Clock): void {
   const conditions = (status: string) => CONDITIONS.map((type) => ({ type, status }));
   metrics.scenarioState(SCENARIO, {
     phase: 'AtRisk',
-    gaps: ['UnmetNeeds', 'PointIncomplete', 'NoUsablePoint', 'VolumeDataDamaged', 'CheckOverdue'],
+    gaps: [
+      'UnmetNeeds',
+      'PointIncomplete',
+      'RestoreUnsettled',
+      'NoUsablePoint',
+      'VolumeDataDamaged',
+      'CheckOverdue',
+    ],
     lastExecution,
     conditions: conditions('False'),
   });

@@ -6733,6 +6733,22 @@ spec:
                       description: Sequence number of the newest point when a deletion that version 0.3.0 found was confirmed. Older points are no longer compared.
                       type: integer
                       format: int64
+                unsettledRestore:
+                  description: Set from the first change of a Restore until the next successful capture.
+                  type: object
+                  properties:
+                    region:
+                      description: The region in which the Restore ran.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    obstacle:
+                      description: Why PVCs may be half swapped, and the remedy. It blocks captures and planned moves.
+                      type: string
+                      maxLength: 4096
+                  required:
+                    - region
                 failoverDeniedBy:
                   description: The safety rule that currently blocks an automatic failover, for example `MaxDataLoss`.
                   type: string

@@ -76,6 +76,8 @@ export const conditionReasons = {
     NamesElsewhere:
       'DNS records point to the recovery region although no failover succeeded. Captures and DNS updates are paused until you resolve it; see the DNSReady condition.',
     Suspended: 'spec.suspend is true, so nothing is replicated. The message previews what would be.',
+    RestoreIncomplete:
+      'An in-place restore is neither complete nor rolled back, or its record is damaged, so nothing is captured. The message gives the remedy.',
     ExecutionRunning: 'Captures are paused while an execution is running.',
   },
   Feasible: {

@@ -67,7 +67,7 @@ export const capture = fenceStep({
 });
 
 /** A running mover counts as progress, because it stops itself when it stalls. */
-function progressOf(transfers: readonly Transfer[]): Observation {
+export function progressOf(transfers: readonly Transfer[]): Observation {
   const copies = transfers
     .filter(({ operation }) => operation === 'Backup')
     .map((copy) => `copying ${pvcNameFromKey(copy.claim)}: ${describeProgress(copy)}`);

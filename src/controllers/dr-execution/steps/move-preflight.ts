@@ -1,11 +1,16 @@
-/** The last checks of a planned move before it stops the application. They change only pre-filled volumes. */
+/**
+ * The last checks of a planned move before it stops the application. They change only pre-filled volumes. A Restore
+ * shares some of them.
+ */
 
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { findingAbout } from '../../../domain/execution/restore-checks.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
@@ -13,10 +18,15 @@ import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
+import { isPvcKey, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
+import { podsOf } from '../../../pvc-restore/hold.ts';
+import { checkEach, deletionFindings, finalizerFindings } from '../../../pvc-restore/preflight.ts';
+import { restoreObstacle } from '../../../pvc-restore/unsettled.ts';
+import { type DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
 import { STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
@@ -25,6 +35,7 @@ import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-ca
 import { deployerCheckOf } from './deployers.ts';
 import { shouldGiveUp } from './give-up.ts';
 import type { RestoreContext } from './in-region.ts';
+import { type StepContext } from './step.ts';
 
 /** How long one pass sends dry-run requests. */
 const DRY_RUN_BUDGET = seconds(10);
@@ -55,26 +66,102 @@ async function runPendingChecks(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
-  const { step, cache, deps } = context;
+  const { cache, deps } = context;
   for (const [name, check] of [
     ['access', checkAccess],
     ['target', checkTarget],
   ] as const) {
     if (cache.preflightPassed.has(name)) continue;
-    const outcome = await outcomeOf(check(context, signal), signal);
-    if (outcome.kind !== 'done') {
-      if (!shouldGiveUp(outcome, context)) throw outcome.error;
-      const subject =
-        outcome.from === 'store'
-          ? 'the final capture could not be stored'
-          : 'the preflight checks could not run';
-      return { kind: 'failed', message: `${subject}: ${outcome.error.message}` };
-    }
-    cache.failingSince.delete(step.id);
-    if (outcome.value !== undefined) return outcome.value;
+    const obstacle = await attemptCheck(check(context, signal), context, signal);
+    if (obstacle !== undefined) return obstacle;
     cache.preflightPassed.set(name, deps.clock.tick());
   }
   return undefined;
+}
+
+/** A check that could not run is repeated, and finally fails. @throws KubeError or StoreError, while it is worth retrying */
+export async function attemptCheck<Result>(
+  check: Promise<Result>,
+  context: StepContext,
+  signal: AbortSignal,
+): Promise<Result | Observation> {
+  const outcome = await outcomeOf(check, signal);
+  if (outcome.kind === 'done') {
+    context.cache.failingSince.delete(context.step.id);
+    return outcome.value;
+  }
+  if (!shouldGiveUp(outcome, context)) throw outcome.error;
+  const subject =
+    outcome.from === 'store' ? 'the final capture could not be stored' : 'the preflight checks could not run';
+  return { kind: 'failed', message: `${subject}: ${outcome.error.message}` };
+}
+
+/** @returns the result, or an observation while objects remain. @throws KubeError */
+export async function continueDryRun(
+  point: OpenPoint,
+  { engine, identity, target, cache, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<DryRunProgress | Observation> {
+  const budget = { clock: deps.clock, time: DRY_RUN_BUDGET };
+  const progress = await engine.dryRun(point, identity, target, cache.dryRun, budget, signal);
+  cache.dryRun = progress;
+  return progress.done < progress.total
+    ? { kind: 'waiting', message: `dry run in ${target.name}: ${progress.done} of ${progress.total} objects` }
+    : progress;
+}
+
+/** The rollback of an interrupted restore gets this long to end. */
+const ROLLBACK_TIME = seconds(30);
+
+/** Half-swapped PVCs would be captured, or swapped back later, so this check cannot be skipped. @throws KubeError */
+export async function checkNoSwap(
+  { world: { plan, acceptedSpec }, identity, deps, age }: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const active = { region: plan.recoveryRegion, namespaces: acceptedSpec.resources.namespaces };
+  for (const { region, namespaces } of plan.move ? [plan.move.from, plan.move.to] : [active]) {
+    const access = deps.clusters.region(region);
+    if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+    const message = await restoreObstacle(
+      { cluster: access.cluster, scenario: identity },
+      namespaces,
+      signal,
+    );
+    if (message !== undefined) return { kind: age < ROLLBACK_TIME ? 'blocked' : 'failed', message };
+  }
+  return undefined;
+}
+
+/** What would keep the clear step waiting while the application is down. @throws KubeError */
+async function undeletablePvcs(
+  {
+    point,
+    cache,
+    target,
+    world: {
+      plan: { move },
+    },
+  }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (move?.returns !== true) return [];
+  const { replaced, removed } = clearingFor(point, cache.returning?.departed, move.to.namespaces);
+  const pvcs = (await liveObjects(target, [...replaced, ...removed.filter(isPvcKey)], signal)).map(
+    ({ object }) => object,
+  );
+  const isFenced = belongsTo(move.to);
+  const others = (await podsOf(target, { pvcs, members: [] }, signal)).filter((pod) => !isFenced(pod));
+  return [
+    ...pvcs.flatMap(finalizerFindings),
+    ...others.flatMap((pod) =>
+      findingAbout(
+        pod,
+        'it uses a PVC that has to be recreated, and does not belong to the scenario',
+        'stop it',
+      ),
+    ),
+    ...(await checkEach(pvcs, (pvc) => deletionFindings(target, pvc, signal))),
+  ];
 }
 
 /** @throws KubeError, StoreError */
@@ -82,26 +169,21 @@ async function checkAccess(context: RestoreContext, signal: AbortSignal): Promis
   const { world, identity, deps } = context;
   await checkStoreWritable(deps.store(inStoreOf(world.acceptedSpec, world.plan.store)), identity, signal);
   const message = await checkPermissionProblem(context, signal);
-  return message === undefined ? undefined : { kind: 'failed', message };
+  return message === undefined ? checkNoSwap(context, signal) : { kind: 'failed', message };
 }
 
 /** @throws KubeError */
 async function checkTarget(context: RestoreContext, signal: AbortSignal): Promise<Observation | undefined> {
-  const { engine, identity, target, point, cache, deps, world } = context;
+  const { target, point, cache, world } = context;
   if (world.execution.spec.skipPreflight === true) return undefined;
-  const budget = { clock: deps.clock, time: DRY_RUN_BUDGET };
-  const progress = await engine.dryRun(point, identity, target, cache.dryRun, budget, signal);
-  cache.dryRun = progress;
-  if (progress.done < progress.total)
-    return {
-      kind: 'waiting',
-      message: `dry run in ${target.name}: ${progress.done} of ${progress.total} objects`,
-    };
+  const progress = await continueDryRun(point, context, signal);
+  if ('kind' in progress) return progress;
   const capacity = await checkRecoveryCapacity(point, progress, target, signal);
   const deployers = await deployerFindings(deployerCheckOf(context), signal);
   const problems = [...progress.findings.filter(blocksMove(context)), ...deployers, ...capacity.findings].map(
     describeFinding,
   );
+  problems.push(...(await undeletablePvcs(context, signal)));
   if (problems.length === 0 && world.plan.move?.fenced === true)
     problems.push(...(await unprovisionablePvcs(point, target, signal)));
   if (problems.length === 0) return undefined;

@@ -18,10 +18,11 @@ import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
 import { deployerCheckOf } from './deployers.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { checkMovePreflight } from './move-preflight.ts';
+import { checkMovePreflight, checkNoSwap } from './move-preflight.ts';
 import { prepareDrTest } from './prepare-dr-test.ts';
 import { preparePvcRestore } from './pvc-restore.ts';
 import { recordOverwritten } from './record-overwritten.ts';
+import { checkObjects } from './restore-preflight.ts';
 import type { StepActions } from './step.ts';
 import { stopEarlierCopies } from './stop-earlier-copies.ts';
 import { describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
@@ -41,7 +42,7 @@ export const prepare: StepActions = {
 
 /** @throws KubeError, StoreError, PointDamagedError */
 async function prepareRegion(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
-  if (restoresPvcData(context.world.execution.spec)) return preparePvcRestore(context, signal);
+  if (isInPlaceRestore(context.world.plan)) return prepareRestore(context, signal);
   if (context.world.isDryRun === true) return dryRunMove(context, signal);
   const notes = await settleTarget(context, signal);
   const result = await detectConflicts(context, signal);
@@ -69,6 +70,17 @@ async function dryRunMove(context: RestoreContext, signal: AbortSignal): Promise
     : { kind: 'done', message: '' };
   if (result.kind !== 'done' || result.conflicts !== undefined) return result;
   return (await checkMovePreflight(context, signal)) ?? result;
+}
+
+/** @throws KubeError */
+async function prepareRestore(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  const obstacle = await checkNoSwap(context, signal);
+  if (obstacle !== undefined) return obstacle;
+  if (restoresPvcData(context.world.execution.spec)) return preparePvcRestore(context, signal);
+  const checked = await checkObjects(context, signal);
+  if (checked.kind !== 'done') return checked;
+  const result = await detectConflicts(context, signal);
+  return result.kind === 'done' ? { ...result, notes: checked.notes ?? [] } : result;
 }
 
 /**

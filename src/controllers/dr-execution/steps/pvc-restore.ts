@@ -1,14 +1,18 @@
 /**
  * The steps that restore the data of existing PVCs. A copy beside the original ends after `fill`.
  *
- *   prepare ─► fill/<PVC> … ─► stop ─► swap ─► start (always runs, and rolls back an incomplete swap)
+ *   prepare ─► fill/<PVC> … ─► stop ─► swap ─► start (always runs, and rolls back an incomplete swap) ─► recapture
  */
 import { textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { counted } from '../../../domain/counted.ts';
 import { drTestId, drTestIdentity } from '../../../domain/dr-test/namespace-names.ts';
-import { hasSucceeded, restoredPvcKeys } from '../../../domain/execution/pvc-restore.ts';
+import {
+  excludedPathWarnings,
+  hasSucceeded,
+  restoredPvcKeys,
+} from '../../../domain/execution/pvc-restore.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { hasBegun } from '../../../domain/execution/rollback.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
@@ -25,7 +29,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import { listIn, patchOne } from '../../../kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS, STATEFUL_SETS } from '../../../kube/resource-types.ts';
-import { holdPvcs, memberOf, podsOf, stoppedSide } from '../../../pvc-restore/hold.ts';
+import { hasHold, holdPvcs, memberOf, podsOf, stoppedSide } from '../../../pvc-restore/hold.ts';
 import {
   createRestoreRecord,
   type RestoreRecord,
@@ -33,7 +37,8 @@ import {
   recordName,
   updateRestoreRecord,
 } from '../../../pvc-restore/record.ts';
-import { bindPvc, releasePvcs, stagingOf, unbound } from '../../../pvc-restore/swap.ts';
+import { bindPvc, reclaimPoliciesOf, releasePvcs, stagingOf, unbound } from '../../../pvc-restore/swap.ts';
+import { describeDamagedRecord } from '../../../pvc-restore/unsettled.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
@@ -41,6 +46,7 @@ import { type HandOverState, removeStaging } from '../../../replication/volumes/
 import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/mover/marks.ts';
 import { boundTo } from '../../../replication/volumes/place/pre-bind.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
+import { checkSwap } from './restore-preflight.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 const idOf = ({ world }: StepContext): string => drTestId(world.execution.object.metadata.uid ?? '');
@@ -80,6 +86,8 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
       : await missingFencePermission(target, signal);
   const pvcs = unable ?? (spec.inPlace === true ? await livePvcs(context, target, signal) : []);
   if (typeof pvcs === 'string') return failed(pvcs);
+  const checked = await checkSwap(pvcs, target, context, signal);
+  if (checked.kind !== 'done') return checked;
   const [place, id] = [placeIn(target, context), idOf(context)];
   const owner = { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid };
   const until = keptUntil(world.acceptedSpec, deps.clock.now());
@@ -90,7 +98,7 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
     signal,
   );
   return (await readRestoreRecord(place, signal))?.id === id
-    ? { kind: 'done', message: `the restore is recorded in ${target.name}` }
+    ? { ...checked, message: `the restore is recorded in ${target.name}` }
     : waiting(
         `waiting for the cleanup of an earlier restore, which ConfigMap ${MOVER_NAMESPACE}/${recordName(place.scenario)} records`,
       );
@@ -116,10 +124,7 @@ const recordedStep = (work: Work): StepActions => ({
     const place = placeIn(access.cluster, context);
     const record = await readRestoreRecord(place, signal);
     if (record?.id === idOf(context)) return work(place, record, context, signal);
-    const name = recordName(place.scenario);
-    return failed(
-      `ConfigMap ${MOVER_NAMESPACE}/${name} is missing or damaged. No volume was deleted. Check that the PVCs are bound, then run: kubectl -n ${MOVER_NAMESPACE} delete --ignore-not-found configmap,validatingadmissionpolicy,validatingadmissionpolicybinding ${name}`,
-    );
+    return failed(describeDamagedRecord(place));
   },
 });
 
@@ -149,10 +154,15 @@ export const fill = recordedStep(async (place, record, context, signal) => {
       kind: 'done',
       message: `PersistentVolume ${name} is filled`,
       token: name,
-      notes: handOverWarnings(annotations),
+      notes: [...handOverWarnings(annotations), ...excludedFrom(restoring)],
     };
   });
 });
+
+function excludedFrom({ step, point }: RestoreContext): readonly string[] {
+  const volume = point.manifest.volumes?.find(({ claim }) => claim === subjectOf(step));
+  return excludedPathWarnings(subjectOf(step), volume?.restic?.excludedPaths);
+}
 
 async function fillVolume(
   claim: KubeObject,
@@ -194,7 +204,7 @@ async function copyPvc(
     return failed(`PVC ${keyText(metadata)} already exists: choose another name`);
   if (textAt(live, 'status', 'phase') === 'Bound') {
     await removeStaging(target, stagingOf(record), signal);
-    return { kind: 'done', message: `PVC ${keyText(metadata)} has the data` };
+    return { kind: 'done', message: `PVC ${keyText(metadata)} has the data`, notes: excludedFrom(context) };
   }
   if (live === undefined) {
     const copy = { ...unbound(original), metadata };
@@ -213,12 +223,18 @@ async function copyPvc(
 }
 
 export const stop = recordedStep(async (place, record, context, signal) => {
-  const held = await holdPvcs(place, record, signal);
-  if (held !== undefined) return waiting(held);
   // Filling can take hours, in which the PVCs may have been edited.
   const pvcs = await livePvcs(context, place.cluster, signal);
   if (typeof pvcs === 'string') return failed(pvcs);
-  await updateRestoreRecord(place, record, { state: 'Stopped', pvcs }, signal);
+  if (!(await hasHold(place, signal))) {
+    const checked = await checkSwap(pvcs, place.cluster, context, signal);
+    if (checked.kind !== 'done') return checked;
+  }
+  const held = await holdPvcs(place, record, signal);
+  if (held !== undefined) return waiting(held);
+  const isUndo = context.world.execution.spec.undo !== undefined;
+  const reclaimPolicies = await reclaimPoliciesOf(place, pvcs, isUndo, signal);
+  await updateRestoreRecord(place, record, { state: 'Stopped', pvcs, reclaimPolicies }, signal);
   return {
     kind: 'done',
     message: `stopped ${firstFew(record.members, 5) || 'nothing, because no Pod uses the PVCs'}`,

@@ -9,6 +9,7 @@ import { type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { PVCS } from '../../../kube/resource-types.ts';
+import { wasSwapped } from '../../../pvc-restore/hold.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { engineFor } from '../open-point.ts';
 import { type StepContext } from './step.ts';
@@ -71,7 +72,7 @@ export async function unchangedPvcs(
     const restoredFrom = pvc?.metadata.annotations?.[RECOVERY_POINT_ANNOTATION];
     if (pvc === undefined || restoredFrom === point.manifest.name) continue;
     const isOtherVolume = volume !== undefined && textAt(pvc, 'spec', 'volumeName') !== volume.name;
-    (isOtherVolume && restoredFrom === undefined ? recreated : kept).push(claim);
+    (isOtherVolume && restoredFrom === undefined && !wasSwapped(pvc) ? recreated : kept).push(claim);
   }
   return { kept, recreated };
 }

@@ -9,6 +9,7 @@ import { dns } from './dns.ts';
 import { close, open, reopen, withdraw } from './fencing.ts';
 import { prepare } from './prepare.ts';
 import { fill, start, stop, swap } from './pvc-restore.ts';
+import { recapture } from './recapture.ts';
 import { clone, demote, prepareDemotion, promote, revert, startPromotion } from './replicators.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';
@@ -39,6 +40,7 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Swap: swap,
   Start: start,
   Restore: restore,
+  Recapture: recapture,
   DNS: dns,
   Check: check,
   Cleanup: cleanup,

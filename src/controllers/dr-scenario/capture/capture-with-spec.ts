@@ -15,6 +15,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { readClusterUid } from '../../../kube/cluster-uid.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { ScenarioTooLargeError } from '../../../memory/size-limits.ts';
+import { restoreObstacle, UnsettledRestoreError } from '../../../pvc-restore/unsettled.ts';
 import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
 import type { CaptureDeps } from '../deps.ts';
@@ -28,6 +29,7 @@ export interface CaptureFailure {
   readonly reason: DRScenarioReason;
   readonly message: string;
   readonly stored?: StoreContents;
+  readonly restoreObstacle?: string;
   /** The selected namespaces, if the source has none of them. */
   readonly missing?: readonly string[];
   /** The dependency edge that refers to an unknown object. */
@@ -88,11 +90,22 @@ async function captureAndVerify(
   const access = deps.clusters.region(spec.source.region, identityOf(inputs));
   if (access.kind === 'unavailable') return failure('SourceUnavailable', access.message);
   const recovery = deps.clusters.region(spec.recovery.region, identityOf(inputs));
+  const { unsettledRestore, recoveryPoint } = inputs.parsed.status;
+  const assertSettled = async (): Promise<void> => {
+    if (unsettledRestore === undefined && recoveryPoint !== undefined && !recoveryPoint.claims) return;
+    const place = { cluster: access.cluster, scenario: identityOf(inputs) };
+    const obstacle = await restoreObstacle(place, spec.resources.namespaces, signal);
+    if (obstacle !== undefined) throw new UnsettledRestoreError(obstacle);
+  };
+  await assertSettled();
   const regions = {
+    beforePublish: assertSettled,
     source: access.cluster,
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
-    isRequested: isCaptureRequested(inputs.executions, inputs.parsed.status, deps.clock.now()),
+    isRequested:
+      unsettledRestore !== undefined ||
+      isCaptureRequested(inputs.executions, inputs.parsed.status, deps.clock.now()),
   };
   const scenario = identityOf(inputs);
   const engine = deps.engine(spec, identityOf(inputs));
@@ -231,6 +244,8 @@ export function refusedCapture(
 
 /** Converts an expected error into a failure. Rethrows any other error, which the worker loop retries. */
 export function toCaptureFailure(error: unknown, { source, recovery }: DRScenarioSpec): CaptureFailure {
+  if (error instanceof UnsettledRestoreError)
+    return { ...failure('RestoreIncomplete', error.message), restoreObstacle: error.message };
   if (error instanceof StoreError) return failure('CaptureFailed', error.message);
   if (error instanceof ScenarioTooLargeError) return failure('CaptureFailed', error.message);
   if (error instanceof InvalidRulesError) return failure('InvalidRule', error.message);

@@ -54,6 +54,7 @@ function run(
   const region = (name: string) => ({
     kind: 'available' as const,
     cluster: partialCluster(name, {
+      discover: async () => [],
       get: async (_type, key) => ({
         apiVersion: 'v1',
         kind: 'Namespace',

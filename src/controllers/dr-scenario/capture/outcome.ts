@@ -56,6 +56,8 @@ type CaptureResultByKind =
       readonly kind: 'failed';
       readonly reason: DRScenarioReason;
       readonly message: string;
+      /** Set if PVCs may be half swapped. */
+      readonly restoreObstacle?: string;
       /** Set if the store was pruned: a point failed verification, or the store is full. */
       readonly stored?: StoreContents;
       readonly startedAt: Tick;

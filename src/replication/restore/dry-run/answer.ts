@@ -61,7 +61,7 @@ export function explain(point: OpenPoint, key: string, object: KubeObject, error
 }
 
 /** Whether every object would get the same error. If so, the object is not at fault and continuing is pointless. */
-function isServerError({ code, message }: KubeError): boolean {
+export function isServerError({ code, message }: KubeError): boolean {
   switch (code) {
     case 'Unreachable':
     case 'UntrustedCertificate':

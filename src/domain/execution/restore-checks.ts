@@ -1,0 +1,89 @@
+/** Finds in live objects what would keep a PVC from being replaced, or a Pod from starting again. Pure. */
+import { arrayAt, at, fieldsAt, parseJson, textAt } from '../../api/fields.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
+import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { describeFinding } from '../feasibility/feasibility-finding.ts';
+import { describeTracker, trackerOf } from '../gitops/tracking.ts';
+import { references } from '../graph/references.ts';
+import { isProvisioned } from '../mover/folders.ts';
+import { parseQuantity } from '../quantity.ts';
+
+export const findingAbout = (object: KubeObject, message: string, remedy: string): readonly string[] => [
+  describeFinding({ object: objectKey(object), message, remedy }),
+];
+
+const COPY_BACK = 'restore it with --copy-to, and copy the files back';
+
+/** Why the PVC has to stay on its volume. */
+export function whyBoundForGood(pvc: KubeObject, volume: KubeObject): readonly string[] {
+  const { name } = volume.metadata;
+  if (!isProvisioned(volume))
+    return findingAbout(
+      pvc,
+      `it would leave the static PersistentVolume ${name}, which keeps the current data for its other users`,
+      COPY_BACK,
+    );
+  return declaresVolume(pvc, name)
+    ? findingAbout(pvc, `its manifest sets spec.volumeName to ${name}, and would no longer apply`, COPY_BACK)
+    : [];
+}
+
+function declaresVolume(pvc: KubeObject, name: string): boolean {
+  const applied = pvc.metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'];
+  return (
+    textAt(parseJson(applied ?? ''), 'spec', 'volumeName') === name ||
+    arrayAt(pvc, 'metadata', 'managedFields').some((entry) => {
+      const manager = textAt(entry, 'manager') ?? '';
+      const isDeployer = textAt(entry, 'operation') === 'Apply' || manager.startsWith('helm');
+      const ownsField = at(entry, 'fieldsV1', 'f:spec', 'f:volumeName') !== undefined;
+      return isDeployer && ownsField && !manager.startsWith(FIELD_MANAGER);
+    })
+  );
+}
+
+const READ_AT_START: readonly string[] = ['ConfigMap', 'Secret', 'PersistentVolumeClaim'];
+
+/** The keys of the objects that a running Pod can do without, but its replacement cannot. */
+export function neededToRestart(pod: KubeObject): readonly string[] {
+  const { namespace = '' } = pod.metadata;
+  const owner = controllerOf(pod);
+  const inputs = references([pod], { infer: true }).missing.filter(
+    ({ to, optional, certainty, field }) =>
+      !optional &&
+      certainty === 'certain' &&
+      READ_AT_START.includes(to.kind) &&
+      !field.includes('imagePullSecrets'),
+  );
+  return [
+    ...(owner === undefined ? [] : [refKey({ ...owner, group: groupOf(owner.apiVersion), namespace })]),
+    ...new Set(inputs.map(({ to }) => refKey(to))),
+  ];
+}
+
+/**
+ * A full quota denies a second copy of an object, but admits its replacement. One that was lowered below its usage
+ * denies both.
+ * @param denial the API server's message, which names the quota and the exceeded resources
+ */
+export const fitsAfterDeletion = (denial: string, quotas: readonly KubeObject[]): boolean =>
+  denial.includes('exceeded quota') &&
+  quotas
+    .filter(({ metadata }) => denial.includes(`quota: ${metadata.name},`))
+    .every((quota) => {
+      const amount = (...path: string[]): number => parseQuantity(textAt(quota, 'status', ...path)) ?? 0;
+      return Object.keys(fieldsAt(quota, 'status', 'hard') ?? {})
+        .filter((resource) => denial.includes(`${resource}=`))
+        .every((resource) => amount('used', resource) <= amount('hard', resource));
+    });
+
+/** Helm alone changes nothing until its next upgrade. */
+export function deployerWarnings(object: KubeObject): readonly string[] {
+  const tracker = trackerOf(object);
+  return tracker === undefined || tracker.kind === 'Helm'
+    ? []
+    : findingAbout(
+        object,
+        `the ${describeTracker(tracker)} may undo the restore`,
+        'suspend it, or revert the change in Git too',
+      );
+}
