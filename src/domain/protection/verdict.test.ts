@@ -113,6 +113,11 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
   ['data was carried forward', 'VolumeDataStale', withVolume({ copyError: 'timeout' })],
   ['a PVC is copied while in use', 'LiveCopyNotAllowed', withVolume({ consistency: 'None' })],
   ['checks have stopped', 'CheckOverdue', withVolume({ readBack: { nextAt: ago(2 * DAY) } })],
+  [
+    'the pre-filled volume is no longer read',
+    'CheckOverdue',
+    withVolume({ prefill: { state: 'Ready', seenAt: ago(DAY) } }),
+  ],
   ['no check could ever run', 'CheckOverdue', withVolume({ repository: 'shop/db' })],
   ['the recovery region has failed', 'RecoveryRegionLost', {}, { verdict: 'Failed' }],
   [

@@ -12,6 +12,7 @@ import { NOT_RECAPTURED } from '../execution/restore-frame.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
+import { isRecentlySeen } from '../mover/volume-evidence.ts';
 import { lagOf } from '../replicators/lag.ts';
 import { elapsed, fromRfc3339, type Instant, millis, minutes, parseDuration } from '../time.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
@@ -158,7 +159,11 @@ function volumeGaps(evidence: Evidence): Gap[] {
     : [{ kind: 'VolumeDataNotCopied', message: describeAtRisk(atRisk), pvcs: atRisk }, ...ofCopies];
 }
 
-function isCheckExpired({ readBack, repository, restored }: VolumeStatus, { spec, now }: Evidence): boolean {
+function isCheckExpired(
+  { readBack, repository, restored, prefill }: VolumeStatus,
+  { spec, now }: Evidence,
+): boolean {
+  if (prefill?.seenAt !== undefined && !isRecentlySeen(fromRfc3339(prefill.seenAt), now)) return true;
   // A repository whose state could never be read has no due time, so its first restore is the last evidence.
   const due = fromRfc3339(readBack?.nextAt ?? (repository && restored?.at) ?? '');
   return due !== undefined && isOverdue(due, checkPeriodOf(spec.replication.volumes), now);
