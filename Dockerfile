@@ -41,6 +41,8 @@ COPY --from=restic /usr/bin/restic /usr/local/bin/restic
 COPY --from=rclone /usr/local/bin/rclone /usr/local/bin/rclone
 COPY --from=build /bin/sync /usr/local/bin/sync
 COPY --from=build /usr/bin/getfattr /usr/bin/setfattr /usr/local/bin/
+# Node cannot pass a file name that is not UTF-8 to restic, which a download needs.
+COPY --from=build /usr/bin/xargs /usr/local/bin/xargs
 # package.json marks the files in dist as ES modules.
 COPY package.json LICENSE ./
 # This user matches the chart's Pod security context, so it owns a volume mounted at the store path.

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { bundle } from './bundle.ts';
 import { probesOf } from './demo/protection.ts';
 import { installAntipode, OPERATOR_NAMESPACE } from './harness/install.ts';
+import { pathWithRestic } from './harness/mover-process.ts';
 import { operatorCommand, PATIENT_LEASE } from './harness/operator.ts';
 import { freePort } from './harness/ports.ts';
 import { waitFor } from './harness/wait.ts';
@@ -37,7 +38,9 @@ async function install(target: Lab): Promise<Record<string, string>> {
     identity: 'lab',
     storeDir,
   });
-  const { logFile } = await target.run('operator', [...command, ...PATIENT_LEASE]);
+  // The operator runs restic to list and download files.
+  const PATH = await pathWithRestic((line) => console.error(line));
+  const { logFile } = await target.run('operator', [...command, ...PATIENT_LEASE], { PATH });
   await waitFor({ what: `the operator to be ready (${logFile})`, seconds: 120 }, async () =>
     (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
   );

@@ -40,8 +40,8 @@ export interface MoverProcess {
   result(): Promise<MoverResult>;
 }
 
-export const pathWithRestic = async (): Promise<string> =>
-  `${dirname((await addOnPrograms(['restic']))('restic'))}:/usr/bin:/bin`;
+export const pathWithRestic = async (progress?: (line: string) => void): Promise<string> =>
+  `${dirname((await addOnPrograms(['restic'], progress))('restic'))}:/usr/bin:/bin`;
 
 export function startMover(place: MoverPlace, operation: object, options: MoverOptions = {}): MoverProcess {
   const { task, confined, wrapper = [] } = options;

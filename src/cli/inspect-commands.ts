@@ -9,6 +9,8 @@ import { formatBytes } from '../domain/mover/progress.ts';
 import type { Instant } from '../domain/time.ts';
 import { inspection, readInspection } from '../inspect/client.ts';
 import { InspectError } from '../inspect/error.ts';
+import { printableName } from '../inspect/file-names.ts';
+import { folderMark, mayBeArchive, peek } from '../inspect/folder-archive.ts';
 import { visible } from '../report/text.ts';
 import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -71,23 +73,14 @@ export const addInspectCommands: AddCommand = (program, cli, ended) => {
     });
   add('download', 'Download a file of a PVC from a recovery point, or a folder as a tar archive')
     .argument('<pvc>', 'the PVC, as namespace/name')
-    .argument('<path>', 'file within the volume, or a folder with a final slash')
+    .argument('<path>', 'file or folder within the volume')
     .option('--to <file>', 'the file to create (default: the same name, in the current directory)')
     .action(
       async (scenario: string, pvc: string, path: string, options: Options & { readonly to?: string }) => {
-        const { to = `${posix.basename(path) || 'volume'}${path.endsWith('/') ? '.tar' : ''}` } = options;
+        const request = { action: 'Download', ...placeOf(pvc, path) } as const;
         ended(
-          await read(
-            scenario,
-            { action: 'Download', ...placeOf(pvc, path) },
-            options,
-            cli,
-            async (result) => {
-              const failure = await cli.createPrivateFile(to, result);
-              return failure === undefined
-                ? printed(`Saved ${line(to)}\n`)
-                : problem(`${to} was not saved: ${failure}`);
-            },
+          await read(scenario, request, options, cli, (result) =>
+            options.to === undefined ? saveUnderOwnName(path, result, cli) : save(options.to, result, cli),
           ),
         );
       },
@@ -96,16 +89,33 @@ export const addInspectCommands: AddCommand = (program, cli, ended) => {
 
 const printed = (output: string): Outcome => ({ kind: 'done', text: output, notes: [] });
 
+async function save(to: string, content: AsyncIterable<Uint8Array>, cli: CliContext): Promise<Outcome> {
+  const failure = await cli.createPrivateFile(to, content);
+  return failure === undefined ? printed(`Saved ${line(to)}\n`) : problem(`${to} was not saved: ${failure}`);
+}
+
+async function saveUnderOwnName(
+  path: string,
+  content: AsyncIterable<Uint8Array>,
+  cli: CliContext,
+): Promise<Outcome> {
+  const { head, all, close } = await peek(content);
+  // Earlier operators do not mark a folder.
+  const isFolder = head.equals(folderMark()) || (path.endsWith('/') && mayBeArchive(head));
+  const name = posix.basename(posix.resolve('/', path)) || 'volume';
+  return save(isFolder ? `${name}.tar` : name, all, cli).finally(close);
+}
+
 const placeOf = (pvc: string, path: string): Pick<InspectRequest, 'pvc' | 'path'> => ({
   pvc: pvc.split('/').slice(-2).join('/'),
   path: posix.resolve('/', path),
 });
 
 function listing(files: readonly FileEntry[]): string {
-  const rows = files.map(({ path, type, size, mtime }) => [
+  const rows = files.map(({ path, type, size, mtime, target }) => [
     mtime.replace(/\.\d+/, ''),
     type === 'file' ? formatBytes(size) : type,
-    line(type === 'dir' ? `${path}/` : path),
+    `${printableName(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` -> ${printableName(target)}`}`,
   ]);
   return files.length === 0
     ? 'The folder is empty.\n'

@@ -4,3 +4,6 @@ export class InspectError extends Error {
   readonly code = 'NotInspected';
   readonly retry = 'never';
 }
+
+/** restic found no file or folder at exactly this path. It may be spelled differently, or lead through a link. */
+export class NoSuchPathError extends InspectError {}

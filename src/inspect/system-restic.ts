@@ -1,12 +1,14 @@
 /** Runs restic as a child process of the operator, within the memory that the container has left. */
+import { isUtf8 } from 'node:buffer';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { onAbort } from '../kube/deadline.ts';
 import { ifAccessible } from '../mover/files.ts';
 import { environmentOf, flagsOf } from '../mover/restic.ts';
-import { InspectError } from './error.ts';
+import { InspectError, NoSuchPathError } from './error.ts';
 import type { ReadSnapshot, SnapshotRequest } from './read-files.ts';
 
 export const resticReader =
@@ -18,6 +20,29 @@ export const resticReader =
 const freeMemory = (): number =>
   Math.min(process.constrainedMemory() || totalmem(), totalmem()) - process.memoryUsage.rss();
 
+const NO_SUCH_PATH = /(not found in snapshot|, but is a "\w+"|: not found|: not a directory)$/;
+
+/** Node.js encodes arguments as UTF-8, so a last argument with other bytes is passed through xargs. */
+function startRestic(args: readonly string[], last: Buffer, env: NodeJS.ProcessEnv) {
+  const isDirect = isUtf8(last);
+  const child = isDirect
+    ? spawn('restic', [...args, last.toString()], { env })
+    : spawn('xargs', ['-0', 'restic', ...args], { env });
+  child.stdin.on('error', (error) => child.emit('error', error)).end(isDirect ? undefined : last);
+  const grandchild = (): number | undefined =>
+    isDirect || child.exitCode !== null || child.signalCode !== null
+      ? undefined
+      : Number(ifAccessible(() => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8'))) ||
+        undefined;
+  const kill = (): void => {
+    const pid = grandchild();
+    // xargs then reaps restic and exits.
+    if (pid === undefined) child.kill('SIGKILL');
+    else ifAccessible(() => process.kill(pid, 'SIGKILL'));
+  };
+  return { child, kill, pid: () => grandchild() ?? child.pid };
+}
+
 async function* runRestic(
   { command, path, ...source }: SnapshotRequest,
   environment: NodeJS.ProcessEnv,
@@ -27,38 +52,38 @@ async function* runRestic(
   const memoryBytes = freeMemory() * 0.7;
   const scratch = await mkdtemp(join(tmpdir(), 'antipode-inspect-'));
   const args = [
-    command,
+    ...(command === 'tree' ? ['cat', 'tree'] : ['dump', source.snapshot]),
     '--no-lock',
     '--no-cache',
     '--quiet',
-    ...(command === 'ls' ? ['--json'] : []),
     ...flagsOf(source, scratch),
-    source.snapshot,
-    path,
   ];
-  const child = spawn('restic', args, {
-    env: environmentOf(source, scratch, environment),
-    stdio: ['ignore', 'pipe', 'pipe'],
-    signal,
-    killSignal: 'SIGKILL',
-  });
+  const last = command === 'tree' ? Buffer.concat([Buffer.from(`${source.snapshot}:`), path]) : path;
+  const { child, kill, pid } = startRestic(args, last, environmentOf(source, scratch, environment));
   let [output, problem] = ['', ''];
   child.stderr.on('data', (data) => (output = `${output}${String(data)}`.slice(-600)));
   child.on('error', (error) => (problem ||= `restic did not run to its end: ${error.message}. ${output}`));
   const closed = new Promise((resolve) => child.once('close', resolve));
   const watchdog = setInterval(() => {
-    const status = ifAccessible(() => readFileSync(`/proc/${child.pid}/status`, 'utf8')) ?? '';
+    const status = ifAccessible(() => readFileSync(`/proc/${pid()}/status`, 'utf8')) ?? '';
     if (Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0) * 1024 < memoryBytes) return;
     problem =
       "the repository is too large for the operator's free memory: raise its memory limit, or restore the PVC with --copy-to";
-    child.kill('SIGKILL');
+    kill();
   }, 50);
+  const unfollow = onAbort(signal, () => {
+    problem = 'the request was cancelled';
+    kill();
+  });
   try {
     yield* child.stdout;
-    if ((await closed) !== 0) throw new InspectError(problem || `restic failed: ${output.trim()}`);
+    if ((await closed) === 0) return;
+    if (problem === '' && NO_SUCH_PATH.test(output.trim())) throw new NoSuchPathError(output.trim());
+    throw new InspectError(problem || `restic failed: ${output.trim()}`);
   } finally {
+    unfollow();
     clearInterval(watchdog);
-    child.kill('SIGKILL');
+    kill();
     await rm(scratch, { recursive: true, force: true });
   }
 }

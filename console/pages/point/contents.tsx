@@ -20,6 +20,7 @@ interface Folder {
 }
 
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 
 export function Contents({
   scenario,
@@ -46,17 +47,15 @@ export function Contents({
     setShown(await (await inspect(scenario, point, { action: 'Diff' })).text()),
   );
   const list = (pvc: string, path: string) =>
-    reading(async () =>
-      setShown({
-        pvc,
-        path,
-        files: parseFileList(await (await inspect(scenario, point, { action: 'List', pvc, path })).text()),
-      }),
-    );
-  const download = (pvc: string, path: string) =>
-    reading(async () =>
-      saveFile(nameOf(path), await inspect(scenario, point, { action: 'Download', pvc, path })),
-    );
+    reading(async () => {
+      const files = parseFileList(
+        await (await inspect(scenario, point, { action: 'List', pvc, path })).text(),
+      );
+      // A link leads to another folder, or to one file in it.
+      setShown({ pvc, path: files[0] === undefined ? path : parentOf(files[0].path), files });
+    });
+  const download = (pvc: string, path: string, name = nameOf(path)) =>
+    reading(async () => saveFile(name, await inspect(scenario, point, { action: 'Download', pvc, path })));
   return (
     <>
       <div class="buttons">
@@ -75,21 +74,27 @@ export function Contents({
           <div class="buttons">
             <bdi>{`${shown.pvc}: ${shown.path}`}</bdi>
             {shown.path !== '/' && (
-              <Button
-                variant="plain"
-                onClick={list(shown.pvc, shown.path.slice(0, shown.path.lastIndexOf('/')) || '/')}
-              >
+              <Button variant="plain" onClick={list(shown.pvc, parentOf(shown.path))}>
                 Parent folder
               </Button>
             )}
+            <Button
+              variant="plain"
+              onClick={download(shown.pvc, shown.path, `${nameOf(shown.path) || 'volume'}.tar`)}
+            >
+              Download folder
+            </Button>
           </div>
           <Table label="Files" class="compact" head={['Name', 'Size', 'Modified']}>
             <Body>
-              {shown.files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime }) => (
+              {shown.files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime, target }) => (
                 <Row key={path}>
                   <RowName>
-                    <Button variant="plain" onClick={(type === 'dir' ? list : download)(shown.pvc, path)}>
-                      <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}`}</bdi>
+                    <Button
+                      variant="plain"
+                      onClick={(type === 'dir' || type === 'symlink' ? list : download)(shown.pvc, path)}
+                    >
+                      <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` → ${target}`}`}</bdi>
                     </Button>
                   </RowName>
                   <Cell label="Size">{type === 'file' ? size(bytes) : '–'}</Cell>

@@ -7,6 +7,8 @@ export const fileEntry = z.object({
   type: z.string(),
   size: z.number().default(0),
   mtime: z.string(),
+  /** Of a symbolic link. */
+  target: z.string().optional(),
 });
 export type FileEntry = z.infer<typeof fileEntry>;
 

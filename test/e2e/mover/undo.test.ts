@@ -133,6 +133,13 @@ test('files are listed and downloaded, and no file is overwritten', async () => 
   await expect(download()).rejects.toThrow('EEXIST');
 });
 
+test('a folder is saved as a tar archive, also without a final slash', async () => {
+  await dr('download', APP, `${APP}/files`, 'scans', '--point', 'good');
+
+  expect(readFileSync(join(cwd, 'scans.tar')).includes(SCAN)).toBe(true);
+  rmSync(join(cwd, 'scans.tar'));
+});
+
 test.each(['files', 'download'])('%s fails for a path that is not there', async (command) => {
   await expect(dr(command, APP, `${APP}/files`, 'absent')).rejects.toThrow(/cannot deliver.*\/absent/);
   expect(existsSync(join(cwd, 'absent'))).toBe(false);

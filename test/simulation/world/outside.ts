@@ -50,15 +50,19 @@ export function modelledOutside(world: World, client: Client): Outside {
       const files = world.bucket.isDown ? undefined : readSnapshot(world.bucket, connection, snapshot);
       if (files === undefined) throw new InspectError('restic failed: the snapshot cannot be read');
       if (command === 'dump') {
-        const file = files.get(path.slice(1));
-        if (file === undefined) throw new InspectError(`restic failed: ${path} is not in the snapshot`);
+        const file = files.get(path.toString().slice(1));
+        if (file === undefined)
+          throw new InspectError(`restic failed: ${path.toString()} is not in the snapshot`);
         yield Buffer.from(file.content);
         return;
       }
-      for (const [name, { bytes, modifiedAt }] of files) {
-        const entry = { name, path: `/${name}`, type: 'file', size: bytes, mtime: new Date(modifiedAt) };
-        yield Buffer.from(`${JSON.stringify(entry)}\n`);
-      }
+      const nodes = [...files].map(([name, { bytes, modifiedAt }]) => ({
+        name,
+        type: 'file',
+        size: bytes,
+        mtime: new Date(modifiedAt),
+      }));
+      yield Buffer.from(JSON.stringify({ nodes }));
     },
     makeKeyPair: () => {
       const d = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString('base64url');
