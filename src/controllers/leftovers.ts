@@ -4,6 +4,8 @@
  */
 import type { KubeObject } from '../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../api/ownership.ts';
+import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthReason } from '../api/v1alpha1/reasons/region-health.ts';
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
@@ -37,6 +39,7 @@ export interface LeftoversDeps {
   readonly clusters: Clusters;
   /** Other installations may use the same region. Without it, nothing is known to be ours. */
   readonly objectiveUid: string | undefined;
+  /** Those of all namespaces and shards. */
   readonly watched: Watched;
   readonly events: EventRecorder;
   readonly clock: Clock;
@@ -89,12 +92,17 @@ async function sweepRegion(sweep: Sweep, signal: AbortSignal): Promise<void> {
   }
   sightings.set(region.name, seen);
   reportKept(due.report, sweep);
-  const executions = new Set(due.remove.flatMap((one) => executionIdOf(one) ?? []));
+  const unneeded = await withoutNeeded(due.remove, sweep, signal);
+  for (const { object, scenario: owner } of unneeded)
+    sweep.log.info({ cluster: region.name, owner, object: describe(object) }, 'removing a leftover');
+  const executions = new Set(unneeded.flatMap((one) => executionIdOf(one) ?? []));
   const steps = [
-    ...due.remove
+    ...unneeded
       .filter((one) => executionIdOf(one) === undefined)
-      .map((one) => () => removeForScenario(one, sweep, signal)),
-    ...[...executions].map((id) => () => removeForExecution(id, sweep, signal)),
+      .map((one) => () => removeTemporary(one, { region, late, now: clock.now() }, signal)),
+    ...[...executions].map((id) => async () => {
+      await removeDrTest(region, id, signal);
+    }),
     ...[GROUPED, SINGLE].map((family) => () => removeLateContents(family, region, late, signal)),
     async () => {
       if ((await settingsIn(region, signal)) !== undefined) await removeAbandonedClones(region, signal);
@@ -114,7 +122,7 @@ function executionIdOf({ object, scenario }: FoundTemporary): string | undefined
   return scenario === scenarioLabel(drTestIdentity(uid)) ? uid : undefined;
 }
 
-function judgeIn(region: string, watched: Watched): (found: FoundTemporary) => Fate {
+function judgeIn(region: string, watched: Omit<Watched, 'regions'>): (found: FoundTemporary) => Fate {
   const scenarios = new Map(
     watched.scenarios().map((one) => {
       const { namespace = '', name } = one.metadata;
@@ -146,20 +154,34 @@ function judgeIn(region: string, watched: Watched): (found: FoundTemporary) => F
   };
 }
 
-async function removeForScenario(found: FoundTemporary, sweep: Sweep, signal: AbortSignal): Promise<void> {
-  const { object, scenario, purpose } = found;
-  const { region, late, clock, clusters, log } = sweep;
-  // The snapshot of a finished capture is the base for the next copy, and is deleted with its RecoveryPoint.
-  if (purpose === 'point' && (await mayHavePoint(found, clusters.objective, signal))) return;
-  await removeTemporary(found, { region, late, now: clock.now() }, signal);
-  log.info({ cluster: region.name, owner: scenario, object: describe(object) }, 'removed a leftover');
+/** @throws KubeError */
+async function withoutNeeded(
+  candidates: readonly FoundTemporary[],
+  { region, clusters: { objective } }: Sweep,
+  signal: AbortSignal,
+): Promise<readonly FoundTemporary[]> {
+  const unneeded: FoundTemporary[] = [];
+  for (const one of candidates)
+    if (!(await isBaseOfPoint(one, objective, signal)) && !(await awaitsCleanup(one, region, signal)))
+      unneeded.push(one);
+  if (unneeded.length === 0) return [];
+  // The watches may be stale, so only a direct read shows that an owner is absent.
+  const scenarios = await objective.list(resourceOf(drScenarioKind), {}, signal);
+  const executions = await objective.list(resourceOf(drExecutionKind), {}, signal);
+  const judge = judgeIn(region.name, {
+    scenarios: () => scenarios.items,
+    executions: () => executions.items,
+  });
+  return unneeded.filter((one) => judge(one).kind === 'remove');
 }
 
-async function mayHavePoint(
-  { object, scenario }: FoundTemporary,
+/** The snapshot of a finished capture is the base for the next copy, and is deleted with its RecoveryPoint. */
+async function isBaseOfPoint(
+  { object, scenario, purpose }: FoundTemporary,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<boolean> {
+  if (purpose !== 'point') return false;
   const name = object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION];
   // The label of a scenario in a very long namespace is truncated before its dot.
   const [, namespace] = /^([^.]+)\./.exec(scenario) ?? [];
@@ -170,12 +192,12 @@ async function mayHavePoint(
   );
 }
 
-/** Waits for dr-test-cleanup.ts, because a kept copy or a rollback may still need these objects. */
-async function removeForExecution(id: string, { region, log }: Sweep, signal: AbortSignal): Promise<void> {
-  if ((await listDrTestNamespaces(region, id, signal)).length > 0) return;
-  if ((await listRestoreRecords(region, signal)).some((record) => record.id === id)) return;
-  await removeDrTest(region, id, signal);
-  log.info({ cluster: region.name, drill: id }, 'removed the volumes of an ended execution');
+/** dr-test-cleanup.ts comes first, because a kept copy or a rollback may still need the object. */
+async function awaitsCleanup(found: FoundTemporary, region: Cluster, signal: AbortSignal): Promise<boolean> {
+  const id = executionIdOf(found);
+  if (id === undefined) return false;
+  if ((await listDrTestNamespaces(region, id, signal)).length > 0) return true;
+  return (await listRestoreRecords(region, signal)).some((record) => record.id === id);
 }
 
 const describe = ({ kind, metadata }: KubeObject): string => `${kind} ${keyText(metadata)}`;
@@ -187,6 +209,6 @@ function reportKept(kept: readonly FoundTemporary[], { events, health, region }:
     health,
     'Normal',
     'VolumesKept' satisfies RegionHealthReason,
-    `no scenario updates these volumes, and they are kept because they may be the last copy of their data: ${firstFew(names, 4)}. Recreate or resume the scenario to use them, or delete them. To list them, run in ${region.name}: kubectl -n ${MOVER_NAMESPACE} get pvc,pv -l antipode.dev/volume-purpose=staging -L antipode.dev/scenario`,
+    `no scenario updates these volumes, and they are kept because they may be the last copy of their data: ${firstFew(names, 4)}. Recreate or resume the scenario to use them, or delete those that no application uses. To list them, run in ${region.name}: kubectl -n ${MOVER_NAMESPACE} get pvc,pv -l antipode.dev/volume-purpose=staging -L antipode.dev/scenario`,
   );
 }

@@ -136,10 +136,12 @@ const isOf = ({ apiVersion, kind }: KubeObject, of: KindName): boolean =>
   kind === of.kind && groupOf(apiVersion) === of.group;
 
 function matches({ metadata }: KubeObject, { namespace, labelSelector = '' }: ListOptions): boolean {
-  const wanted = labelSelector.split(',').filter((term) => term !== '');
+  const wanted = labelSelector.split(/,(?![^(]*\))/).filter((term) => term !== '');
   return (
     (namespace === undefined || metadata.namespace === namespace) &&
     wanted.every((term) => {
+      const [, key = '', values] = /^(\S+) in \((.*)\)$/.exec(term) ?? [];
+      if (values !== undefined) return values.split(',').includes(metadata.labels?.[key] ?? '');
       const [label = '', value] = term.split('=');
       return value === undefined ? label in (metadata.labels ?? {}) : metadata.labels?.[label] === value;
     })

@@ -30,7 +30,7 @@ export function ownerStateOf(
 export interface Temporary {
   /**
    * `run`: a part of one copy, prune or read-back. `input`: anything else that is created again when it is needed.
-   * `fill`: the Pod that writes to a staging volume, or an alias that it mounts.
+   * `fill`: the Pod that fills or uploads a staging volume, or an alias that it mounts.
    */
   readonly role: 'run' | 'input' | 'fill' | 'staging-volume' | 'hand-over';
   readonly owner: OwnerState;

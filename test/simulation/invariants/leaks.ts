@@ -2,6 +2,7 @@
 import { textAt } from '../../../src/api/fields.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import { MOVER_NAMESPACE } from '../world/installation.ts';
+import { scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { PURPOSE_LABEL } from './copies.ts';
 
@@ -20,12 +21,31 @@ function isTemporary({ kind, metadata: { namespace, name, labels = {} }, status 
   return has('mover') || labels[PURPOSE_LABEL] !== undefined || name.startsWith('antipode-restore-');
 }
 
-const temporaries = ({ regions }: World): Map<string, string> =>
+const isNamedAsKept = ({ objective }: World, { metadata }: ApiObject): boolean =>
+  objective.api
+    .everything()
+    .filter((event) => textAt(event, 'reason') === 'VolumesKept')
+    .some((event) => new RegExp(`${metadata.name}|and \\d+ more`).test(textAt(event, 'message') ?? ''));
+
+/** A staging PVC without a scenario may stay only if the user is told. */
+function isForgotten(world: World, object: ApiObject): boolean {
+  const { labels = {} } = object.metadata;
+  return (
+    object.kind === 'PersistentVolumeClaim' &&
+    labels[PURPOSE_LABEL] === 'staging' &&
+    !scenarios(world).some(
+      ({ metadata }) => `${metadata.namespace}.${metadata.name}` === labels['antipode.dev/scenario'],
+    ) &&
+    !isNamedAsKept(world, object)
+  );
+}
+
+const temporaries = (world: World): Map<string, string> =>
   new Map(
-    regions.flatMap(({ name, api }) =>
+    world.regions.flatMap(({ name, api }) =>
       api
         .everything()
-        .filter(isTemporary)
+        .filter((object) => isTemporary(object) || isForgotten(world, object))
         .map(({ kind, metadata }) => [
           metadata.uid,
           `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${name}`,

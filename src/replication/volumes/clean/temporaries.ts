@@ -1,10 +1,12 @@
 /** Finds the temporary objects of all scenarios in a region by their labels, and removes single ones. */
-import { textAt } from '../../../api/fields.ts';
+import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { Temporary } from '../../../domain/mover/leftovers.ts';
 import { podState } from '../../../domain/mover/pod.ts';
+import { claimNamesOf } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { handOverStage } from '../../../domain/mover/staging-state.ts';
 import type { Instant } from '../../../domain/time.ts';
 import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -49,12 +51,18 @@ const workOf = (object: KubeObject): string =>
     ? `${labelOf(object, SCENARIO_LABEL)} ${labelOf(object, MOVER_LABEL)}`
     : object.metadata.name;
 
+/** It belongs to the application, although its marks were not removed. */
+const isDelivered = (object: KubeObject): boolean =>
+  object.kind === VOLUME.kind && handOverStage(object, undefined).kind === 'Delivered';
+
 function roleOf(object: KubeObject): Temporary['role'] {
   const purpose = labelOf(object, PURPOSE_LABEL);
   const isAlias =
     labelOf(object, ALIAS_LABEL) !== '' ||
     textAt(object, 'spec', 'selector', 'matchLabels', ALIAS_LABEL) !== undefined;
   if (object.kind === VOLUME.kind && !isAlias) return 'hand-over';
+  // It uploads a volume that was set aside, in either region.
+  if (purpose === 'prune' && claimNamesOf(at(object, 'spec')).length > 0) return 'fill';
   if (purpose !== 'staging') return RUNS.includes(purpose) ? 'run' : 'input';
   return object.kind === POD.kind || isAlias ? 'fill' : 'staging-volume';
 }
@@ -73,7 +81,9 @@ export async function findTemporaries(
       }),
     ),
   );
-  const objects = lists.flat().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const objects = lists
+    .flat()
+    .filter((object) => object.metadata.deletionTimestamp === undefined && !isDelivered(object));
   const pods = new Map<string, Temporary['pod']>();
   for (const pod of objects.filter(({ kind }) => kind === POD.kind))
     if (pods.get(workOf(pod)) !== 'running' && !(await lacksTask(pod, region, signal)))
@@ -89,13 +99,14 @@ export async function findTemporaries(
 
 /** A Pod's Secret is deleted with it. @throws KubeError */
 export async function removeTemporary(
-  { object, purpose, role }: FoundTemporary,
+  { object, purpose }: FoundTemporary,
   { region, late, now }: { readonly region: Cluster; readonly late: LateContents; readonly now: Instant },
   signal: AbortSignal,
 ): Promise<void> {
   if (purpose === 'point')
     return removeObjects([object], object.kind === GROUP.kind ? GROUPED : SINGLE, region, late, signal);
   if (object.kind === PVC.kind) return removeClaim(object, region, signal);
-  if (object.kind === POD.kind && role === 'fill') await recordUnattendedFill(object, region, now, signal);
+  if (object.kind === POD.kind && purpose === 'staging')
+    await recordUnattendedFill(object, region, now, signal);
   return removeOne(region, object, signal);
 }
