@@ -38,7 +38,7 @@ test.for([
   async ([, objective, creator, remaining]) => {
     const [clock, region] = [manualClock(), memoryCluster('west', { '': ['Pod'] })];
     const owner = { namespace: 'dr', name: 'shop', uid: 'u', objective: creator };
-    const metadata = ownerMetadataFor({ owner, store: '' }, 'backup', 'p');
+    const metadata = { ...ownerMetadataFor({ owner, store: '' }, 'backup', 'p') };
     region.put(anObject('Pod', 'antipode-data/copy', { metadata, status: { phase: 'Running' } }));
     const reconcile = leftoversReconciler({
       clusters: { objective, region: () => ({ kind: 'available', cluster: region.cluster }) },

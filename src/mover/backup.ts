@@ -1,15 +1,23 @@
 /** Copies a volume into its repository. */
-import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
 import { findMissingPacks } from './check.ts';
-import { excludeOption, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
+import { excludeOption, ifAccessible, joined, LOST_AND_FOUND, topLevel, type Volume, walk } from './files.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { withUnlock } from './locks.ts';
 import { REPLACES_TAG } from './replacement.ts';
-import { EXIT, failureOf, query, type Restic, type ResticRun, type RunOptions } from './restic.ts';
+import {
+  EXIT,
+  failureOf,
+  isVanished,
+  query,
+  type Restic,
+  type ResticRun,
+  type RunOptions,
+} from './restic.ts';
 import { readAttributes } from './root-attributes.ts';
 import { FileSampler } from './sample-files.ts';
 import { asSource } from './server-folders.ts';
@@ -37,16 +45,17 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const checking = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
 
   const { exclude = [] } = operation;
-  const source = asSource(volume, exclude);
-  const { bytes, sampler, recent, sweeper } = survey(source, operation);
+  const surveyed = surveyOrFailure(volume, operation);
+  if ('reason' in surveyed) return (await checking) ?? surveyed;
+  const { source, bytes, sampler, recent, sweeper } = surveyed;
 
   const sample = sampler.sample(volume, place.onWarning);
   const isSmall = bytes <= SMALL.bytes && sample.files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, sweeper?.patterns ?? [], operation, place);
   // A small volume needs little memory too, so its copy does not wait for the check.
-  const damage = isSmall ? undefined : await checking;
-  if (damage !== undefined) return damage;
-  const cwd = topLevel(source).length === 0 ? placeholderIn(place.scratch) : volume;
+  const problem = isSmall ? undefined : await checking;
+  if (problem !== undefined) return problem;
+  const cwd = hasEntriesToStore(source) ? volume : placeholderIn(place.scratch);
   const args = [
     ...source.skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
@@ -85,7 +94,7 @@ async function isUnchanged(
 
 /** Stores the working directory, and creates the repository if there is none. */
 export async function saveSnapshot(
-  { point, owner, endedHosts }: Pick<BackupOperation, 'point' | 'owner' | 'endedHosts'>,
+  { point, owner, ...abandoned }: Pick<BackupOperation, 'point' | 'owner' | 'endedHosts' | 'earlierLocks'>,
   flags: readonly string[],
   restic: Restic,
   options: RunOptions,
@@ -100,12 +109,18 @@ export async function saveSnapshot(
     `--tag=${OWNER_TAG}${owner}`,
     ...flags,
   ];
-  const save = (): Promise<ResticRun> => withUnlock(restic, endedHosts, () => restic(args, options));
+  const save = (): Promise<ResticRun> => withUnlock(restic, abandoned, () => restic(args, options));
   const run = await save();
   if (run.code !== EXIT.noRepository) return run;
   const created = await restic(['init']);
   return created.code === EXIT.ok ? save() : created;
 }
+
+/** restic skips sockets. An entry that cannot be read counts, so that restic reports it. */
+const hasEntriesToStore = (volume: Volume): boolean =>
+  topLevel(volume).some(
+    (name) => ifAccessible(() => lstatSync(joined(`${volume.root}/`, name)))?.isSocket() !== true,
+  );
 
 /** restic refuses to save an empty snapshot. This directory has only the entry that no restore writes. */
 function placeholderIn(scratch: string): string {
@@ -123,7 +138,7 @@ async function resultOf(
   const hasEnded = run.code === EXIT.ok || run.code === EXIT.incomplete;
   if (!hasEnded || snapshot === undefined) return { ...failureOf(run), discard };
   // restic stores a snapshot even if it could not read some files. Only files deleted meanwhile may be missing.
-  const unreadable = run.fileErrors.filter(({ message }) => !message.includes('no such file or directory'));
+  const unreadable = run.fileErrors.filter(({ message }) => !isVanished(message));
   if (unreadable.length > 0 || (run.code === EXIT.incomplete && run.fileErrors.length === 0)) {
     const detail = firstFew(
       unreadable.map(({ message }) => message.replace(volume, '')),
@@ -149,6 +164,17 @@ async function resultOf(
     wasFullRead,
     discard,
   };
+}
+
+/** An error of the disk or the file server says nothing about the bucket. */
+function surveyOrFailure(root: string, operation: BackupOperation) {
+  try {
+    const source = asSource(root, operation.exclude);
+    return { source, ...survey(source, operation) };
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    return failure('Unreadable', error.message.replace(root, ''));
+  }
 }
 
 function survey(volume: Volume, { parent }: BackupOperation) {

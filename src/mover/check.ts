@@ -1,8 +1,9 @@
 /** Checks a repository, and repairs it around a new copy of the source. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { arrayAt } from '../api/fields.ts';
-import type { MoverFailure, MoverResult, Slice } from '../domain/mover/task.ts';
+import { arrayAt, numberAt } from '../api/fields.ts';
+import type { AbandonedLocks } from '../domain/mover/abandoned-locks.ts';
+import { failure, type MoverFailure, type MoverResult, type Slice } from '../domain/mover/task.ts';
 import { confirmingDamage } from './damage.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
@@ -11,27 +12,41 @@ import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 const PACKS_PER_REPAIR = 32;
 
 /** Each Pod starts with an empty cache, so the cache hides nothing. */
-const check = (restic: Restic, flag: string): Promise<ResticRun> =>
-  restic(['check', flag, '--no-lock', '--with-cache', '--json'], { progress: {} });
+const check = (restic: Restic, ...flags: readonly string[]): Promise<ResticRun> =>
+  restic(['check', ...flags, '--no-lock', '--with-cache', '--json'], { progress: {} });
+
+/** A check passes only if restic reports that it ran to its end. One that could not run shows no damage either. */
+function problemOf(run: ResticRun): MoverFailure | undefined {
+  if (run.code === EXIT.ok && run.stopped === undefined && numberAt(run.summary, 'num_errors') === 0)
+    return undefined;
+  const problem = failureOf(run);
+  return problem.reason === 'ResticFailed'
+    ? failure('ResticFailed', `the repository could not be checked: ${problem.detail || 'no result'}`)
+    : problem;
+}
 
 export async function checkSlice({ index, count }: Slice, restic: Restic): Promise<MoverResult> {
   const run = await confirmingDamage(() => check(restic, `--read-data-subset=${index + 1}/${count}`));
-  return run.code === EXIT.ok ? { kind: 'Checked' } : failureOf(run);
+  return problemOf(run) ?? { kind: 'Checked' };
 }
 
 /**
  * restic uploads nothing that its index lists, so one lost pack would spoil every later copy. No snapshot has this
- * host, which limits the check to the index and the list of packs. Other errors are left to the copy.
+ * host, which limits the check to the index and the list of packs.
+ * @returns the damage, or why the check could not run
  */
 export async function findMissingPacks(restic: Restic): Promise<MoverFailure | undefined> {
-  const run = await confirmingDamage(() => check(restic, '--host=none'));
-  return run.code === EXIT.ok ? undefined : (run.damage ?? run.stopped);
+  let run = await confirmingDamage(() => check(restic, '--host=none'));
+  // Before 0.19, restic always reads the folders of all snapshots too.
+  if (run.output.includes('unknown flag: --host')) run = await confirmingDamage(() => check(restic));
+  // The first copy creates the repository.
+  return run.code === EXIT.noRepository ? undefined : problemOf(run);
 }
 
 interface RepairPlace {
   readonly restic: Restic;
   readonly scratch: string;
-  readonly endedHosts: readonly string[];
+  readonly abandoned: AbandonedLocks;
 }
 
 /**
@@ -55,7 +70,7 @@ async function dropDamagedData(place: RepairPlace): Promise<MoverFailure | undef
   const run = await check(place.restic, '--read-data');
   if (run.stopped !== undefined) return run.stopped;
   const packs = arrayAt(run.summary, 'broken_packs').map(String);
-  if (run.code !== EXIT.ok && run.damage === undefined && packs.length === 0) return failureOf(run);
+  if (run.summary === undefined || (run.damage === undefined && packs.length === 0)) return problemOf(run);
   while (problem === undefined && packs.length > 0)
     problem = await repair(['packs', ...packs.splice(0, PACKS_PER_REPAIR)], place);
   return problem;
@@ -63,10 +78,10 @@ async function dropDamagedData(place: RepairPlace): Promise<MoverFailure | undef
 
 async function repair(
   args: readonly string[],
-  { restic, scratch, endedHosts }: RepairPlace,
+  { restic, scratch, abandoned }: RepairPlace,
 ): Promise<MoverFailure | undefined> {
   const cwd = mkdtempSync(join(scratch, 'repair'));
-  const run = await withUnlock(restic, endedHosts, () => restic(['repair', ...args], { cwd }), {
+  const run = await withUnlock(restic, abandoned, () => restic(['repair', ...args], { cwd }), {
     overridesBackups: true,
   });
   rmSync(cwd, { recursive: true });

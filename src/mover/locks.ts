@@ -7,33 +7,36 @@
  * because it deletes no intact data and nothing is protected meanwhile.
  */
 import { at, textAt } from '../api/fields.ts';
+import { type AbandonedLocks, isAbandonedLock } from '../domain/mover/abandoned-locks.ts';
 import { EXIT, query, type Restic, type ResticRun } from './restic.ts';
 
 /** Runs `command`, and once more after removing abandoned locks if the repository is locked. */
 export async function withUnlock(
   restic: Restic,
-  endedHosts: readonly string[],
+  abandoned: AbandonedLocks,
   command: () => Promise<ResticRun>,
   { overridesBackups = false }: { readonly overridesBackups?: boolean } = {},
 ): Promise<ResticRun> {
   const first = await command();
   if (first.code !== EXIT.locked) return first;
-  const removeAll = await areAllAbandoned(restic, endedHosts, overridesBackups);
+  const removeAll = await areAllAbandoned(restic, abandoned, overridesBackups);
   const unlocked = await restic(['unlock', ...(removeAll ? ['--remove-all'] : [])]);
   return unlocked.code === EXIT.ok ? command() : unlocked;
 }
 
 async function areAllAbandoned(
   restic: Restic,
-  endedHosts: readonly string[],
+  abandoned: AbandonedLocks,
   overridesBackups: boolean,
 ): Promise<boolean> {
   const ids: string[] = [];
-  await restic(['list', 'locks', '--no-lock', '--quiet'], { onLine: (id) => ids.push(id) });
+  const listed = await restic(['list', 'locks', '--no-lock', '--quiet'], { onLine: (id) => ids.push(id) });
+  if (listed.code !== EXIT.ok) return false;
   for (const id of ids) {
     const { value: lock } = await query(restic, ['cat', 'lock', id]);
     if (overridesBackups && at(lock, 'exclusive') === false) continue;
-    if (at(lock, 'exclusive') !== true || !endedHosts.includes(textAt(lock, 'hostname') ?? '')) return false;
+    if (at(lock, 'exclusive') !== true || !isAbandonedLock(id, textAt(lock, 'hostname') ?? '', abandoned))
+      return false;
   }
   return ids.length > 0;
 }

@@ -36,7 +36,7 @@ export async function prune(
   if (ids.length > 0 || value.length === 0) {
     const command = ids.length > 0 ? ['forget', ...ids, '--prune'] : ['prune'];
     // Only stale locks are removed: if this Pod is late, any other may belong to a prune that is running.
-    const pruned = await withUnlock(restic, [], () =>
+    const pruned = await withUnlock(restic, { endedHosts: [] }, () =>
       restic([...command, `--max-repack-size=${limit}`], { onLine }),
     );
     if (pruned.code !== EXIT.ok) return failureOf(pruned);

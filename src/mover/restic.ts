@@ -67,6 +67,11 @@ const FILE_ERROR_LIMIT = 10_000;
 const CHOWN_REFUSED = /^lchown .*: operation not permitted$/s;
 const RATE_WINDOW = seconds(10);
 
+export const isVanished = (error: string): boolean => error.includes('no such file or directory');
+
+/** A copy accepts files that were deleted meanwhile, so their errors must leave room for the others. */
+const limitFor = (error: string): number => (isVanished(error) ? FILE_ERROR_LIMIT / 2 : FILE_ERROR_LIMIT);
+
 export function createRestic(task: MoverTask, scratch: string, context: MoverContext): Restic {
   const env = environmentOf(task, scratch, context.environment);
   const flags = flagsOf(task, scratch);
@@ -164,7 +169,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       const message = parseJson(line);
       const error = textAt(message, 'error', 'message');
       if (error !== undefined && CHOWN_REFUSED.test(error)) wasChownRefused = true;
-      else if (error !== undefined && fileErrors.length < FILE_ERROR_LIMIT)
+      else if (error !== undefined && fileErrors.length < limitFor(error))
         fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
       const text = (error ?? textAt(message, 'message') ?? line).trim();
       damage ??= damageIn(text.replaceAll('\n', ' '));

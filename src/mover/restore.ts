@@ -174,8 +174,9 @@ async function applyDiff(
       isComplete = false;
     }
   };
-  const { code } = await restic(['diff', base, snapshot, '--no-lock', '--json'], { onLine });
-  return code === EXIT.ok && isComplete;
+  const { code, output } = await restic(['diff', base, snapshot, '--no-lock', '--json'], { onLine });
+  // restic skips a folder that it cannot load, and still exits with 0.
+  return code === EXIT.ok && !output.includes('error: ') && isComplete;
 }
 
 /**

@@ -34,7 +34,7 @@ export async function runTask(context: MoverContext): Promise<MoverResult> {
   const volume = pathOf('volume');
   const { onWarning } = context;
   if (operation.kind === 'Backup') {
-    const place = { restic, volume, scratch, onWarning, endedHosts: operation.endedHosts };
+    const place = { restic, volume, scratch, onWarning, abandoned: operation };
     return operation.integrity === 'Repair'
       ? repairAround(() => backUp({ ...operation, parent: undefined }, place), place)
       : backUp(operation, place);

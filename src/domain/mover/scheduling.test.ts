@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import { arrayAt } from '../../api/fields.ts';
-import { firstPodScheduling, isMisplaced, workloadOf } from './scheduling.ts';
+import { firstPodScheduling, isMisplaced, tolerationsFor, workloadOf } from './scheduling.ts';
 
 const HOST = 'kubernetes.io/hostname';
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -56,4 +56,30 @@ test('a volume is misplaced if its workload can run elsewhere only', () => {
   expect(isMisplaced(volumeOn('a'), workload, nodes)).toBe(true);
   expect(isMisplaced(volumeOn('b'), workload, nodes)).toBe(false);
   expect(isMisplaced(volumeOn('a'), workloadWith({ nodeSelector: { [HOST]: 'none' } }), nodes)).toBe(false);
+});
+
+const CORDON = 'node.kubernetes.io/unschedulable';
+const aNode = (name: string, keys: readonly string[], ready = 'True') =>
+  anObject('Node', name, {
+    metadata: { labels: { [HOST]: name } },
+    spec: {
+      unschedulable: keys.includes(CORDON),
+      taints: keys.map((key) => ({ key, effect: 'NoSchedule' })),
+    },
+    status: { conditions: [{ type: 'Ready', status: ready }] },
+  });
+const anywhere = anObject('PersistentVolume', 'nfs');
+
+test.for([
+  [
+    'its only node is cordoned and tainted',
+    volumeOn('a'),
+    [aNode('a', ['gpu', CORDON]), aNode('b', [])],
+    ['gpu', CORDON],
+  ],
+  ['another node is free', anywhere, [aNode('a', [CORDON]), aNode('b', [])], []],
+  ['the free node is down', anywhere, [aNode('a', [], 'Unknown'), aNode('b', ['gpu'])], ['gpu']],
+  ['the other node is dedicated', anywhere, [aNode('a', ['gpu']), aNode('b', [CORDON])], [CORDON]],
+] as const)('a mover tolerates no more than it must to read a volume if %s', ([, volume, all, keys]) => {
+  expect(tolerationsFor(volume, all)).toEqual(keys.map((key) => ({ key, operator: 'Exists' })));
 });

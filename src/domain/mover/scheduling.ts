@@ -2,11 +2,12 @@
  * Where the volume of a PVC must be created so that its workload can use it later. With WaitForFirstConsumer
  * the first mover Pod decides that, so it is scheduled as the workload's Pod would be. Pure.
  */
-import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
+import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { nodeExclusion, taintsOf } from '../feasibility/capacity-nodes.ts';
 import { matches, selectorAt } from '../graph/labels.ts';
 import { type PodTemplate, podTemplatesOf } from '../graph/pod-template.ts';
+import { conditionOf } from '../graph/readiness/verdict.ts';
 
 export interface Workload {
   /** Undefined if no workload of the recovery point mounts the PVC. */
@@ -116,11 +117,29 @@ export function isMisplaced(
   return usable.length > 0 && nodesReaching(volume, usable).length === 0;
 }
 
-/** For a volume that no Pod uses: tolerations that let a mover reach it, if all its nodes are tainted. */
-export function tolerationsFor(volume: KubeObject, nodes: readonly KubeObject[]): readonly Fields[] {
-  const taints = nodesReaching(volume, nodes).map(lastingTaints);
-  const [fewest = []] = taints.toSorted((a, b) => a.length - b.length);
-  return fewest.map((taint) => ({ key: textAt(taint, 'key'), operator: 'Exists' }));
+const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
+
+/**
+ * The fewest tolerations that let a mover read a volume, if all its working nodes are tainted or cordoned.
+ * @param pod the constraints that the mover has already
+ */
+export function tolerationsFor(
+  volume: KubeObject,
+  nodes: readonly KubeObject[],
+  pod: Fields = {},
+): readonly Fields[] {
+  const reaching = nodesReaching(volume, nodes).filter(
+    (node) => allows(pod, node, []) && node.metadata.labels?.['kubernetes.io/os'] !== 'windows',
+  );
+  const ready = reaching.filter((node) => conditionOf(node, 'Ready')?.status === 'True');
+  const [easiest] = (ready.length > 0 ? ready : reaching)
+    .map((node) => ({
+      lasting: lastingTaints(node).filter((taint) => !allows(pod, node, [taint])),
+      cordon: at(node, 'spec', 'unschedulable') === true ? [CORDON] : [],
+    }))
+    .toSorted((a, b) => a.lasting.length - b.lasting.length || a.cordon.length - b.cordon.length);
+  const { lasting = [], cordon = [] } = easiest ?? {};
+  return [...lasting, ...cordon].map((taint) => ({ key: textAt(taint, 'key'), operator: 'Exists' }));
 }
 
 /** PersistentVolumes that already exist for the workload's other PVCs. */

@@ -97,8 +97,10 @@ const backup = z.object({
   hasNewInodes: z.boolean().optional(),
   /** The copy stands in for this lost snapshot. The result is `Differs` unless the volume has the fingerprint. */
   replaces: z.object({ snapshot: snapshotId, fingerprint: z.string() }).optional(),
-  /** Host names of prune Pods that are known to have ended. Their locks may be removed. */
+  /** Host names of prune Pods that are known to have ended, without their unique suffix. Their locks may be removed. */
   endedHosts: z.array(z.string()),
+  /** The locks that existed before that was known. Any other may belong to a later Pod. Absent with earlier operators. */
+  earlierLocks: z.array(z.string()).optional(),
 });
 export type BackupOperation = z.infer<typeof backup>;
 
@@ -141,14 +143,16 @@ const tracking = z.object({
 });
 export type Tracking = z.infer<typeof tracking>;
 
-const blockBackup = backup.pick({ integrity: true, point: true, owner: true, endedHosts: true }).extend({
-  kind: z.literal('BackupBlocks'),
-  parent: snapshotId.optional(),
-  /** Absent: every block is read. */
-  tracking: tracking.optional(),
-  /** The blocks that are read to verify the tracking. */
-  sweep: sweep.optional(),
-});
+const blockBackup = backup
+  .pick({ integrity: true, point: true, owner: true, endedHosts: true, earlierLocks: true })
+  .extend({
+    kind: z.literal('BackupBlocks'),
+    parent: snapshotId.optional(),
+    /** Absent: every block is read. */
+    tracking: tracking.optional(),
+    /** The blocks that are read to verify the tracking. */
+    sweep: sweep.optional(),
+  });
 export type BlockBackupOperation = z.infer<typeof blockBackup>;
 
 const blockRestore = restore.pick({ snapshot: true, hasSeed: true, reread: true, fingerprint: true }).extend({

@@ -47,12 +47,12 @@ export async function backUpBlocks(
   if (bytes > MAX_DEVICE_BYTES)
     return failure('DeviceFailed', `it is larger than ${formatBytes(MAX_DEVICE_BYTES)}`);
   const { tracking, sweep } = operation;
-  const [damage, { isResized, ...start }, reported] = await Promise.all([
+  const [problem, { isResized, ...start }, reported] = await Promise.all([
     operation.integrity === 'Check' ? findMissingPacks(restic) : undefined,
     startingPoint(operation, place),
     tracking && track(tracking),
   ]);
-  if (damage !== undefined) return damage;
+  if (problem !== undefined) return problem;
   const copying = { ...place, ...start, table: new ZoneTable() };
   const claimed = typeof reported === 'object' && !isResized ? reported : undefined;
   const swept = sweptRange(sweep, bytes);

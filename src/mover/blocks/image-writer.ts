@@ -166,12 +166,12 @@ export class ImageWriter {
     });
     const snapshot = textAt(run.summary, 'snapshot_id');
     if (snapshot === undefined) throw new MoverError(failureOf(run));
+    if (run.code !== EXIT.ok) throw new MoverError({ ...failureOf(run), discard: [snapshot] });
     if (kept.size !== 2 * this.#stored.length)
       throw new MoverError({
         ...failure('RepositoryDamaged', `layers of the previous copy are missing: ${run.output}`),
         discard: [snapshot],
       });
-    if (run.code !== EXIT.ok) throw new MoverError({ ...failureOf(run), discard: [snapshot] });
     this.#bytesUploaded += numberAt(run.summary, 'data_added_packed') ?? 0;
     this.#parent = snapshot;
     this.#stored = [...this.#stored, ...this.#waiting];

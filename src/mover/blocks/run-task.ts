@@ -55,7 +55,7 @@ export async function runBlockTask(
     const whole = { ...operation, parent: undefined, tracking: undefined };
     return await repairAround(() => backUpBlocks(whole, place, track), {
       ...place,
-      endedHosts: operation.endedHosts,
+      abandoned: operation,
     });
   } catch (error) {
     return {

@@ -83,6 +83,11 @@ async function runPass(task: BucketTask, buckets: Buckets, time: string): Promis
       );
   };
   const marker = await read(`${to}/${EPOCH_KEY}`);
+  if (Number.isNaN(Number(marker)))
+    return failure(
+      'RcloneFailed',
+      `${EPOCH_KEY} in the target bucket is not a number: delete it, unless the application uses that bucket`,
+    );
   if (Number(marker) > task.epoch) return failure('BucketPromoted', `epoch ${marker}`);
   const promoted = task.epoch === 0 ? '' : await read(`${from}/${EPOCH_KEY}`);
   const isReversed = promoted !== '' && promoted !== (await read(`${folder}/compared`));

@@ -235,7 +235,7 @@ test('pruning frees the data of deleted points only, and a killed prune does not
   fs.writeFileSync(join(source, 'temporary'), randomBytes(8_000_000));
   await backUp({ point: 'old' });
   fs.rmSync(join(source, 'temporary'));
-  const killed = start(pruneOf(), { confined: 'hostname prune-a' });
+  const killed = start(pruneOf(), { confined: 'hostname prune-a-1' });
   await untilLocked();
   await killed.kill('SIGKILL');
 

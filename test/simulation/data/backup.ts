@@ -27,7 +27,7 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
   const isSmall = bytes <= SMALL.bytes && source.size <= SMALL.files;
   const missing = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
   if (missing !== undefined && !isSmall) return missing;
-  restic.lock('backup', operation.endedHosts);
+  restic.lock('backup', operation);
   const time = restic.now;
   const { reread, sweptTo } = survey(source, operation);
   const parent = isSmall ? undefined : parentWithout(reread, operation, restic);

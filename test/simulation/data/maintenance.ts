@@ -1,4 +1,5 @@
 /** The models of src/mover/check.ts and prune.ts. */
+import type { AbandonedLocks } from '../../../src/domain/mover/abandoned-locks.ts';
 import { expiredSnapshots } from '../../../src/domain/mover/expired-snapshots.ts';
 import type { ForgetOperation, MoverFailure, PruneOperation, Slice } from '../../../src/domain/mover/task.ts';
 import type { DiskFile } from './disk.ts';
@@ -39,19 +40,19 @@ export function* checkSlice({ index, count }: Slice, restic: Restic): Stages {
   return { kind: 'Checked' };
 }
 
-export function* repairAround(copy: Stages, endedHosts: readonly string[], restic: Restic): Stages {
+export function* repairAround(copy: Stages, abandoned: AbandonedLocks, restic: Restic): Stages {
   const { repository } = restic;
   yield 'write';
   if (repository.has('config')) {
     restic.open();
-    restic.lock('repair', endedHosts);
+    restic.lock('repair', abandoned);
     yield 'write';
     repository.keepPacks(new Set(repository.all('data').map(({ id }) => id)));
     restic.unlock();
   }
   const result = yield* copy;
   if (result.kind !== 'BackedUp') return result;
-  restic.lock('repair', endedHosts);
+  restic.lock('repair', abandoned);
 
   yield 'write';
   const index = restic.index();
@@ -77,7 +78,7 @@ export function* prune(operation: ForgetOperation | PruneOperation, restic: Rest
   if (expired.length === 0 && snapshots.length > 0) return { kind: 'Pruned', ...counts };
 
   yield 'write';
-  restic.lock('prune', []);
+  restic.lock('prune', { endedHosts: [] });
 
   yield 'read';
   for (const id of expired) repository.remove('snapshots', id);

@@ -288,9 +288,15 @@ function describeInterruptions(aSite: () => Promise<MoverSite>): void {
     const site = await aSite();
     const copy = await backUp(site, { a: file('a') });
 
-    await site.stopWhenLocked(forgetOf([copy]), 'SIGKILL', { hostname: 'prune' });
+    await site.stopWhenLocked(forgetOf([copy]), 'SIGKILL', { hostname: 'prune-1' });
     expect(await site.run(backupOf())).toMatchObject({ reason: 'Locked' });
-    const next = await backUp(site, {}, { endedHosts: ['prune'] });
+    // Neither another prune nor a copy whose task is older than the lock can know that its Pod has ended.
+    expect(await site.run(forgetOf([copy]), { hostname: 'prune-2' })).toMatchObject({ reason: 'Locked' });
+    expect(await site.run(backupOf({ endedHosts: ['prune'], earlierLocks: [] }))).toMatchObject({
+      reason: 'Locked',
+    });
+    const earlierLocks = site.keys('locks').map((key) => key.slice(key.lastIndexOf('/') + 1));
+    const next = await backUp(site, {}, { endedHosts: ['prune'], earlierLocks });
 
     await site.stopWhenLocked(backupOf(), 'SIGTERM');
     expect(site.keys('locks')).toEqual([]);

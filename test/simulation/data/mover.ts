@@ -75,7 +75,7 @@ function* stagesOf({ operation }: MoverTask, { disks }: Container, restic: Resti
     case 'Backup': {
       if (operation.integrity !== 'Repair') return yield* backUp(operation, mounted(PATHS.volume), restic);
       const copy = backUp({ ...operation, parent: undefined }, mounted(PATHS.volume), restic);
-      return yield* repairAround(copy, operation.endedHosts, restic);
+      return yield* repairAround(copy, operation, restic);
     }
     case 'Restore':
     case 'Compare': {

@@ -1,4 +1,5 @@
 /** One mover Pod's access to its repository: opening, locking and saving. Failures are thrown as MoverError. */
+import { type AbandonedLocks, isAbandonedLock } from '../../../src/domain/mover/abandoned-locks.ts';
 import { failure, type MoverResult } from '../../../src/domain/mover/task.ts';
 import { minutes } from '../../../src/domain/time.ts';
 import { MoverError } from '../../../src/mover/error.ts';
@@ -84,7 +85,7 @@ export class Restic {
    * Follows src/mover/locks.ts. restic also considers a lock of its own host name stale, because it cannot see the
    * processes of another Pod.
    */
-  lock(purpose: 'backup' | 'prune' | 'repair', endedHosts: readonly string[]): void {
+  lock(purpose: 'backup' | 'prune' | 'repair', abandoned: AbandonedLocks): void {
     const { repository, now } = this;
     const { hostname, dice } = this.#caller;
     const isExclusive = purpose !== 'backup';
@@ -92,7 +93,7 @@ export class Restic {
     if (conflict() !== undefined) {
       const locks = repository.all('locks');
       const areAllAbandoned = locks.every((lock) =>
-        lock.isExclusive ? endedHosts.includes(lock.hostname) : purpose === 'repair',
+        lock.isExclusive ? isAbandonedLock(lock.id, lock.hostname, abandoned) : purpose === 'repair',
       );
       for (const lock of locks)
         if (areAllAbandoned || now - lock.time > STALE_AFTER || lock.hostname === hostname)

@@ -7,7 +7,7 @@ import { trackingPeriodOf } from '../../../domain/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../domain/mover/daily-read.ts';
 import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
-import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
+import { nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
 import {
   isReadWriteMany,
   isUnpinnedHostPath,
@@ -21,7 +21,7 @@ import { between, type Instant, minutes, toRfc3339 } from '../../../domain/time.
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { listOf } from '../../../kube/requests.ts';
+import { getOne, listOf } from '../../../kube/requests.ts';
 import { NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
@@ -31,7 +31,7 @@ import { withHealing } from './healing.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { runPod, type Watching } from './pods.ts';
 import { withCleanup } from './remove.ts';
-import { endedPruneHosts, exclusively, pruneHost } from './repository-lock.ts';
+import { abandonedLocks, exclusively, pruneHost } from './repository-lock.ts';
 import { type CloneSource, createAlias, createClone } from './source-volumes.ts';
 
 export interface EarlierCopy {
@@ -168,7 +168,7 @@ async function run(
     integrity: request.integrity,
     point,
     owner: maker.owner.uid,
-    endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
+    ...(await abandonedLocks(mover, { maker, repository }, reachable, signal)),
     ...(plan === undefined
       ? {
           kind: 'Backup',
@@ -180,7 +180,7 @@ async function run(
       : blockOperation(plan, name, startedAt, trackingPeriodOf(spec.replication.volumes))),
   };
   // A repair takes exclusive locks, which must not outlive its Pod.
-  const host = request.integrity === 'Repair' && { hostname: pruneHost(maker, region) };
+  const host = request.integrity === 'Repair' && { hostname: pruneHost(mover, maker, region) };
 
   const isSourceReadOnly = plan !== undefined || clone === undefined || clone.properties.clone === 'ReadOnly';
   const pod: PodRequest = {
@@ -231,7 +231,8 @@ async function placementOf(
   const { user, mustStay } = podToFollow(claim, users, request.isQuiesced);
   const spec = at(user, 'spec');
   const seLinuxLevel = seLinuxLevelOf(spec, claim.metadata.name);
-  if (clone !== undefined) return { scheduling: nodeConstraints(spec), seLinuxLevel };
+  if (clone !== undefined)
+    return { scheduling: await schedulingOfClone(request.volume, spec, region, signal), seLinuxLevel };
   const { namespace = '', name } = claim.metadata;
   const usersNow = async (guardSignal: AbortSignal) =>
     podsUsingPvc(name, await listOf(region, POD, { namespace }, guardSignal));
@@ -254,14 +255,28 @@ async function placementOf(
   };
 }
 
+/** A clone of local storage is on the node of its volume, where a Pod may still run after a cordon or a new taint. */
+async function schedulingOfClone(
+  volume: KubeObject,
+  podSpec: unknown,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<Fields> {
+  const constraints = nodeConstraints(podSpec);
+  const name = textAt(podSpec, 'nodeName');
+  const own = name === undefined ? undefined : await getOne(region, NODE, { name }, signal);
+  if (own !== undefined && tolerationsFor(volume, [own], constraints).length === 0) return constraints;
+  const added = tolerationsFor(volume, await listOf(region, NODE, {}, signal), constraints);
+  return { ...constraints, tolerations: [...arrayAt(constraints, 'tolerations'), ...added] };
+}
+
 async function schedulingOfUnused(
   { claim, volume, lastNode }: BackupRequest,
   region: Cluster,
   signal: AbortSignal,
 ): Promise<Fields | string> {
-  if (isTiedToNodes(volume))
+  if (!isUnpinnedHostPath(volume))
     return { tolerations: tolerationsFor(volume, await listOf(region, NODE, {}, signal)) };
-  if (!isUnpinnedHostPath(volume)) return {};
   const { namespace = '', name } = claim.metadata;
   const [pods, nodes] = await Promise.all([
     listOf(region, POD, { namespace }, signal),
@@ -270,7 +285,7 @@ async function schedulingOfUnused(
   const node = nodeWithFiles({ claim: name, volume, lastNode, pods, nodes });
   if (node.kind === 'unknown')
     return `no Pod uses its hostPath volume, and the node that has its files is not known. Set spec.nodeAffinity of PersistentVolume ${volume.metadata.name} in ${region.name}, or exclude the PVC in spec.replication.volumes.claims`;
-  if (node.kind === 'any') return {};
+  if (node.kind === 'any') return { tolerations: tolerationsFor(volume, nodes) };
   const chosen = nodes.filter(({ metadata }) => metadata.name === node.name);
   return { nodeName: node.name, tolerations: tolerationsFor(volume, chosen) };
 }

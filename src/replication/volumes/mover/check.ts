@@ -9,7 +9,7 @@ import {
   firstRotation,
   type Rotation,
 } from '../../../domain/mover/rotation.ts';
-import type { Slice } from '../../../domain/mover/task.ts';
+import { failure, type Slice } from '../../../domain/mover/task.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { between, elapsed, minutes } from '../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
@@ -93,6 +93,8 @@ async function checkOne(
   );
   if (result.kind === 'Failed')
     return explainFailure(await diagnose(result, { repository, startedAt }, mover, signal), region.name);
+  if (result.kind !== 'Checked')
+    return explainFailure(failure('InvalidTask', `it answered ${result.kind} to a check`), region.name);
   await updateHealth(
     mover,
     repository,

@@ -59,7 +59,7 @@ async function pruneOne(
     pod: {
       name: uniqueName(mover, moverId(maker, repository)),
       marks: moverMarks(maker, 'prune', manifest.name, repository),
-      hostname: pruneHost(maker, region),
+      hostname: pruneHost(mover, maker, region),
     },
     repository,
     operation: { kind: 'Forget', snapshots, keep, owner: maker.owner.uid, asOf } as const,

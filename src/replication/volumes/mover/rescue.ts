@@ -26,7 +26,7 @@ import { readHealth, snapshotsIn } from './health.ts';
 import { ASIDE_LABEL, asideOwner, moverMarks, moverSelector } from './marks.ts';
 import { bandwidthShare, runPod } from './pods.ts';
 import { volumeOfClaim, withCleanup } from './remove.ts';
-import { endedPruneHosts, exclusively, pruneHost } from './repository-lock.ts';
+import { abandonedLocks, exclusively, pruneHost } from './repository-lock.ts';
 import { selectorFor } from './set-aside.ts';
 import { handOversIn, type Staging, stagedClaims } from './staging.ts';
 import { serverFoldersOf } from './start-fill.ts';
@@ -154,13 +154,13 @@ async function runUpload(
   context: Context,
   signal: AbortSignal,
 ): Promise<MoverResult> {
-  const { maker, region, volumes } = context;
+  const { mover, maker, region, volumes } = context;
   const { name } = staged.metadata;
   const volume = await volumeOfClaim(staged, region, signal);
   const pod = {
     name,
     marks: moverMarks(maker, 'prune', point, repository),
-    hostname: pruneHost(maker, region),
+    hostname: pruneHost(mover, maker, region),
     volume: { claim: name, readOnly: true },
     scheduling: { tolerations: volume && tolerationsFor(volume, await listOf(region, NODE, {}, signal)) },
   };
@@ -170,7 +170,7 @@ async function runUpload(
     point,
     owner: maker.owner.uid,
     exclude: await serverFoldersOf(staged, context, signal),
-    endedHosts: await endedPruneHosts(maker, repository, [region], signal),
+    ...(await abandonedLocks(mover, { maker, repository }, [region], signal)),
     replaces: { snapshot, fingerprint },
   };
   const job = {

@@ -1,0 +1,163 @@
+/** Checks, unusual volumes and downloads on local repositories, with the restic of the image and that of `make lab`. */
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer, text } from 'node:stream/consumers';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { PASSWORD, pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
+import { parseFileList } from '../../../src/domain/mover/file-list.ts';
+import { printableName } from '../../../src/inspect/file-names.ts';
+import { folderMark } from '../../../src/inspect/folder-archive.ts';
+import { listFolder, readFile } from '../../../src/inspect/read-files.ts';
+import { resticReader } from '../../../src/inspect/system-restic.ts';
+import { listTree } from './tree.ts';
+
+const FETCH = join(import.meta.dirname, '../../../hack/lab/prebuilt/fetch.sh');
+const prebuiltPath = async () =>
+  `${execFileSync(FETCH, ['restic'], { encoding: 'utf8' }).trim()}/bin:/usr/bin:/bin`;
+const HAS_PREBUILT = process.platform === 'linux' && process.arch === 'x64';
+const VERSIONS = Object.entries({
+  image: () => pathWithRestic(),
+  ...(HAS_PREBUILT && { prebuilt: prebuiltPath }),
+});
+const BACKUP = { kind: 'Backup', point: 'p', owner: 'u', endedHosts: [], integrity: 'Check' };
+const CHECK = { kind: 'Check', slice: { index: 0, count: 1 } };
+
+const home = fs.mkdtempSync(join(tmpdir(), 'antipode-versions-'));
+const fresh = () => fs.mkdtempSync(join(home, 'd'));
+const { signal } = new AbortController();
+let PATH: string;
+let repository: string;
+let source: string;
+
+const shell = (script: string, cwd = source) => execFileSync('bash', ['-ec', script], { cwd });
+const run = (operation: object, volume = source, path = PATH) =>
+  startMover({ path, home, repository }, operation, { volume }).result();
+
+async function backUp(more: object = {}) {
+  const result = await run({ ...BACKUP, ...more });
+  if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
+  return result;
+}
+
+async function browse() {
+  const { snapshot } = await backUp();
+  const from = {
+    snapshot,
+    connection: { url: repository, password: PASSWORD },
+    readSnapshot: resticReader({ PATH }),
+  };
+  return {
+    list: async (path: string) => parseFileList(await text(listFolder(from, path, signal))),
+    download: (path: string) => buffer(readFile(from, path, signal)),
+  };
+}
+
+beforeEach(() => {
+  [repository, source] = [join(fresh(), 'repository'), fresh()];
+});
+afterAll(() => fs.rmSync(home, { recursive: true }));
+
+describe.for(VERSIONS)('the %s restic', ([, pathOf]) => {
+  beforeAll(async () => {
+    PATH = await pathOf();
+  }, ADD_ON_TIMEOUT_MS);
+  describeChecks();
+  describeVolumes();
+  describeDownloads();
+});
+
+function describeChecks(): void {
+  test.for(['rm data/*/*', 'chmod u+w index/* && truncate -s 0 index/*'])(
+    'a copy finds damage, and a repair heals it: %s',
+    async (damage) => {
+      shell('echo data > file');
+      await backUp();
+      shell(damage, repository);
+
+      expect(await run(BACKUP)).toMatchObject({ reason: 'RepositoryDamaged' });
+      expect(await backUp({ integrity: 'Repair' })).toMatchObject({ wasRepaired: true });
+      expect(await run(CHECK)).toEqual({ kind: 'Checked' });
+    },
+  );
+
+  test.for([0, 1])('a check that exits with %d and no result is neither a pass nor damage', async (code) => {
+    const bin = fresh();
+    const script = `#!/bin/sh\n[ "$1" != check ] || exit ${code}\nPATH='${PATH}' exec restic "$@"`;
+    fs.writeFileSync(join(bin, 'restic'), script, { mode: 0o755 });
+
+    for (const operation of [BACKUP, CHECK, { ...BACKUP, integrity: 'Repair' }])
+      expect(await run(operation, source, `${bin}:${PATH}`)).toMatchObject({ reason: 'ResticFailed' });
+  });
+}
+
+function describeVolumes(): void {
+  const socket = `'${process.execPath}' -e "net.createServer().listen('skipped', () => process.exit())"; test -S skipped`;
+  test('a volume that cannot be listed is not blamed on the bucket', async () => {
+    shell('touch file');
+    expect(await run(BACKUP, join(source, 'file'))).toMatchObject({ reason: 'Unreadable' });
+  });
+
+  test('a volume without regular files is copied, and replaces the files of another', async () => {
+    for (const [create, exclude] of [
+      [socket, []],
+      [`mkdir run; cd run; ${socket}`, []],
+      ['mkfifo pipe', []],
+      // Any user may create the device 0, 0.
+      ['mknod device c 0 0', []],
+      ['mkdir -p a/b', []],
+      ['ln -s nowhere link', []],
+      ['touch skipped', ['skipped']],
+      ['mkdir a; touch a/skipped', ['a/skipped']],
+    ] as const) {
+      const target = fresh();
+      source = fresh();
+      shell(create);
+      shell('touch old', target);
+
+      const { snapshot, root } = await backUp({ exclude, integrity: undefined });
+      const result = await run(
+        { kind: 'Restore', snapshot, root, mustBeEmpty: false, hasSeed: false },
+        target,
+      );
+
+      shell('find . -name skipped -delete');
+      expect.soft([create, result.kind, listTree(target)]).toEqual([create, 'Restored', listTree(source)]);
+    }
+  });
+}
+
+function describeDownloads(): void {
+  test('each name is downloaded as it is listed or typed', async () => {
+    shell(String.raw`n=0; for name in $'Re\xcc\x81' '[a]*?:%s"' 'caf\xe9' $'caf\xe8' $'caf\xe9' $'z\xff\e\n'; do
+      printf $((n++)) > "$name"; done`);
+    const { list, download } = await browse();
+    const listed = (await list('/')).map(({ path }) => printableName(path));
+
+    const contents = [];
+    for (const path of [...listed, 'R\u00e9', 'caf\u00e9']) contents.push(await download(path));
+
+    expect(contents.join('')).toBe('01234504');
+    await expect(download('caf\ufffd')).rejects.toThrow(String.raw`caf\xe8, caf\xe9`);
+  });
+
+  test('links are followed within the volume, and only a folder is marked as one', async () => {
+    shell(String.raw`mkdir $'v\xe9' d; printf b > $'v\xe9/page'; ln -s $'../v\xe9' d/now
+      ln -s /data/x absolute; ln -s .. up; mkfifo pipe; tar cf image.ova d`);
+    const { list, download } = await browse();
+
+    expect(await list('d')).toMatchObject([{ path: '/d/now', target: String.raw`../v\xe9` }]);
+    expect(await list('d/now')).toMatchObject([{ path: String.raw`/v\xe9/page`, size: 1 }]);
+    expect(String(await download('d/now/page'))).toBe('b');
+    expect(await download('image.ova')).toEqual(fs.readFileSync(join(source, 'image.ova')));
+    const archive = await download('d');
+    expect(archive.indexOf(folderMark())).toBe(0);
+    expect(String(execFileSync('tar', ['t'], { input: archive }))).toBe('d/now\n');
+    await expect(download('absolute')).rejects.toThrow('link to /data/x');
+    await expect(download('up')).rejects.toThrow('link to ..');
+    await expect(download('pipe')).rejects.toThrow('fifo');
+    await expect(list('absent')).rejects.toThrow('/absent is not in');
+  });
+}
