@@ -9,6 +9,7 @@ import { groupBy } from '../graph/group-by.ts';
 import { compareText } from '../graph/sorting.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
 import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
+import { mayGiveWay } from '../protection/last-good-data.ts';
 import { currentAsOf } from '../protection/point-age.ts';
 import { scenarioKeyOf, specOf } from '../region/order.ts';
 import { replicatorsOf } from '../replicators/subjects.ts';
@@ -131,6 +132,7 @@ function successorOf(
       isActive(next) &&
       (!isActive(scenario) || (isGenerated(scenario) && !isGenerated(next))) &&
       covers(next, scenario, namespaces) &&
+      (hasGivenWay || !isActive(scenario) || isAway(next) || mayGiveWay(scenario.status, next.status)) &&
       (hasGivenWay
         ? (next.status.recoveryPoint ?? next.status.placement) !== undefined
         : hasCaughtUp(next, scenario)),

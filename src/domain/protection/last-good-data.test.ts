@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { indispensablePoints, intactPointUpTo, mayPruneRepositories } from './last-good-data.ts';
+import { indispensablePoints, intactPointUpTo, mayGiveWay, mayPruneRepositories } from './last-good-data.ts';
 
 const TIME = '2026-03-01T12:00:00Z';
 
@@ -46,4 +46,14 @@ test('the intact point before a damaged kept one is advised and kept, and reposi
 
 test('a point from after the loss never stands in for a missing one', () => {
   expect(intactPointUpTo('p0', pointsWith([], []).slice(1))).toBeUndefined();
+});
+
+const withBytes = (bytes: number) => ({
+  volumes: [{ claim: 'PersistentVolumeClaim/shop/a', strategy: 'Mover' as const, reason: '', bytes }],
+});
+
+test('a takeover waits while a loss is unconfirmed or not judged yet', () => {
+  expect(mayGiveWay(withBytes(9000), withBytes(5000))).toBe(true);
+  expect(mayGiveWay(withBytes(9000), withBytes(0))).toBe(false);
+  expect(mayGiveWay({ ...withBytes(0), vanished: { point: 'p1' } }, withBytes(0))).toBe(false);
 });

@@ -8,6 +8,7 @@ import { pvcNameFromKey } from '../volumes/unprotected.ts';
 import { isIntact, wasVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 import { openLosses, pointsOf } from './source-losses.ts';
+import { COLLAPSE_FACTOR } from './volume-destruction.ts';
 
 /** The part of a scenario's status that the guard reads. It is published together with the point that has the loss. */
 export type Guard = Pick<DRScenarioStatus, 'vanished'>;
@@ -81,4 +82,19 @@ export function indispensablePoints(
     );
   });
   return new Set([...kept, ...substitutes]);
+}
+
+/**
+ * Whether a scenario may stop capturing in favour of another, which has no earlier points to compare its first with.
+ * If a volume has shrunk in between, its own next capture decides whether that is a loss.
+ */
+export function mayGiveWay(
+  current: Guard & Pick<DRScenarioStatus, 'volumes'>,
+  next: Pick<DRScenarioStatus, 'volumes'>,
+): boolean {
+  const sizes = new Map(next.volumes?.map(({ claim, bytes }) => [claim, bytes]));
+  const hasShrunk = (current.volumes ?? []).some(
+    ({ claim, bytes = 0 }) => (sizes.get(claim) ?? bytes) < bytes / COLLAPSE_FACTOR,
+  );
+  return mayRemoveCopies(current) && !hasShrunk;
 }

@@ -18,6 +18,8 @@ export interface VolumeContent extends Pick<ResticCopy, 'bytes' | 'excludedPaths
 const MIN = { files: 10, bytes: 2 ** 20 };
 /** Fewer sampled files than this say little about a large volume. */
 const MIN_COMPARED = 8;
+/** An emptied volume is at least this many times smaller than before. */
+export const COLLAPSE_FACTOR = 50;
 
 /**
  * @param copies the volume's earlier copies, newest first
@@ -62,7 +64,7 @@ export function describeDestruction(before: VolumeContent, after: VolumeContent)
 const hasCollapsed = (before: VolumeContent, after: VolumeContent): boolean =>
   (before.sample.files >= MIN.files || before.bytes >= MIN.bytes) &&
   after.sample.files <= before.sample.files / 10 &&
-  after.bytes < before.bytes / 50;
+  after.bytes < before.bytes / COLLAPSE_FACTOR;
 
 const encryptedShare = ({ sample }: VolumeContent): number =>
   sample.encrypted / Math.max(1, sample.hashes.length);
