@@ -149,6 +149,6 @@ export const massDeletionStatus = z.object({
     .int()
     .optional()
     .describe(
-      'Sequence number of the newest point when a deletion that version 0.3.0 found was confirmed. Older points are no longer compared.',
+      'Sequence number of the newest point when a finding without a list of volumes was confirmed. Older points are no longer compared.',
     ),
 });

@@ -25,6 +25,7 @@ import { isGone } from '../fencing-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
 import { resourceOf } from '../resources.ts';
 import type { RegionView, ScenarioInputs } from './inputs.ts';
+import { withInheritedLoss } from './points/source-intact-condition.ts';
 
 export interface GatherDeps {
   readonly objective: Cluster;
@@ -63,7 +64,7 @@ export async function gather(
         throw error;
       }),
   ]);
-  return {
+  return withInheritedLoss({
     kind: 'present',
     object,
     parsed,
@@ -80,7 +81,7 @@ export async function gather(
     ),
     executions,
     names: new Map(names.map((name) => [name.hostname, name])),
-  };
+  });
 }
 
 /** A planned move has verified its final capture before it started the application in the other region. */

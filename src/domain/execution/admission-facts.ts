@@ -42,6 +42,7 @@ export function scenarioFactsOf(
     hasRun: status.movedBy?.some((name) => name === request.name) === true,
     moveObstacle: moveObstacleOf(status, request.skipPreflight === true),
     points: status.recoveryPoints ?? [],
+    setAside: status.setAside,
     lostVolumes: status.vanished?.volumes,
     historyTransforms: transformsOfHistory(status),
   };

@@ -12,7 +12,7 @@ import { canTakeOver } from '../health/takeover.ts';
 import { ownershipDenial, withRemedy } from '../ownership/states.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
-import { intactPointUpTo } from '../protection/last-good-data.ts';
+import { failoverPointUpTo } from '../protection/last-good-data.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { isVerified } from '../protection/point-data.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
@@ -310,7 +310,12 @@ function latestIsExpected(request: AdmissionCase): Violation | undefined {
       rule: 'MuchVanished',
       message: describePointChoice(
         vanished,
-        intactPointUpTo(vanishedFrom, request.scenario.points),
+        failoverPointUpTo(
+          vanishedFrom,
+          request.scenario.points,
+          request.scenario,
+          request.spec.recovery.region,
+        ),
         point.name,
       ),
     };

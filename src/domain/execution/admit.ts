@@ -9,6 +9,7 @@ import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { OwnershipStatus } from '../../api/v1alpha1/dr-scenario-ownership.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { type SetAsideVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
@@ -83,6 +84,7 @@ export interface ScenarioFacts {
   readonly vanishedFrom?: string | undefined;
   /** The last good point of each PVC with an unconfirmed loss. */
   readonly lostVolumes?: readonly { readonly claim: string; readonly point: string }[] | undefined;
+  readonly setAside?: SetAsideVolume[] | undefined;
   /** See `transformsOfHistory`. */
   readonly historyTransforms?: DRScenarioSpec['replication']['transforms'];
   /** The scenario's last move, if any. */

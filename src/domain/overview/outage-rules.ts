@@ -4,7 +4,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import { findCondition } from '../conditions.ts';
 import { isFailoverBlocked } from '../execution/blocked.ts';
 import { firstFew } from '../first-few.ts';
-import { intactPointUpTo } from '../protection/last-good-data.ts';
+import { failoverPointUpTo, intactPointUpTo } from '../protection/last-good-data.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
@@ -180,10 +180,11 @@ function failoverAdvice(facts: ScenarioFacts): string {
   return `fail over to ${directionOf(facts.scenario).to} ${inTime}${pointAdvice(facts)}`;
 }
 
-function pointAdvice({ scenario: { status } }: ScenarioFacts): string {
+function pointAdvice({ scenario }: ScenarioFacts): string {
+  const { status } = scenario;
   const { vanished, recoveryPoint, recoveryPoints = [] } = status;
   if (vanished?.point === undefined) return '';
-  const before = intactPointUpTo(vanished.point, recoveryPoints);
+  const before = failoverPointUpTo(vanished.point, recoveryPoints, status, directionOf(scenario).to);
   if (before !== undefined) return `; name a recovery point, because only ${before} has the deleted objects`;
   const newest = recoveryPoint && intactPointUpTo(recoveryPoint.name, recoveryPoints);
   return newest === undefined

@@ -1,7 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { indispensablePoints, intactPointUpTo, mayGiveWay, mayPruneRepositories } from './last-good-data.ts';
+import {
+  failoverPointUpTo,
+  indispensablePoints,
+  intactPointUpTo,
+  mayGiveWay,
+  mayPruneRepositories,
+} from './last-good-data.ts';
 
 const TIME = '2026-03-01T12:00:00Z';
 
@@ -56,4 +62,17 @@ test('a takeover waits while a loss is unconfirmed or not judged yet', () => {
   expect(mayGiveWay(withBytes(9000), withBytes(5000))).toBe(true);
   expect(mayGiveWay(withBytes(9000), withBytes(0))).toBe(false);
   expect(mayGiveWay({ ...withBytes(0), vanished: { point: 'p1' } }, withBytes(0))).toBe(false);
+});
+
+test('a damaged point is advised for a failover only to the region that has its volume', () => {
+  const volume = {
+    region: 'north',
+    volume: 'v',
+    claim: 'PersistentVolumeClaim/shop/a',
+    point: 'p1',
+    state: 'OnlyCopy',
+  } as const;
+  const advised = (target: string) =>
+    failoverPointUpTo('p1', pointsWith([], ['shop/a']), { setAside: [volume] }, target);
+  expect(['north', 'west'].map(advised)).toEqual(['p1', 'p0']);
 });

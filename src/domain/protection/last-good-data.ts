@@ -61,6 +61,28 @@ export const intactPointUpTo = (
         (claim !== undefined && other.damagedClaims?.includes(pvcNameFromKey(claim)) === false)),
   )?.name;
 
+/** The points that restore the volumes which were set aside. A refresh may have lagged behind the kept point. */
+export const setAsidePoints = ({ setAside = [] }: Pick<DRScenarioStatus, 'setAside'>): readonly string[] =>
+  setAside.flatMap(({ point }) => point ?? []);
+
+/** Like {@link intactPointUpTo}, for a failover: a volume that was set aside in its target makes up for damaged data. */
+export function failoverPointUpTo(
+  point: string,
+  points: readonly Listed[],
+  { setAside = [] }: Pick<DRScenarioStatus, 'setAside'>,
+  target: string,
+): string | undefined {
+  const inTarget = setAside.filter(({ region }) => region === target);
+  const isRescued = ({ name, damagedClaims }: Listed): boolean =>
+    damagedClaims?.every((pvc) =>
+      inTarget.some((volume) => volume.point === name && pvcNameFromKey(volume.claim ?? '') === pvc),
+    ) === true;
+  return intactPointUpTo(
+    point,
+    points.map((other) => (wasVerified(other) && isRescued(other) ? { ...other, damage: undefined } : other)),
+  );
+}
+
 /**
  * Returns the points that retention must keep whatever its settings are: those from before a loss and, where they or
  * the newest point are damaged, the last undamaged point of each PVC.

@@ -43,7 +43,7 @@ export const lossesIn = (judgement: Judgement | undefined): readonly Loss[] =>
 export function openLosses(state: State): readonly Loss[] {
   if (state?.point === undefined) return [];
   const { point, message = point, needsConfirmation, objects, volumes } = state;
-  // Version 0.3.0 had one finding for the whole scenario.
+  // A finding of version 0.3.0, or of an earlier scenario, does not say which PVCs it affects.
   if (volumes === undefined) return [{ point, message, needsConfirmation }];
   return objects === undefined ? volumes : [objects, ...volumes];
 }

@@ -6730,7 +6730,7 @@ spec:
                       description: Whether the marker has been written to spec.keep of each retained RecoveryPoint.
                       type: boolean
                     accepted:
-                      description: Sequence number of the newest point when a deletion that version 0.3.0 found was confirmed. Older points are no longer compared.
+                      description: Sequence number of the newest point when a finding without a list of volumes was confirmed. Older points are no longer compared.
                       type: integer
                       format: int64
                 unsettledRestore:

@@ -10,7 +10,11 @@ import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scena
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { newestDrTestResult } from '../../../domain/dr-test/results.ts';
-import { indispensablePoints, keptPoints } from '../../../domain/protection/last-good-data.ts';
+import {
+  indispensablePoints,
+  keptPoints,
+  setAsidePoints,
+} from '../../../domain/protection/last-good-data.ts';
 import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { retentionPolicy } from '../../../domain/protection/retention.ts';
@@ -126,7 +130,7 @@ async function pointUse(
   const executions = await executionsOf(key, objective, signal);
   const use = pointsUsedBy(executions, offered);
   const status = drScenarioStatus.safeParse(scenario['status']).data ?? {};
-  const kept = [...keptPoints(status), ...pointsOf(lossesIn(vanished))];
+  const kept = [...keptPoints(status), ...setAsidePoints(status), ...pointsOf(lossesIn(vanished))];
   for (const point of indispensablePoints(kept, status.recoveryPoints ?? points.offered))
     holds.set(point, 'the last good data');
   const departure = departurePoint(status);

@@ -8,13 +8,38 @@ import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { describeSetAside } from '../../../domain/mover/set-aside.ts';
 import { intactPointUpTo, keptPoints } from '../../../domain/protection/last-good-data.ts';
-import { hasDeletionMarker, withoutDeletionMarker } from '../../../domain/protection/mass-deletion.ts';
+import {
+  hasDeletionMarker,
+  MASS_DELETION_MARKER,
+  withoutDeletionMarker,
+} from '../../../domain/protection/mass-deletion.ts';
+import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { afterConfirmation, afterJudgement, openLosses } from '../../../domain/protection/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
 type State = DRScenarioStatus['vanished'];
+
+/** A recreated scenario has no status, but its RecoveryPoints still show that a loss is unconfirmed. */
+export function withInheritedLoss(inputs: ScenarioInputs): ScenarioInputs {
+  const { parsed, points } = inputs;
+  if (parsed.status.recoveryPoints !== undefined || parsed.status.vanished !== undefined) return inputs;
+  const { name: point } =
+    newestFirst(points.offered).findLast(({ name }) =>
+      hasDeletionMarker(points.objects?.get(name)?.keep, MASS_DELETION_MARKER),
+    ) ?? {};
+  if (point === undefined) return inputs;
+  const message = `since recovery point ${point}, an earlier scenario of this name found a mass deletion`;
+  const vanished = {
+    point,
+    message,
+    marker: MASS_DELETION_MARKER,
+    needsConfirmation: true,
+    isTold: true,
+  } as const;
+  return { ...inputs, parsed: { ...parsed, status: { ...parsed.status, vanished } } };
+}
 
 export function massDeletionAfter(
   { parsed, points }: ScenarioInputs,

@@ -5,8 +5,12 @@ import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { pruneIntervalOf } from '../../../domain/mover/expired-snapshots.ts';
 import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
-import { keptPoints, mayPruneRepositories } from '../../../domain/protection/last-good-data.ts';
 import { comparisonIntervalOf } from '../../../domain/mover/volume-evidence.ts';
+import {
+  keptPoints,
+  mayPruneRepositories,
+  setAsidePoints,
+} from '../../../domain/protection/last-good-data.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import { between, fromRfc3339, instant, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -96,7 +100,7 @@ export function maintenanceRequestOf(
     asOf: point.capturedAt,
     listed,
     mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
-    lastGood: keptPoints(inputs.parsed.status)[0],
+    lastGood: setAsidePoints({ setAside }).toSorted()[0] ?? keptPoints(inputs.parsed.status)[0],
     guard: { vanished },
     setAside,
     hasMoved: placement !== undefined,
