@@ -102,3 +102,24 @@ test.each([
 ])('a Restore is refused when %s', (_why, given, rule) => {
   expect(admit(given)).toMatchObject({ kind: 'refused', rule });
 });
+
+test('latest is the last good point of the PVC that is restored', () => {
+  const claim = 'PersistentVolumeClaim/shop/uploads';
+  const given = facts({ vanishedFrom: 'p1', lostVolumes: [{ claim, point: 'p2' }] });
+  expect(admit({ ...given, spec: { ...given.spec, objects: [claim] } })).toMatchObject({
+    point: { name: 'p2' },
+  });
+});
+
+test.each([
+  ['eu-north', 1],
+  ['eu-west', 0],
+])('a point of %s from before a move is restored by time with %i transforms', (sourceRegion, length) => {
+  const given = facts({
+    points: [{ ...point('p1', 1), historyOnly: true, sourceRegion }, point('p2', 2)],
+    historyTransforms: [{ name: 'back', namespaces: [{ from: 'shop-dr', to: 'shop' }] }],
+  });
+  const admitted = admit({ ...given, spec: { ...given.spec, recoveryPoint: '2026-01-01T00:01:30Z' } });
+  expect(admitted).toHaveProperty('point.name', 'p1');
+  expect(admitted).toHaveProperty('spec.replication.transforms.length', length);
+});

@@ -102,6 +102,7 @@ export function maintenanceRequestOf(
     mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
     lastGood: setAsidePoints({ setAside }).toSorted()[0] ?? keptPoints(inputs.parsed.status)[0],
     guard: { vanished },
+    judged: point.sequence ?? 0,
     setAside,
     hasMoved: placement !== undefined,
     lastExecution,

@@ -11,6 +11,8 @@ import { StoreError } from '../../../store/store.ts';
 import type { CopyDeps } from '../points/regional-copy.ts';
 
 export interface SetAsideRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'guard'> {
+  /** The sequence number of the newest point that the guard has judged. */
+  readonly judged: number;
   /** From the status. */
   readonly setAside: readonly SetAsideVolume[];
   /** A move can leave volumes in the region that is now active. */
@@ -54,11 +56,20 @@ export async function tendRegions(
   const known = last?.volumes ?? request.setAside;
   // An upload can take hours, so the status shows it first.
   const mayUpload = known.some(({ state }) => state !== 'InStore');
+  const unjudged = { listed: [], after: request.judged, sourceRegion: spec.source.region };
+  const isGuardCurrent = async (): Promise<boolean> =>
+    (await deps.engine(spec, scenario).newerPoints(scenario, unjudged, signal)).points.length === 0;
   const tend = async (region: string): Promise<readonly SetAsideVolume[] | undefined> => {
     const access = deps.clusters.region(region, scenario);
     if (access.kind === 'unavailable') return undefined;
     try {
-      const tending = { guard, mayUpload, volumes: spec.replication.volumes, region: access.cluster };
+      const tending = {
+        guard,
+        isGuardCurrent,
+        mayUpload,
+        volumes: spec.replication.volumes,
+        region: access.cluster,
+      };
       return (await deps.engine(spec, scenario).tendSetAside?.(tending, scenario, signal)) ?? [];
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError || error instanceof StoreError)) throw error;

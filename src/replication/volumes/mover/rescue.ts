@@ -34,6 +34,8 @@ import { serverFoldersOf } from './start-fill.ts';
 export interface Tending extends Pick<Staging, 'region' | 'volumes'> {
   readonly guard: Guard;
   readonly mayUpload: boolean;
+  /** False while the store has a point that the status has not judged, as after a restore of the objective cluster. */
+  readonly isGuardCurrent: () => Promise<boolean>;
 }
 type Context = Tending & Pick<Staging, 'mover' | 'maker'>;
 
@@ -61,7 +63,8 @@ export async function tendSetAside(context: Context, signal: AbortSignal): Promi
   for (const journal of found.flat()) {
     // A recreated scenario may not know the loss for which its predecessor kept the volume.
     const isOwn = journal.metadata.labels?.[ASIDE_LABEL] === asideOwner(maker);
-    if (isOwn && mayRemoveCopies(guard)) await removeStaging(region, selectorFor(journal, context), signal);
+    if (isOwn && mayRemoveCopies(guard) && (await context.isGuardCurrent()))
+      await removeStaging(region, selectorFor(journal, context), signal);
     else remaining.push(await keep(journal, context, signal));
   }
   return remaining;
