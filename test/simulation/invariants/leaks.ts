@@ -27,16 +27,14 @@ const isNamedAsKept = ({ objective }: World, { metadata }: ApiObject): boolean =
     .filter((event) => textAt(event, 'reason') === 'VolumesKept')
     .some((event) => new RegExp(`${metadata.name}|and \\d+ more`).test(textAt(event, 'message') ?? ''));
 
-/** A staging PVC without a scenario may stay only if the user is told. */
-function isForgotten(world: World, object: ApiObject): boolean {
-  const { labels = {} } = object.metadata;
+/** A staging volume without a scenario may be the last copy. It may stay, but only if the user is told. */
+function isOrphanedVolume(world: World, { kind, metadata: { labels = {} } }: ApiObject): boolean {
   return (
-    object.kind === 'PersistentVolumeClaim' &&
+    kind.startsWith('PersistentVolume') &&
     labels[PURPOSE_LABEL] === 'staging' &&
     !scenarios(world).some(
       ({ metadata }) => `${metadata.namespace}.${metadata.name}` === labels['antipode.dev/scenario'],
-    ) &&
-    !isNamedAsKept(world, object)
+    )
   );
 }
 
@@ -45,7 +43,12 @@ const temporaries = (world: World): Map<string, string> =>
     world.regions.flatMap(({ name, api }) =>
       api
         .everything()
-        .filter((object) => isTemporary(object) || isForgotten(world, object))
+        .filter((object) =>
+          isOrphanedVolume(world, object)
+            ? (object.kind === 'PersistentVolumeClaim' || isTemporary(object)) &&
+              !isNamedAsKept(world, object)
+            : isTemporary(object),
+        )
         .map(({ kind, metadata }) => [
           metadata.uid,
           `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${name}`,
