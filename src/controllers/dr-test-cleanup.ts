@@ -92,7 +92,11 @@ async function sweepRestores(
   for (const record of await listRestoreRecords(cluster, signal)) {
     if ((await fateOf(record.object, deps, signal)) !== 'leftover') continue;
     const place = { cluster, scenario: record.scenario };
-    const waiting = await releasePvcs(place, record, deps.clock.now(), signal);
+    const waiting = await releasePvcs(place, record, deps.clock.now(), signal).catch((error: unknown) => {
+      // Pods are down, so a failed request must delay neither this rollback nor those of other scenarios.
+      if (!(error instanceof KubeError)) throw error;
+      return error.message;
+    });
     if (waiting === undefined) await removeOne(cluster, record.object, signal);
     else {
       deps.log.info({ cluster: cluster.name, waiting }, 'rolling back an interrupted restore of PVCs');

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
 import {
   connectionFrom,
@@ -198,4 +199,22 @@ test('only four status writes of a kind are in flight, and other writes pass the
   await expect.poll(() => held.length).toBe(4);
   stop.abort();
   await writes;
+});
+
+test('a dry-run deletion is marked in both its body and its query', async () => {
+  const seen: unknown[] = [];
+  const api = await server((_, request, response) => {
+    void json(request).then((body) => {
+      seen.push({ url: request.url, body });
+      return response.end('{}');
+    });
+  });
+
+  await clientWith(withToken('0', api)).remove(PODS, { namespace: 'shop', name: 'web' }, never, {
+    dryRun: true,
+  });
+
+  expect(seen).toMatchObject([
+    { url: '/api/v1/namespaces/shop/pods/web?dryRun=All', body: { dryRun: ['All'] } },
+  ]);
 });

@@ -256,7 +256,7 @@ async function remove(
     kind: 'DeleteOptions',
     propagationPolicy: propagation ?? 'Background',
     preconditions: { uid, resourceVersion },
-    // The API server ignores the query of a deletion that has a body.
+    // The API server reads the query only if there is no body, which a proxy may drop. A dry run is therefore in both.
     ...(dryRun === true && { dryRun: ['All'] }),
   };
   try {
@@ -264,7 +264,7 @@ async function remove(
       {
         verb: 'delete',
         method: 'DELETE',
-        path: objectPath(type, key),
+        path: `${objectPath(type, key)}${query({ dryRun: options.dryRun?.[0] })}`,
         ...subject(type, key),
         body: { contentType: 'application/json', text: JSON.stringify(options) },
         repeat: 'repeatable',

@@ -78,14 +78,22 @@ export async function replacementFindings(
   return [blockerFromError(objectKey(object), error).message];
 }
 
+/** The keys of the objects that do not exist, or are being deleted. @throws KubeError */
+export async function missingAmong(
+  cluster: Cluster,
+  keys: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const missing = new Set(keys);
+  for (const { key, object } of await liveObjects(cluster, [...missing], signal))
+    if (object.metadata.deletionTimestamp === undefined) missing.delete(key);
+  return [...missing];
+}
+
 /** @throws KubeError */
 async function restartFindings(cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<Findings> {
   const normal = normalize(pod);
-  const needed = neededToRestart(normal);
-  const live = await liveObjects(cluster, needed, signal);
-  const missing = needed.filter(
-    (key) => !live.some((one) => one.key === key && one.object.metadata.deletionTimestamp === undefined),
-  );
+  const missing = await missingAmong(cluster, neededToRestart(normal), signal);
   if (missing.length > 0)
     return findingAbout(
       pod,

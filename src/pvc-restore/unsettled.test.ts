@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { anObject } from '../../test/support/objects.ts';
 import { textAt } from '../api/fields.ts';
+import { objectKey } from '../api/object.ts';
 import { instant } from '../domain/time.ts';
+import { releaseVolumes, retirePvc } from '../fencing/divergence/kept-volumes.ts';
 import { createRestoreRecord, listRestoreRecords, type RestoreRecord, recordName } from './record.ts';
 import { releasePvcs } from './swap.ts';
 import { restoreObstacle } from './unsettled.ts';
@@ -89,4 +91,22 @@ test('a settled restore gives the new volume the recorded reclaim policy, and en
     'Retain',
   );
   expect(await region.obstacle()).toBeUndefined();
+});
+
+test('an original volume does not expire while its PVC is held', async () => {
+  const { cluster, put, remove, objects } = await aRegion();
+  const hold = anObject('ValidatingAdmissionPolicy', recordName(scenario), {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+  });
+  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
+  put(hold, pvc, anObject('PersistentVolume', 'disk', { spec, status: { phase: 'Released' } }));
+  await retirePvc({ cluster, scenario }, pvc, '1970-01-01T00:00:00Z', signal, 'oops');
+  const policyAfterExpiry = async () => {
+    await releaseVolumes({ cluster }, instant(1000), signal);
+    return textAt(objects.get('PersistentVolume/disk'), 'spec', 'persistentVolumeReclaimPolicy');
+  };
+
+  expect(await policyAfterExpiry()).toBe('Retain');
+  remove(objectKey(hold));
+  expect(await policyAfterExpiry()).toBe('Delete');
 });

@@ -73,6 +73,12 @@ describe('antipode doctor', () => {
     expect(objective.writes).toEqual([]);
   });
 
+  it('does not pass a region whose status no operator updates', async () => {
+    const { stdout } = await runDoctor(without('Lease'));
+
+    expect(stdout).toMatch(/^\? +region eu-west: /m);
+  });
+
   const [first, ...others] = crds;
   const older = first && JSON.parse(JSON.stringify(first).replaceAll('"probeTimeout"', '"laterField"'));
 

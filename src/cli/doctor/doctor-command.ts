@@ -56,24 +56,41 @@ async function examineAll(
   const { clock, signal } = cli;
   // Report an unreachable cluster once instead of once per check.
   await objective.raw('/version', signal);
+  const leaders = [
+    runCheck('operator', () => checkLeader(objective, namespace, clock, signal)),
+    runCheck('shards', () => checkShards(objective, namespace, clock, signal)),
+  ];
   const findings = await Promise.all([
     runCheck('versions', () => checkVersion(objective, namespace, signal)),
     runCheck('definitions', () => checkCrds(objective, signal)),
-    runCheck('operator', () => checkLeader(objective, namespace, clock, signal)),
-    runCheck('shards', () => checkShards(objective, namespace, clock, signal)),
+    ...leaders,
     runCheck('clocks', () => checkClock(objective, clock, signal)),
     runCheck('recovery key', () => checkRecoveryKey(objective, namespace, key, cli)),
     runCheck('regions and scenarios', async () => {
       const { value, notes } = await readFacts(objective, { namespace: undefined }, signal);
+      const isUnattended = (await Promise.all(leaders))
+        .flat()
+        .some(({ state, about }) => state === 'Wrong' && about !== 'clocks');
+      const regions = checkRegions(value.regions).map((one) => (isUnattended ? asLastReported(one) : one));
       return [
         ...notes.map((message): Finding => ({ state: 'Unknown', about: 'reading', message })),
-        ...(value.regions.length === 0 && notes.length > 0 ? [] : checkRegions(value.regions)),
+        ...(value.regions.length === 0 && notes.length > 0 ? [] : regions),
         ...checkScenarios({ ...value, now: clock.now() }),
       ];
     }),
   ]);
   return findings.flat();
 }
+
+/** A region's status keeps its last value while no operator updates it. */
+const asLastReported = (finding: Finding): Finding =>
+  finding.state === 'Good'
+    ? {
+        ...finding,
+        state: 'Unknown',
+        message: `an operator is down, so this may be out of date: ${finding.message}`,
+      }
+    : finding;
 
 const redactFinding = (finding: Finding): Finding => ({
   ...finding,

@@ -39,7 +39,7 @@ export function checkScenarios(facts: OverviewFacts): readonly Finding[] {
         : [findingOf(scenario, condition, remedy(scenario))];
     });
     const ofGaps = gapsOf(gatherScenarioFacts(scenario, facts))
-      .filter((gap) => !ofConditions.some(({ message }) => message.endsWith(gap.message)))
+      .filter((gap) => !ofConditions.some(({ message }) => message.includes(gap.message)))
       .map((gap) => gapFinding(scenario, gap));
     return [...ofConditions, ...ofGaps];
   });

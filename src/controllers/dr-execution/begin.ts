@@ -30,6 +30,7 @@ import { checkStore } from './check-store.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
+import { referToOtherPoint } from './find-object.ts';
 import { type Execution, gather, scenarioIdentity } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
 import { waitForMissedMove } from './missed-moves.ts';
@@ -275,10 +276,11 @@ async function readAndPlan(
   const guard = { image: deps.probeImage, ...(pullSecret !== undefined && { pullSecret }) };
   // The point may have been read long before the execution was approved, under other rules.
   const opened = { ...reading.value, access: source.engine.access };
-  return withWarnings(
-    planExecution(world, admitted, opened, store, guard),
-    regionalCopyWarnings(opened, use.region),
-  );
+  const planned = planExecution(world, admitted, opened, store, guard);
+  if (planned.kind === 'planned' || planned.rule !== 'ObjectUnknown')
+    return withWarnings(planned, regionalCopyWarnings(opened, use.region));
+  const search = { objects: execution.spec.objects, opened, spec, scenario: world.facts.scenario };
+  return (await referToOtherPoint(search, cache, deps, signal)) ?? planned;
 }
 
 export const waitForApproval = ({ namespace, name }: Execution, action: string): Waiting => ({

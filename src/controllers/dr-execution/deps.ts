@@ -139,8 +139,8 @@ export interface Cache {
   blockingDamage: string | undefined;
   /** The progress of a planned move's dry run, which may take several passes. */
   dryRun: DryRunProgress | undefined;
-  /** When the preflight checks of a planned move passed: those of the store and permissions, and those of the target. */
-  readonly preflightPassed: Map<'access' | 'target', Tick>;
+  /** When the preflight checks of a planned move passed: those of the store and permissions, and those of each region. */
+  readonly preflightPassed: Map<'access' | 'target' | 'source', Tick>;
   /** By step ID: when the requests of a planned move began to fail. */
   readonly failingSince: Map<string, Tick>;
   /** How often progress of the final capture has reset that time. */
@@ -154,6 +154,8 @@ export interface Cache {
   storeFacts: (StoreFacts & { readonly id: string; readonly at: Tick }) | undefined;
   /** The search for an earlier execution with the same name. */
   readonly earlierRun: BackgroundRead<Refusal | undefined>;
+  /** The search for a point that has an object which the chosen one lacks. */
+  readonly objectSearch: BackgroundRead<Refusal | undefined>;
   /** The import of the Velero backup named in `spec.recoveryPoint`. */
   readonly backup: BackgroundRead<Imported>;
   /** The final capture of a planned move. */
@@ -219,6 +221,7 @@ export const emptyCache = (): Cache => ({
   storeCheck: createBackgroundRead(),
   storeFacts: undefined,
   earlierRun: createBackgroundRead(),
+  objectSearch: createBackgroundRead(),
   backup: createBackgroundRead(),
   finalCapture: createBackgroundRead(),
   departure: createBackgroundRead(),

@@ -23,7 +23,8 @@ export function withVerdict(
   decision: Decision,
   now: Instant,
 ): DRScenarioStatus {
-  const [gap] = gapsIn(status, inputs, decision, now);
+  // Deployers wait for the Ready condition, and a preflight finding can be wrong, for example about an autoscaler.
+  const gap = gapsIn(status, inputs, decision, now).find(({ kind }) => kind !== 'PreflightFailed');
   const phase = phaseOf(status, decision, gap);
   const summary = scenarioSummary({ ...status, phase }, gap?.message);
   return {

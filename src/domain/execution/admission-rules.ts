@@ -8,6 +8,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { typeChange } from '../dns/desired.ts';
 import { firstFew } from '../first-few.ts';
+import { servedUntil } from '../health/observed-outage.ts';
 import { canTakeOver } from '../health/takeover.ts';
 import { ownershipDenial, withRemedy } from '../ownership/states.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
@@ -19,7 +20,7 @@ import { describePointChoice, describeUnconfirmedDeletion } from '../protection/
 import { describeOlderPoint, describeUnreadyReplica } from '../replicators/admit.ts';
 import { describeLagging } from '../replicators/lag.ts';
 import { replicatorStatuses } from '../replicators/status.ts';
-import { elapsed, formatDuration, type Instant, type Millis } from '../time.ts';
+import { elapsed, formatDuration, type Millis } from '../time.ts';
 import type { AdmissionCase } from './admission-case.ts';
 import type { PointFacts } from './choose-point.ts';
 import { tooSoonAfter } from './failover-cooldown.ts';
@@ -273,7 +274,7 @@ function waitPeriodHasPassed({ isResuming, scenario, spec, now }: AdmissionCase)
 function lagIsAllowed(request: AdmissionCase): Violation | undefined {
   const { spec, scenario, now } = request;
   const statuses = replicatorStatuses(spec, scenario.replicators);
-  const summary = describeLagging(statuses, allowedDataLoss(spec), writesEnd(request), now);
+  const summary = describeLagging(statuses, allowedDataLoss(spec), servedUntil(request.source, now), now);
   if (summary === undefined) return undefined;
   const message = `${summary}, so the loss may exceed failover.maxDataLoss. To accept it, create a DRExecution manually`;
   return { rule: 'MaxDataLoss', message, summary };
@@ -326,13 +327,9 @@ function latestIsExpected(request: AdmissionCase): Violation | undefined {
   return { rule: 'RecoveryPointDamaged', message };
 }
 
-/** The limit applies to a point's age at the failure. Otherwise an operator's downtime would prevent a failover. */
-const writesEnd = ({ source, now }: AdmissionCase): Instant =>
-  source.verdict === 'Failed' ? (source.failingSince ?? source.since ?? now) : now;
-
 /** @returns undefined if the point's timestamp is invalid or in the future */
 function lossOf(point: PointFacts, request: AdmissionCase): Millis | undefined {
   const current = currentAsOf(point);
   if (current === undefined || isAhead(elapsed(current, request.now))) return undefined;
-  return elapsed(current, writesEnd(request));
+  return elapsed(current, servedUntil(request.source, request.now));
 }

@@ -1,5 +1,7 @@
 /** Corrects a scenario's list of recovery points with the state of its store, before the admission rules apply. Pure. */
+
 import { firstFew } from '../first-few.ts';
+import { servedUntil } from '../health/observed-outage.ts';
 import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { currentAsOf } from '../protection/point-age.ts';
 import { isVerified } from '../protection/point-data.ts';
@@ -35,7 +37,7 @@ export function availablePoints(facts: AdmissionFacts, store: StoreFacts): reado
   const isFreeToChoose =
     spec.kind === 'Failover' && spec.recoveryPoint === 'latest' && scenario?.unfinished === undefined;
   if (copied === undefined || !isFreeToChoose || scenario?.acceptedSpec === undefined) return points;
-  const loss = elapsed(currentAsOf(copied) ?? instant(0), source.failingSince ?? now);
+  const loss = elapsed(currentAsOf(copied) ?? instant(0), servedUntil(source, now));
   return loss <= allowedDataLoss(scenario.acceptedSpec) ? points.slice(points.indexOf(copied)) : points;
 }
 

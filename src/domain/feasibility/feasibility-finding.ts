@@ -19,3 +19,7 @@ export interface Finding {
 
 export const describeFinding = ({ object, message, remedy }: Omit<Finding, 'reason'>): string =>
   `${object}: ${message} (${remedy})`;
+
+/** With the other findings, a recovery succeeds but misses an objective. */
+export const failsRecovery = ({ reason }: Pick<Finding, 'reason'>): boolean =>
+  reason !== 'RTOTooShort' && reason !== 'RPOTooShort';

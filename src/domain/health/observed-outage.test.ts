@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { instant, seconds } from '../time.ts';
-import { type ObservedOutage, outageAfter, writesEndOf } from './observed-outage.ts';
+import { type ObservedOutage, outageAfter, servedUntil, writesEndOf } from './observed-outage.ts';
 
 /** Each check is ten seconds after the last, and sees this many ready nodes. */
 function observe(checks: readonly (number | 'isolated' | 'missed')[]): ObservedOutage | undefined {
@@ -35,4 +35,13 @@ test.each([
   const region = { verdict: 'Failed', failingSince: instant(0), outage: observe(checks) } as const;
 
   expect(writesEndOf(region, instant(30_000))).toBe(end);
+});
+
+test.each([
+  [5, 10],
+  [60, 60],
+])('a region that failed at 10 and last served at %i counts against maxDataLoss until %i', (served, end) => {
+  const region = { verdict: 'Failed', failingSince: instant(10), lastServed: instant(served) };
+
+  expect(servedUntil(region, instant(100))).toBe(end);
 });

@@ -75,3 +75,14 @@ export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now)
   // Earlier releases recorded only these times.
   return since !== undefined && lastServed > since ? undefined : instant(Math.max(failingSince, lastServed));
 }
+
+/**
+ * Until when a loss counts against `failover.maxDataLoss`. Unlike {@link writesEndOf}, it leaves out the time in which
+ * the region was not seen to serve. Otherwise an operator's downtime would prevent a failover.
+ */
+export function servedUntil(
+  { verdict, since, failingSince = since, lastServed }: RegionTimes,
+  now: Instant,
+): Instant {
+  return verdict === 'Failed' ? instant(Math.max(failingSince ?? now, lastServed ?? 0)) : now;
+}

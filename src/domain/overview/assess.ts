@@ -279,7 +279,8 @@ const pointUnusable: Rule = (facts) => {
 
 /** No scenario with a gap gets past this rule. */
 const notProtected: Rule = (facts) => {
-  const [gap] = gapsOf(facts);
+  const gaps = gapsOf(facts);
+  const gap = gaps.find(({ kind }) => GAP_STATES[kind]?.urgency === 'Broken') ?? gaps[0];
   const uncopied =
     gap === undefined || gap.kind === 'VolumeDataNotCopied' ? volumeDataNotCopied(facts) : undefined;
   return uncopied ?? (gap && assessGap(gap));

@@ -61,12 +61,14 @@ export function failoverWarnings(facts: ScenarioFacts, { point }: FailoverPrevie
   const { recoveryPoint, recoveryPoints } = facts.scenario.status;
   const feasible = conditionOf(facts, 'Feasible');
   const preflight = feasible?.status === 'False' ? [feasible.message] : [];
-  if (point === recoveryPoint?.name) return [...gapWarnings(facts, 'VolumeDataNotCopied'), ...preflight];
+  if (point === recoveryPoint?.name)
+    return [...gapWarnings(facts, 'VolumeDataNotCopied', 'PreflightFailed'), ...preflight];
   const { unmetNeeds, damage } = recoveryPoints?.find(({ name }) => name === point) ?? {};
   return [unmetNeeds ?? [], damage ?? [], gapWarnings(facts, ...OF_NEWEST_POINT), preflight].flat();
 }
 
 const OF_NEWEST_POINT = [
+  'PreflightFailed',
   'UnmetNeeds',
   'DeletionUnconfirmed',
   'PointIncomplete',

@@ -14,7 +14,7 @@ import { coverageOf } from '../policy/coverage.ts';
 import { dated } from '../policy/coverage-age.ts';
 import { auditOf } from '../region/audit.ts';
 import { describeCoverageOf, planRegion } from '../region/plan.ts';
-import { laterBy, minutes } from '../time.ts';
+import { instant, laterBy, minutes } from '../time.ts';
 import type { Gap } from './verdict.ts';
 
 const DAY = 86_400;
@@ -76,7 +76,7 @@ function read(
     region: planned?.blocker === undefined && planned?.warnings.length === 0,
   };
   const green = Object.entries(isGreen).flatMap(([reader, is]) => (is ? reader : []));
-  return { gaps: gapsOf(facts).map(({ kind }) => kind), green, coverage };
+  return { gaps: gapsOf(facts).map(({ kind }) => kind), green, coverage, state: assess(facts).state };
 }
 
 it('is green for every reader on current evidence', () => {
@@ -129,6 +129,44 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
   ['only the operator knows the cause', 'NoUsablePoint', { phase: 'AtRisk' }],
 ])('is green for no reader if %s', (_, kind, status, north = { verdict: 'Healthy' }) => {
   expect(read(status, north)).toMatchObject({ gaps: [kind], green: [] });
+});
+
+it.each([
+  ['RecoveryRefuses', ['PreflightFailed'], 0],
+  ['RecoveryTooSmall', ['PreflightFailed'], 0],
+  ['RTOTooShort', [], 1],
+] as const)('counts the preflight finding %s as the gaps %j', (reason, gaps, count) => {
+  const findings = [{ object: 'Service/shop/web', reason, message: 'denied', remedy: 'allow it' }];
+
+  expect(read({ feasibility: { findings } })).toMatchObject({
+    gaps,
+    coverage: { namespaces: { protected: count } },
+  });
+});
+
+it.each(['Exclude', 'Auto'] as const)(
+  'shows damage beside a PVC without a copy, whose method is %s',
+  (strategy) => {
+    const acceptedSpec = {
+      ...spec,
+      replication: { ...spec.replication, volumes: { ...spec.replication.volumes, strategy } },
+    };
+    const volumes = [
+      withVolume({ claim: 'PersistentVolumeClaim/shop/cache', strategy: 'Exclude' }),
+      withVolume({ readBack: { problem: 'Damaged' } }),
+    ].flatMap((status) => status.volumes ?? []);
+
+    expect(read({ acceptedSpec, volumes }).state).toBe('Data damaged');
+  },
+);
+
+it('counts nothing as protected without a valid time', () => {
+  const namespaces = [{ name: 'shop', labels: {}, isEmpty: false, isFenced: false }];
+  const scenarios = [aScenario({ acceptedSpec: spec, ...withPoint() })];
+  const countAt = (now: number) =>
+    coverageOf(policy, namespaces, [], scenarios, instant(now)).namespaces.protected;
+
+  expect([NOW, Number.NaN].map(countAt)).toEqual([1, 0]);
 });
 
 it('accepts a deliberate exclusion, and a short outage of the recovery cluster', () => {

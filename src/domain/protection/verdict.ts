@@ -3,12 +3,14 @@
  * recovery point and the recovery region were last seen to have. Every caller passes its own time, so a status that no
  * operator updates any more stops being green. Pure.
  */
+
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
 import { type RegionFacts } from '../execution/admit.ts';
 import { NOT_RECAPTURED } from '../execution/restore-frame.ts';
+import { describeFinding, failsRecovery } from '../feasibility/feasibility-finding.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
@@ -31,6 +33,7 @@ export interface Gap {
     | 'UnmetNeeds'
     | 'DeletionUnconfirmed'
     | 'RecoveryRegionLost'
+    | 'PreflightFailed'
     | 'RestoreUnsettled'
     | 'PointIncomplete'
     | 'VolumeDataNotCopied'
@@ -51,7 +54,7 @@ export interface Evidence {
 
 /** @returns the gaps, most urgent first. The application is protected only if there are none. */
 export function protectionGaps(evidence: Evidence): readonly Gap[] {
-  return [pointGaps, contentGaps, regionGaps, volumeGaps].flatMap((check) => check(evidence));
+  return [pointGaps, contentGaps, regionGaps, volumeGaps, preflightGaps].flatMap((check) => check(evidence));
 }
 
 const gapIf = (kind: Gap['kind'], message: string | false | undefined): Gap[] =>
@@ -96,7 +99,8 @@ function contentGaps({
   // `volumes` is from the last capture. An older point takes its place if that one is lost, or the status is new.
   const needed = volumes?.filter(isCopied).length ?? point?.claims ?? 0;
   const unseen = volumes === undefined ? needed : needed - (point?.claimsWithData ?? needed);
-  const isDamageListed = volumes?.some(({ readBack }) => readBack?.problem === 'Damaged') === true;
+  const isDamageListed =
+    volumes?.filter(isCopied).some(({ readBack }) => readBack?.problem === 'Damaged') === true;
   return [
     ...gapIf(
       'RestoreUnsettled',
@@ -129,6 +133,11 @@ function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
     (verdict === 'Failed' || isUnseen) &&
       `recovery region ${spec.recovery.region} is ${verdict}: bring it back, or choose another recovery region`,
   );
+}
+
+function preflightGaps({ status }: Evidence): Gap[] {
+  const finding = status.feasibility?.findings.find(failsRecovery);
+  return gapIf('PreflightFailed', finding && describeFinding(finding));
 }
 
 function volumeGaps(evidence: Evidence): Gap[] {

@@ -15,7 +15,7 @@ import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
 import { predictDowntime } from '../execution/move-downtime.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
-import { describeFinding } from '../feasibility/feasibility-finding.ts';
+import { describeFinding, failsRecovery } from '../feasibility/feasibility-finding.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { expectedRefusal } from '../overview/admission-preview.ts';
@@ -82,8 +82,6 @@ export interface RegionPlan {
   readonly unprotected: readonly { readonly name: string; readonly message: string }[];
 }
 
-/** With these findings the application returns, only late. */
-const MISSED_OBJECTIVES: readonly FindingReason[] = ['RTOTooShort', 'RPOTooShort'];
 /** These matter only while the source region is down. */
 const OUTAGE_FINDINGS: readonly FindingReason[] = ['StoreInSourceRegion', 'DependsOnSourceRegion'];
 
@@ -117,7 +115,7 @@ export function planRegion(
       lossMillis,
       blocker,
       warnings: [
-        ...gapWarnings(known).filter((text) => text !== blocker),
+        ...gapWarnings(known, 'PreflightFailed').filter((text) => text !== blocker),
         ...uncopiedPvcs(scenario),
         ...warningsOf(scenario),
       ],
@@ -181,8 +179,7 @@ function blockerOf(facts: ScenarioFacts, { kind, skipPreflight }: GroupRequest):
       ? expectedRefusal(facts, { kind, skipPreflight, from: activeRegionOf(scenario) })
       : undefined;
   const finding = scenario.status.feasibility?.findings.find(
-    ({ reason }) =>
-      !MISSED_OBJECTIVES.includes(reason) && (kind === 'Failover' || !OUTAGE_FINDINGS.includes(reason)),
+    ({ reason }) => failsRecovery({ reason }) && (kind === 'Failover' || !OUTAGE_FINDINGS.includes(reason)),
   );
   const unmet = skipPreflight === true ? undefined : scenario.status.recoveryPoint.unmetNeeds;
   return refusal?.message ?? unmet ?? (finding && describeFinding(finding));

@@ -5,13 +5,13 @@
 
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { boundedName, scenarioLabel } from '../../api/ownership.ts';
+import { boundedName, RESTORE_RECORD_PREFIX, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { removeExactly } from '../../kube/requests.ts';
-import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
+import { ADMISSION_POLICIES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
 
 const KEPT_LABEL = 'antipode.dev/kept-for';
@@ -135,9 +135,13 @@ export async function releaseVolumes(
   const labelSelector = scenario === undefined ? REPLACED_LABEL : `${KEPT_LABEL}=${scenarioLabel(scenario)}`;
   const { items } = await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal);
   for (const volume of items) {
-    const { annotations = {} } = volume.metadata;
+    const { annotations = {}, labels = {} } = volume.metadata;
     const until = fromRfc3339(annotations[UNTIL_ANNOTATION] ?? '');
     if (until === undefined || until > now || textAt(volume, 'status', 'phase') !== 'Released') continue;
+    // While a restore holds the PVCs, its rollback may need this volume.
+    const hold = { name: `${RESTORE_RECORD_PREFIX}${labels[KEPT_LABEL]}` };
+    if (REPLACED_LABEL in labels && (await cluster.get(ADMISSION_POLICIES, hold, signal)) !== undefined)
+      continue;
     await endRetention(cluster, volume, signal);
   }
   return items.length;

@@ -1,10 +1,12 @@
 /** All actions, by the names that steps use. */
+
 import { disaster } from '../invariants/disaster.ts';
 import { type Actions, choice } from './action.ts';
 import { ADMINISTRATION_ACTIONS } from './administration.ts';
 import { APPLICATION_ACTIONS } from './applications.ts';
 import { DAMAGE_ACTIONS } from './damage.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
+import { MISTAKE_ACTIONS } from './mistakes.ts';
 import { OUTAGE_ACTIONS } from './outages.ts';
 import { PROTECTION_ACTIONS } from './protection.ts';
 import { RESCUE_ACTIONS } from './rescue.ts';
@@ -16,6 +18,7 @@ export const ACTIONS: Actions = {
   ...ADMINISTRATION_ACTIONS,
   ...OUTAGE_ACTIONS,
   ...DAMAGE_ACTIONS,
+  ...MISTAKE_ACTIONS,
   ...RESCUE_ACTIONS,
   disaster: {
     weight: 3,

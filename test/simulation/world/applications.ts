@@ -112,8 +112,10 @@ export const workloadsOf = ({ api }: ModelCluster, namespace: Application): ApiO
 export function claimsOf(region: ModelCluster, application: Application): Map<string, string> {
   const claims = new Map<string, string>();
   for (const { metadata, spec } of workloadsOf(region, application)) {
-    for (const volume of arrayAt(spec, 'template', 'spec', 'volumes'))
-      claims.set(String(at(volume, 'name')), String(at(volume, 'persistentVolumeClaim', 'claimName')));
+    for (const volume of arrayAt(spec, 'template', 'spec', 'volumes')) {
+      const claim = textAt(volume, 'persistentVolumeClaim', 'claimName');
+      if (claim !== undefined) claims.set(String(at(volume, 'name')), claim);
+    }
     for (const template of arrayAt(spec, 'volumeClaimTemplates')) {
       const name = textAt(template, 'metadata', 'name') ?? '';
       claims.set(name, `${name}-${metadata.name}-0`);

@@ -4,10 +4,10 @@
  */
 
 import { textAt } from '../../../api/fields.ts';
-import { objectKey } from '../../../api/object.ts';
+import { controllerOf, objectKey } from '../../../api/object.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { findingAbout } from '../../../domain/execution/restore-checks.ts';
+import { findingAbout, neededToRestart } from '../../../domain/execution/restore-checks.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
@@ -20,14 +20,21 @@ import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
 import { isPvcKey, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
+import { livePods } from '../../../fencing/stop-pods.ts';
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
 import { podsOf } from '../../../pvc-restore/hold.ts';
-import { checkEach, deletionFindings, finalizerFindings } from '../../../pvc-restore/preflight.ts';
+import {
+  checkEach,
+  deletionFindings,
+  finalizerFindings,
+  missingAmong,
+} from '../../../pvc-restore/preflight.ts';
 import { restoreObstacle } from '../../../pvc-restore/unsettled.ts';
 import { type DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
+import { renamedBy } from '../../../replication/points/wanted-point.ts';
 import { checkStoreWritable } from '../../../replication/points/write-check.ts';
 import { STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
 import { outcomeOf } from '../../../request-outcome.ts';
@@ -70,6 +77,7 @@ async function runPendingChecks(
   for (const [name, check] of [
     ['access', checkAccess],
     ['target', checkTarget],
+    ['source', checkSource],
   ] as const) {
     if (cache.preflightPassed.has(name)) continue;
     const obstacle = await attemptCheck(check(context, signal), context, signal);
@@ -191,6 +199,32 @@ async function checkTarget(context: RestoreContext, signal: AbortSignal): Promis
   return {
     kind: 'failed',
     message: `${target.name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
+  };
+}
+
+/**
+ * Finds needed objects that were deleted since the last capture. The final point would lack them, so neither region
+ * could start the stopped Pods. Admission has covered the objects that the last point lacks.
+ * @throws KubeError
+ */
+async function checkSource(
+  { world: { plan, execution }, point, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  if (plan.move === undefined || execution.spec.skipPreflight === true) return undefined;
+  const { from } = plan.move;
+  const access = deps.clusters.region(from.region);
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const renamed = renamedBy(plan.transforms ?? []);
+  const needed = (await livePods(access.cluster, from, signal))
+    .filter((pod) => pod.metadata.deletionTimestamp === undefined && controllerOf(pod)?.kind !== 'Job')
+    .flatMap(neededToRestart)
+    .filter((key) => point.object(renamed(key)) !== undefined);
+  const missing = await missingAmong(access.cluster, needed, signal);
+  if (missing.length === 0) return undefined;
+  return {
+    kind: 'failed',
+    message: `${firstFew(missing, 3)} was deleted in ${from.region}, so the Pods that use it would not start again in either region. Restore it from recovery point ${plan.recoveryPoint}, or run kubectl dr capture if it is no longer needed. ${SKIP_PREFLIGHT_HINT}`,
   };
 }
 

@@ -234,7 +234,13 @@ export const stop = recordedStep(async (place, record, context, signal) => {
   if (held !== undefined) return waiting(held);
   const isUndo = context.world.execution.spec.undo !== undefined;
   const reclaimPolicies = await reclaimPoliciesOf(place, pvcs, isUndo, signal);
-  await updateRestoreRecord(place, record, { state: 'Stopped', pvcs, reclaimPolicies }, signal);
+  const until = keptUntil(context.world.acceptedSpec, context.deps.clock.now());
+  await updateRestoreRecord(
+    place,
+    record,
+    { state: 'Stopped', pvcs, reclaimPolicies, keptUntil: until },
+    signal,
+  );
   return {
     kind: 'done',
     message: `stopped ${firstFew(record.members, 5) || 'nothing, because no Pod uses the PVCs'}`,

@@ -76,11 +76,20 @@ export const checkObjects = (context: RestoreContext, signal: AbortSignal): Prom
     return conclude(
       [...progress.findings.filter(({ isUpdate }) => isUpdate !== true).map(describeFinding), ...ofPods],
       [
+        ...(created.manifest.objects.length === 0 ? newestPointWarnings(context) : []),
         ...reverted.flatMap(({ object }) => deployerWarnings(object)),
         ...capacity.findings.map(describeFinding),
       ],
     );
   });
+
+/** A capture follows every change and every Restore, so the default point often has the mistake too. */
+const newestPointWarnings = ({ world: { execution, plan }, cache }: StepContext): readonly string[] =>
+  execution.spec.recoveryPoint === 'latest' && cache.scenario?.status?.vanished?.point === undefined
+    ? [
+        `no object was missing compared with the newest recovery point, from ${plan.pointCapturedAt}. If the mistake happened before that, restore again with --at or --point`,
+      ]
+    : [];
 
 /** The keys of the objects that exist, or that wait for their namespace to terminate. @throws KubeError */
 async function notCreatedNow(

@@ -2,11 +2,15 @@ import { expect, it, vi } from 'vitest';
 import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
 import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../../domain/time.ts';
+import { type Cluster } from '../../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
+import { recordName } from '../../../pvc-restore/record.ts';
 import type { Engine, PublishedPoint } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
 import { type CaptureSubject, capture } from './capture.ts';
@@ -32,6 +36,7 @@ function run(
   answer: Engine['capture'],
   subject: Partial<CaptureSubject> = {},
   overrides: Partial<Engine> = {},
+  inRegion: Partial<Cluster> = {},
 ) {
   const unexpected = (): never => {
     throw new Error('not part of this test');
@@ -60,6 +65,7 @@ function run(
         kind: 'Namespace',
         metadata: { ...key, uid: `uid-of-${name}` },
       }),
+      ...inRegion,
     }),
   });
   return capture(
@@ -174,4 +180,18 @@ it.each([
 
   expect(outcome).toMatchObject({ kind: 'failed', message: expect.stringContaining('the store failed') });
   expect(prune).toHaveBeenCalledTimes(times);
+});
+
+it('abandons a capture if a restore record appears before its point is published', async () => {
+  const { cluster, put } = memoryCluster('west', { '': ['ConfigMap'] });
+  const interrupted: Engine['capture'] = async (scenario, _spec, regions) => {
+    put(anObject('ConfigMap', `antipode-data/${recordName(scenario)}`));
+    await regions.beforePublish?.();
+    return { kind: 'captured', point: published };
+  };
+
+  expect(await run(interrupted, {}, {}, cluster)).toMatchObject({
+    kind: 'failed',
+    reason: 'RestoreIncomplete',
+  });
 });

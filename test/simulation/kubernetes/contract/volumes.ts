@@ -60,6 +60,21 @@ async function importSnapshot(client: Client, snapshotHandle: unknown): Promise<
 }
 
 export const VOLUMES: Clauses = {
+  'a deletion is a dry run if its body says so or, without a body, its query': async (client) => {
+    const data = await boundClaim(client, 'data');
+    const path = client.path('PersistentVolumeClaim', '/data?dryRun=All');
+    const options = {
+      apiVersion: 'v1',
+      kind: 'DeleteOptions',
+      propagationPolicy: 'Background',
+      preconditions: {},
+    };
+    await client.request('DELETE', path, { ...options, dryRun: ['All'] });
+    await client.request('DELETE', path);
+    expect((await client.get(data)).metadata.deletionTimestamp).toBeUndefined();
+    await client.request('DELETE', path, options);
+    await client.untilGone(data);
+  },
   'a Pod protects its PVC, which protects its volume': async (client) => {
     const data = await boundClaim(client, 'data');
     const user = await client.until(await client.create(pod('a', mounting('data'))), inPhase('Running'));
