@@ -103,7 +103,11 @@ async function saveUnderOwnName(
   // Earlier operators do not mark a folder.
   const isFolder = head.equals(folderMark()) || (path.endsWith('/') && mayBeArchive(head));
   const name = posix.basename(posix.resolve('/', path)) || 'volume';
-  return save(isFolder ? `${name}.tar` : name, all, cli).finally(close);
+  try {
+    return await save(isFolder ? `${name}.tar` : name, all, cli);
+  } finally {
+    await close();
+  }
 }
 
 const placeOf = (pvc: string, path: string): Pick<InspectRequest, 'pvc' | 'path'> => ({
