@@ -6,6 +6,7 @@
 
 import type { KubeObject } from './api/object.ts';
 import { drExecutionKind } from './api/v1alpha1/dr-execution.ts';
+import { ALL_SCENARIOS } from './api/v1alpha1/dr-execution-group.ts';
 import { drPolicyKind } from './api/v1alpha1/dr-policy.ts';
 import { drScenarioKind } from './api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from './api/v1alpha1/kind-definition.ts';
@@ -77,7 +78,7 @@ export function startTriggers(
     const kind = object && storedExecution(object).spec?.kind;
     if (kind === undefined || kind === 'Test' || kind === 'Restore') addAll(regionInformer.list(), drills);
     const scenario = object && storedExecution(object).spec?.scenario;
-    if (scenario !== undefined && !isJustCreatedByScenario(object))
+    if (scenario !== undefined && scenario !== ALL_SCENARIOS && !isJustCreatedByScenario(object))
       scenarios.add(keyText({ ...key, name: scenario }));
   };
   const regionChanged = (key: Key): void => {

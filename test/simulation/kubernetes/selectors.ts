@@ -39,3 +39,13 @@ export function parseSelector(text: string | null): Requirement[] {
     };
   });
 }
+
+const LABEL_VALUE = /^(([a-z0-9][\w.-]{0,61})?[a-z0-9])?$/i;
+
+export function parseLabelSelector(text: string | null): LabelSelector {
+  const matchExpressions = parseSelector(text);
+  const invalid = matchExpressions.flatMap(({ values = [] }) => values).find((one) => !LABEL_VALUE.test(one));
+  if (invalid !== undefined)
+    throw new Refusal(400, 'BadRequest', `unable to parse requirement: Invalid value: "${invalid}"`);
+  return { matchExpressions };
+}

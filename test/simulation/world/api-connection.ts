@@ -85,6 +85,8 @@ function exchange(
         );
       if (answer.kind === 'response' && statusCode === 422 && write?.endsWith('/status'))
         world.violate('unexpected-error', `the CRD rejects a status: ${answer.body}`);
+      if (answer.kind === 'response' && statusCode === 400 && method === 'GET')
+        world.violate('unexpected-error', `the request for ${path} is malformed: ${answer.body}`);
       if (fault === 'lose-response') return reply(() => reject(socketError('ECONNRESET')));
       const response = {
         statusCode,

@@ -2,7 +2,7 @@
 import type { Scheduler, Timer } from '../../kernel/scheduler.ts';
 import { at } from '../json.ts';
 import { type ApiObject, keyOf, Refusal } from '../objects.ts';
-import { meets, parseSelector, selects } from '../selectors.ts';
+import { meets, parseLabelSelector, parseSelector, selects } from '../selectors.ts';
 import { badRequest, statusText } from './refusals.ts';
 import type { ResourceType } from './resource-types.ts';
 import { type Change, revisionOf, type Storage } from './storage.ts';
@@ -31,7 +31,7 @@ const DEFAULT_TIMEOUT_SECONDS = 1800;
 const PARTIAL = { apiVersion: 'meta.k8s.io/v1', kind: 'PartialObjectMetadata' };
 
 function filterOf({ type, namespace, query }: Selection): (object: ApiObject) => boolean {
-  const labels = { matchExpressions: parseSelector(query.get('labelSelector')) };
+  const labels = parseLabelSelector(query.get('labelSelector'));
   const fields = parseSelector(query.get('fieldSelector')).map((term) => ({
     term,
     path: term.key.split('.'),

@@ -68,6 +68,7 @@ export const READS: Clauses = {
       expect((await client.names('Secret', { labelSelector })).join('')).toBe(names);
     expect(await client.names('Secret', { fieldSelector: 'type=Opaque,metadata.name!=a' })).toEqual(['b']);
     await expectRefusal(client.list('Secret', { fieldSelector: 'data.key=1' }), 400);
+    await expectRefusal(client.list('Secret', { labelSelector: 'tier=a.*' }), 400);
     await client.create(execution());
     expect(await client.names('DRExecution', { fieldSelector: 'spec.scenario=shop' })).toEqual(['run']);
     expect(await client.names('DRExecution', { fieldSelector: 'spec.scenario=other' })).toEqual([]);
