@@ -101,6 +101,10 @@ async function inspect(
   deps: InspectionDeps,
   signal: AbortSignal,
 ): Promise<Inspection> {
+  const known = new Map<string, RepositoryHealth>();
+  for (const { digest, spec } of points)
+    for (const { repository, health } of last.get(digest) ?? [])
+      known.set(`${deps.store(spec, scenario).location} ${repository}`, health);
   const repositories = new Map<string, Repository>();
   const inspection = new Map<string, readonly InspectedCopy[]>();
   for (const { name, digest, spec } of points) {
@@ -111,10 +115,7 @@ async function inspect(
     for (const { claim, repository, snapshot, trackedAt } of copies) {
       const key = `${store.location} ${repository}`;
       const found = repositories.get(key) ?? {
-        health: unlessForgotten(
-          await readHealth(store, repository, signal),
-          last.get(digest)?.find((copy) => copy.repository === repository)?.health,
-        ),
+        health: unlessForgotten(await readHealth(store, repository, signal), known.get(key)),
         snapshots: await snapshotsIn(store, repository, signal),
       };
       repositories.set(key, found);
