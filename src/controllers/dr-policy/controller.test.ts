@@ -36,6 +36,7 @@ function setup(...objects: KubeObject[]) {
   });
   source.put(anObject('Namespace', 'kube-system'), ...objects);
   const { objectives, recovery } = handwritten;
+  const target = memoryCluster(recovery.region, {});
   const spec = {
     source: { region: 'west' },
     recovery,
@@ -50,7 +51,7 @@ function setup(...objects: KubeObject[]) {
     cachedObjective: objective.cluster,
     clusters: {
       objective: objective.cluster,
-      region: () => ({ kind: 'available', cluster: source.cluster }),
+      region: (name) => ({ kind: 'available', cluster: (name === 'west' ? source : target).cluster }),
     },
     clock: manualClock(),
     metrics: {
@@ -59,9 +60,9 @@ function setup(...objects: KubeObject[]) {
       },
     },
   });
-  async function pass(annotations = {}) {
-    objective.put(own('DRPolicy', { ...key, annotations }, { spec, status }));
-    await reconcile(key, new AbortController().signal);
+  async function pass(annotations = {}, policy = key) {
+    objective.put(own('DRPolicy', { ...policy, annotations }, { spec, status }));
+    await reconcile(policy, new AbortController().signal);
     const scenarios = objective.all({ group: 'antipode.dev', kind: 'DRScenario' });
     return {
       names: scenarios.map(({ metadata }) => metadata.name),
@@ -69,7 +70,7 @@ function setup(...objects: KubeObject[]) {
       reason: findCondition(status?.conditions, 'Ready')?.reason,
     };
   }
-  return { objective, source, pass };
+  return { objective, source, target, pass };
 }
 
 it('joins the namespaces of an application in its best tier, and skips empty ones', async () => {
@@ -150,5 +151,34 @@ it.each([
     );
 
     expect((await pass()).names).toEqual(expected);
+  },
+);
+
+it.each([
+  ['shop', ['shop']],
+  ['handwritten', []],
+])(
+  'after the deleted scenario %s has moved and fenced an application, generates %j',
+  async (name, expected) => {
+    const placement = { ...reversedStatus('west', 'north').placement, closedAt: '2026-01-01T00:00:00Z' };
+    const { pass, target } = setup(
+      ...application('shop'),
+      fencePolicy({ ...key, name }, placement, placement.left),
+    );
+    target.put(...application('shop'), fencePolicy({ ...key, name }, placement, placement.active));
+    await pass();
+
+    expect((await pass()).names).toEqual(expected);
+  },
+);
+
+it.each(['dr', 'team'])(
+  'a second policy in %s that selects the same namespace adds no scenario',
+  async (namespace) => {
+    const { pass } = setup(...application('shop'));
+
+    await Promise.all([pass(), pass({}, { namespace, name: 'second' })]);
+
+    expect(await pass()).toMatchObject({ names: ['shop'], reason: 'Generated' });
   },
 );

@@ -39,7 +39,7 @@ import { regionFacts } from '../dr-execution/gather.ts';
 import { answerWithin } from '../optional-read.ts';
 import { parsedScenarios } from '../region-order.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
-import { type PolicySource, readPolicySource, readUnfenced } from './read-source.ts';
+import { type PolicySource, readMoved, readPolicySource } from './read-source.ts';
 
 export interface DRPolicyDeps {
   readonly objective: Cluster;
@@ -130,8 +130,13 @@ async function enforcePolicy(
     deps,
     signal,
   );
-  const namespaces =
-    'reason' in source ? await unfencedApplications(policy, known, deps, signal) : source.namespaces;
+  const namespaces = await withMoved(
+    'reason' in source ? undefined : source.namespaces,
+    policy,
+    known,
+    deps,
+    signal,
+  );
   const objects = await list();
   const scenarios = parsedScenarios(objects);
   const live = new Map(objects.map((one) => [keyText(one.metadata), one.metadata]));
@@ -228,21 +233,29 @@ function sourceLeft(
   };
 }
 
-/** A policy that has never read its region may be in a new objective cluster, whose scenarios are yet to be applied. */
-async function unfencedApplications(
-  { namespace, name, spec, status }: PolicyObject,
+/** Adds the applications that have lost their scenario after a move. @param inSource undefined if it is not trusted */
+async function withMoved(
+  inSource: readonly SourceNamespace[] | undefined,
+  policy: PolicyObject,
   scenarios: readonly ScenarioObject[],
   { clusters, clock }: DRPolicyDeps,
   signal: AbortSignal,
 ): Promise<readonly SourceNamespace[] | undefined> {
+  const { namespace, name, spec, status } = policy;
   const access = clusters.region(spec.recovery.region, { namespace, name });
-  if (status.sourceCluster === undefined || access.kind === 'unavailable') return undefined;
+  // A policy that has never read its region may be in a new objective cluster, whose scenarios are yet to be applied.
+  if (status.sourceCluster === undefined || access.kind === 'unavailable') return inSource;
   const naming = scenariosByNamespace(spec.source.region, scenarios);
+  const fenced =
+    inSource &&
+    new Set(inSource.flatMap((one) => (one.isFenced && tierIndexOf(one, spec) >= 0 ? one.name : [])));
+  const isWanted = (one: string): boolean => fenced?.has(one) !== false && !hasScenario(naming(one));
+  if (fenced !== undefined && ![...fenced].some(isWanted)) return inSource;
   // The RegionHealth reports why a region does not answer.
   const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
-    readUnfenced(access.cluster, spec.source.region, (one) => !hasScenario(naming(one)), bounded),
+    readMoved(access.cluster, policy, isWanted, bounded),
   );
-  return answer.kind === 'answered' ? answer.value : undefined;
+  return answer.kind === 'answered' ? [...(inSource ?? []), ...answer.value] : inSource;
 }
 
 async function readSource(

@@ -1,12 +1,13 @@
 /** Reads the namespaces and PVCs of a policy's source region, as far as its access rules allow. */
 import type { KubeObject } from '../../api/object.ts';
-import { COPY_LABEL, FENCE_LABEL } from '../../api/ownership.ts';
+import { COPY_LABEL, FENCE_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { allows, toUse } from '../../domain/access/grant.ts';
 import { isOpenIn } from '../../domain/fencing/epochs.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
-import { areStarting, type SourceNamespace } from '../../domain/policy/generate.ts';
+import { areStarting, type SourceNamespace, scenarioNameOf } from '../../domain/policy/generate.ts';
+import type { PolicyObject } from '../../domain/region/plan.ts';
 import type { Instant } from '../../domain/time.ts';
 import { placementIn } from '../../fencing/policy.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -84,29 +85,37 @@ export async function readPolicySource(
 }
 
 /**
- * Finds the namespaces that have moved to this cluster and are not fenced in `source` yet. Only a scenario would do that.
- * @returns them by their names in `source`. @throws KubeError
+ * Finds the namespaces that have moved to this cluster and need a scenario from the policy: those that are not fenced
+ * in its source yet, and those that its own scenario moved. A handwritten one may have settings that a failback needs.
+ * @returns them by their names in the source. @throws KubeError
  */
-export async function readUnfenced(
+export async function readMoved(
   cluster: Cluster,
-  source: string,
+  policy: PolicyObject,
   isWanted: (namespace: string) => boolean,
   signal: AbortSignal,
 ): Promise<readonly SourceNamespace[]> {
   const fences = await sharedClient(cluster).list(ADMISSION_POLICIES, { labelSelector: FENCE_LABEL }, signal);
   const moved = fences.items
-    .flatMap((fence) => placementIn(fence) ?? [])
-    .flatMap(({ active, left, closedAt }) =>
-      active.region === cluster.name && left?.region === source && closedAt === undefined
-        ? left.namespaces.map((name, index) => [name, active.namespaces[index] ?? name] as const)
-        : [],
-    )
-    .filter(([name, here]) => isWanted(name) && allows(grantOf(cluster), toUse(here, 'into')));
-  const found = await inParallel(moved, 8, async ([name, here]) => {
-    const namespace = await cluster.get(NAMESPACES, { name: here }, signal);
-    return namespace === undefined
-      ? []
-      : [{ name, labels: namespace.metadata.labels ?? {}, isEmpty: false, isFenced: false }];
+    .flatMap((fence) => {
+      const { active, left, closedAt } = placementIn(fence) ?? {};
+      const holder = fence.metadata.labels?.[FENCE_LABEL];
+      return active?.region === cluster.name && left?.region === policy.spec.source.region
+        ? left.namespaces.map((name, index) => ({
+            name,
+            here: active.namespaces[index] ?? name,
+            holder,
+            closedAt,
+          }))
+        : [];
+    })
+    .filter(({ name, here }) => isWanted(name) && allows(grantOf(cluster), toUse(here, 'into')));
+  const found = await inParallel(moved, 8, async ({ name, here, holder, closedAt }) => {
+    const { metadata } = (await cluster.get(NAMESPACES, { name: here }, signal)) ?? {};
+    if (metadata === undefined || metadata.deletionTimestamp !== undefined) return [];
+    const namespace = { name, labels: metadata.labels ?? {}, isEmpty: false, isFenced: false };
+    const own = scenarioLabel({ namespace: policy.namespace, name: scenarioNameOf(namespace) });
+    return closedAt === undefined || holder === own ? [namespace] : [];
   });
   return found.flat();
 }

@@ -152,7 +152,7 @@ export function generateScenarios(
         tierIndexOf(one, spec) >= 0,
     ),
     (one) => {
-      const name = boundedName(applicationOf(one), MAX_SCENARIO_NAME);
+      const name = scenarioNameOf(one);
       return taken.has(name) ? distinctName(name, [policy.name], MAX_SCENARIO_NAME) : name;
     },
   );
@@ -195,6 +195,9 @@ export function generateScenarios(
 
 export const applicationOf = ({ name, labels }: NamedAndLabelled): string =>
   (labels[APPLICATION_LABEL] || name).toLowerCase().replaceAll(/[_.]/g, '-');
+
+export const scenarioNameOf = (namespace: NamedAndLabelled): string =>
+  boundedName(applicationOf(namespace), MAX_SCENARIO_NAME);
 
 /** It has no owner reference, so that deleting the policy leaves it. Users can add the fields that it lacks, such as `dns`. */
 function manifestOf(
