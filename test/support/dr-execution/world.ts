@@ -120,7 +120,7 @@ export function clockOf(step = 0): Clock {
 
 const ignore = (): void => undefined;
 /** A store without reports of earlier executions. */
-const EMPTY_STORE: Store = {
+export const EMPTY_STORE: Store = {
   location: 'file:///points',
   list: async () => [],
   get: unexpected,

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { decide } from '../decide.ts';
 import { withRecordProblem } from './record-problem.ts';
 import { fencingView } from './view.ts';
 
@@ -21,3 +24,26 @@ test.each([
     expect(view.inputs.doubt?.isUnreadable === true).toBe(isHidden);
   },
 );
+
+test('an automatic failover is withheld while a damaged record may hide a move', () => {
+  const now = { tick: manualClock().tick(), instant: manualClock().now() };
+  const failover = { ...shopSpec.failover, mode: 'Automatic' } as const;
+  const inputs = aScenarioInputs({
+    spec: { failover },
+    status: { acceptedSpec: { ...shopSpec, failover }, gates: [{ region: 'eu-north', closable: false }] },
+    regions: new Map(aScenarioInputs().regions).set(
+      'eu-west',
+      aRegion('eu-west-1', { verdict: 'Failed', since: now.instant }),
+    ),
+  });
+
+  const view = withRecordProblem(fencingView(inputs, undefined, undefined), {
+    unusable: ['a.json'],
+    writeProblem: undefined,
+  });
+
+  expect(decide(view.inputs, NO_PAST_CAPTURES, now).failover).toEqual({
+    kind: 'withheld',
+    message: expect.stringContaining('a.json'),
+  });
+});
