@@ -60,6 +60,9 @@ export function distinctName(text: string, identity: readonly string[], limit: n
   return `${prefixBeforeHash(text, limit)}-${hash}`;
 }
 
+/** Whether a result of {@link boundedName} may differ from its input. */
+export const mayBeShortened = (name: string): boolean => new RegExp(`-[0-9a-f]{${HASH_LENGTH}}$`).test(name);
+
 const hashOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, HASH_LENGTH);
 

@@ -1,15 +1,19 @@
 /** Shares one decision about the owners of all applications between the reconciles of their scenarios. */
-import { scenarioLabel } from '../api/ownership.ts';
+import type { KubeObject } from '../api/object.ts';
+import { mayBeShortened, scenarioLabel } from '../api/ownership.ts';
+import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { storedScenario } from '../api/v1alpha1/stored.ts';
 import type { Resources } from '../domain/graph/select.ts';
 import { decideOwners, type Standing } from '../domain/ownership/owners.ts';
 import { specOf } from '../domain/region/order.ts';
 import { between, type Clock, millis } from '../domain/time.ts';
+import type { Cluster } from '../kube/cluster.ts';
 import { type Key, keyText } from '../kube/reconciler.ts';
 import type { WorkQueue } from '../kube/work-queue.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { Watched } from './notifications/audience.ts';
 import { parsedScenarios } from './region-order.ts';
+import { resourceOf } from './resources.ts';
 
 export interface FenceHolder extends ScenarioName {
   readonly resources: Resources | undefined;
@@ -23,6 +27,27 @@ export interface ScenarioOwners {
   readonly standingOf: (scenario: Key) => Standing | undefined;
   /** @returns undefined if no scenario has this label */
   readonly holderOf: (label: string) => FenceHolder | undefined;
+}
+
+const findByLabel = (scenarios: readonly KubeObject[], label: string): KubeObject | undefined =>
+  scenarios.find(({ metadata: { namespace = '', name } }) => scenarioLabel({ namespace, name }) === label);
+
+const isTakenOver = (scenario: KubeObject): boolean =>
+  storedScenario(scenario).status?.ownership?.state === 'TakenOver';
+
+/** Whether the scenario is deleted or taken over. The watch may be stale, so this reads it directly. @throws KubeError */
+export async function hasReleasedFences(
+  label: string,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const type = resourceOf(drScenarioKind);
+  const [, namespace, name] = /^([^.]+)\.(.+)$/.exec(label) ?? [];
+  const scenario =
+    namespace !== undefined && name !== undefined && !mayBeShortened(label)
+      ? await objective.get(type, { namespace, name }, signal)
+      : findByLabel((await objective.list(type, {}, signal)).items, label);
+  return scenario === undefined || isTakenOver(scenario);
 }
 
 /** A decision takes longer with more scenarios, so it is reused for longer. */
@@ -48,9 +73,7 @@ export function createScenarioOwners(
   return {
     standingOf,
     holderOf: (label) => {
-      const object = watched
-        .scenarios()
-        .find(({ metadata: { namespace = '', name } }) => scenarioLabel({ namespace, name }) === label);
+      const object = findByLabel(watched.scenarios(), label);
       if (object === undefined) return undefined;
       const { namespace = '', name } = object.metadata;
       const { state, owner } = standingOf(object.metadata) ?? {};
@@ -59,7 +82,7 @@ export function createScenarioOwners(
         name,
         resources: parsedScenarios([object]).map(specOf)[0]?.resources,
         successor: state === 'TakenOver' ? owner && keyText(owner) : undefined,
-        hasGivenWay: storedScenario(object).status?.ownership?.state === 'TakenOver',
+        hasGivenWay: isTakenOver(object),
       };
     },
   };

@@ -233,7 +233,7 @@ function conflict(
     return `cannot publish ${desired.hostname}: ${location} exists and was not created by Antipode. Rename or delete that Service`;
   }
   if (owner !== scenarioLabel(scenario)) {
-    return `${desired.hostname} is already published by scenario ${owner} (${location}): remove the record from one of the two scenarios and delete that Service`;
+    return `${desired.hostname} is already published by scenario ${owner} (${location}): remove the record from one of the two scenarios. To keep it in this one, then run: kubectl -n ${scenario.namespace} label --overwrite service ${existing.metadata.name} ${SCENARIO_LABEL}=${scenarioLabel(scenario)}`;
   }
   const announced = { service, targets: publishedTargets(existing) };
   return publishProblem(record, side, desired.targets, announced);

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../test/support/memory-cluster.ts';
+import { isSuspended } from '../domain/gitops/deployers.ts';
 import { localHost } from './deployer-hosts.ts';
-import { suspendDeployer } from './suspend.ts';
+import { inheritSuspensions, resumeDeployers, suspendDeployer } from './suspend.ts';
 
 const { signal } = new AbortController();
 const apiVersion = 'argoproj.io/v1';
@@ -38,4 +39,23 @@ test.each([
   );
 
   expect(failure).toEqual(expected);
+});
+
+test('an inherited suspension lasts until the successor moves the application', async () => {
+  const kind = { group: 'kustomize.toolkit.fluxcd.io', kind: 'Kustomization' };
+  const region = memoryCluster('north', { [kind.group]: [kind.kind] });
+  const labels = { 'suspended.antipode.dev/dr.old': 'ApplicationLeaves' };
+  region.put({
+    apiVersion: `${kind.group}/v1`,
+    kind: kind.kind,
+    metadata: { namespace: 'flux', name: 'shop', labels },
+    spec: { suspend: true },
+  });
+  const [host, successor] = [localHost(region.cluster), { namespace: 'dr', name: 'new' }];
+
+  await inheritSuspensions(successor, 'dr.old', host, signal);
+
+  expect(await resumeDeployers(successor, host, 'ExecutionEnds', signal)).toHaveLength(1);
+  await resumeDeployers(successor, host, 'ApplicationLeaves', signal);
+  expect(region.all(kind).map(isSuspended)).toEqual([false]);
 });

@@ -18,7 +18,7 @@ import type { ScenarioName } from '../replication/scenario.ts';
 import type { DeployerHost } from './deployer-hosts.ts';
 import type { FoundDeployer } from './find-deployers.ts';
 
-export const suspensionLabel = (scenario: ScenarioName): string =>
+export const suspensionLabel = (scenario: ScenarioName | string): string =>
   `${SUSPENSION_LABEL_PREFIX}${scenarioLabel(scenario)}`;
 
 /** The label's value: the suspension lasts until the execution ends, or until the application leaves the region. */
@@ -76,20 +76,40 @@ export async function resumeDeployers(
   const label = suspensionLabel(scenario);
   const { cluster } = host;
   const held: KubeObject[] = [];
-  for (const [kind, group] of Object.entries(DEPLOYER_GROUPS)) {
-    const type = await cluster.typeFor({ group, kind }, signal);
-    if (type === undefined) continue;
-    for (const object of (await cluster.list(type, { labelSelector: label }, signal)).items) {
-      if (!deploysTo(object, host)) continue;
-      if (until === 'ExecutionEnds' && isHeldBy(object, label)) {
-        held.push(object);
-        continue;
-      }
-      const { annotations, spec } = suspensionsOf(object).length === 1 ? suspension(object, false) : {};
-      const { resourceVersion } = object.metadata;
-      const metadata = { resourceVersion, labels: { [label]: null }, annotations };
-      await cluster.mergePatch(type, object.metadata, { metadata, spec }, signal);
+  for (const { type, object } of await labelledDeployers(label, host, signal)) {
+    if (until === 'ExecutionEnds' && isHeldBy(object, label)) {
+      held.push(object);
+      continue;
     }
+    const { annotations, spec } = suspensionsOf(object).length === 1 ? suspension(object, false) : {};
+    const { resourceVersion } = object.metadata;
+    const metadata = { resourceVersion, labels: { [label]: null }, annotations };
+    await cluster.mergePatch(type, object.metadata, { metadata, spec }, signal);
   }
   return held;
+}
+
+/** Transfers the suspensions of the scenario with the label `holder`, which can no longer end them. @throws KubeError */
+export async function inheritSuspensions(
+  scenario: ScenarioName,
+  holder: string,
+  host: DeployerHost,
+  signal: AbortSignal,
+): Promise<void> {
+  const label = suspensionLabel(holder);
+  for (const { type, object } of await labelledDeployers(label, host, signal)) {
+    const labels = { [label]: null, [suspensionLabel(scenario)]: object.metadata.labels?.[label] };
+    await host.cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal);
+  }
+}
+
+async function labelledDeployers(labelSelector: string, host: DeployerHost, signal: AbortSignal) {
+  const found: Pick<FoundDeployer, 'type' | 'object'>[] = [];
+  for (const [kind, group] of Object.entries(DEPLOYER_GROUPS)) {
+    const type = await host.cluster.typeFor({ group, kind }, signal);
+    if (type === undefined) continue;
+    for (const object of (await host.cluster.list(type, { labelSelector }, signal)).items)
+      if (deploysTo(object, host)) found.push({ type, object });
+  }
+  return found;
 }

@@ -146,3 +146,22 @@ it('in a store, drops a predecessor only if newer points have all of its applica
   expect(dropped(mine())).toEqual([]);
   expect(dropped(mine(selecting({ includeKinds: ['ConfigMap'] })), app('data'))).toEqual([]);
 });
+
+const sides = { source: { addresses: ['192.0.2.1'] }, recovery: { addresses: ['192.0.2.2'] } };
+const withDns = { dns: { records: [{ hostname: 'shop.example.com', ...sides }] } };
+
+it.each([{}, withDns])('a generated scenario keeps its application while it has DNS records', (spec) => {
+  expect(states(generated(withDns), mine(spec))).toEqual([undefined, 'Duplicate']);
+});
+
+it('names the DNS records that the owner would not switch', () => {
+  const [standing] = decideOwners([
+    mine({ ...withDns, suspend: true }, {}, 'old'),
+    mine(),
+  ]).standings.values();
+
+  expect(standing).toMatchObject({
+    state: 'TakenOver',
+    message: expect.stringContaining('shop.example.com'),
+  });
+});

@@ -5,6 +5,8 @@
  */
 import { parseRefKey } from '../../api/object.ts';
 import { findCondition } from '../conditions.ts';
+import { hostnamesOf } from '../dns/desired.ts';
+import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { compareText } from '../graph/sorting.ts';
 import { activeRegionOf, type ScenarioObject } from '../overview/facts.ts';
@@ -30,6 +32,7 @@ const isGenerated = ({ labels }: ScenarioObject): boolean => labels?.[POLICY_LAB
 const isAway = (scenario: ScenarioObject): boolean =>
   activeRegionOf(scenario) !== specOf(scenario).source.region;
 const isManual = (scenario: ScenarioObject): boolean => specOf(scenario).failover.mode === 'Manual';
+const hasDnsRecords = (scenario: ScenarioObject): boolean => specOf(scenario).dns.records.length > 0;
 const isRefused = ({ status }: ScenarioObject): boolean =>
   findCondition(status.conditions, 'Accepted')?.status === 'False';
 
@@ -132,11 +135,20 @@ function successorOf(
       isActive(next) &&
       (!isActive(scenario) || (isGenerated(scenario) && !isGenerated(next))) &&
       covers(next, scenario, namespaces) &&
-      (hasGivenWay || !isActive(scenario) || isAway(next) || mayGiveWay(scenario.status, next.status)) &&
+      (hasGivenWay ||
+        !isActive(scenario) ||
+        isAway(next) ||
+        // Only the scenario that has published a DNS record can switch it.
+        (!hasDnsRecords(scenario) && mayGiveWay(scenario.status, next.status))) &&
       (hasGivenWay
         ? (next.status.recoveryPoint ?? next.status.placement) !== undefined
         : hasCaughtUp(next, scenario)),
   );
+}
+
+function unswitchedRecords(scenario: ScenarioObject, owner: ScenarioObject): string {
+  const lacking = hostnamesOf(specOf(scenario)).filter((name) => !hostnamesOf(specOf(owner)).includes(name));
+  return lacking.length === 0 ? '' : `, but does not switch DNS for ${firstFew(lacking, 2)}`;
 }
 
 function standingOf(scenario: ScenarioObject, rivals: readonly ScenarioObject[]): Standing | undefined {
@@ -144,7 +156,7 @@ function standingOf(scenario: ScenarioObject, rivals: readonly ScenarioObject[])
   if (successor !== undefined)
     return {
       state: 'TakenOver',
-      message: `${nameFor(scenario, successor)} has taken over its application`,
+      message: `${nameFor(scenario, successor)} has taken over its application${unswitchedRecords(scenario, successor)}`,
       owner: successor,
     };
   // Between handwritten scenarios, which may share a namespace on purpose, only a fence shows this.
@@ -168,7 +180,7 @@ function standingOf(scenario: ScenarioObject, rivals: readonly ScenarioObject[])
 
 const duplicateOf = (scenario: ScenarioObject, owner: ScenarioObject): Standing => ({
   state: 'Duplicate',
-  message: `${nameFor(scenario, owner)} recovers the same objects`,
+  message: `${nameFor(scenario, owner)} recovers the same objects${unswitchedRecords(scenario, owner)}`,
   owner,
 });
 
@@ -177,10 +189,11 @@ const mayMove = ({ status: { ownership } }: ScenarioObject): boolean =>
 
 /** Among scenarios that could replace each other, the first of these that differs decides. */
 const PREFERENCES: readonly ((scenario: ScenarioObject) => boolean)[] = [
+  (scenario) => isGenerated(scenario) && hasDnsRecords(scenario),
   (scenario) => !isGenerated(scenario),
   ({ status }) => status.placement !== undefined,
   (scenario) => !isManual(scenario),
-  (scenario) => specOf(scenario).dns.records.length > 0,
+  hasDnsRecords,
 ];
 
 const byPreference = (a: ScenarioObject, b: ScenarioObject): number =>

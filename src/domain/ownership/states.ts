@@ -21,7 +21,8 @@ export const OWNERSHIP_STATES: Readonly<Record<NotOwner['state'], Consequences>>
     captures: true,
     moves: true,
     isLeftOut: false,
-    remedy: 'to have this scenario move with its region, make it cover the other one, or delete that',
+    remedy:
+      'to have this scenario move with its region, make it cover the other one and move any DNS records to it, or delete the other one',
   },
   Blocked: {
     label: 'Blocked by a fence',

@@ -221,8 +221,9 @@ function remedyFor(owner: ForeignOwner, cluster: string): string {
       return `if it is this application's standby, set spec.gitOps.adopt: ${owner.adopt}; otherwise ${RELOCATE_REMEDY}`;
     case 'unfenced':
       return `install the chart in ${cluster} with bothWays=true, so that Antipode can replace it and retain its volume, or remove it from that region's manifests`;
-    case 'controller':
     case 'scenario':
+      return `${RELOCATE_REMEDY}. If a deleted or replaced scenario has left it and it is unused, delete it in ${cluster}`;
+    case 'controller':
       break;
   }
   return RELOCATE_REMEDY;

@@ -225,6 +225,7 @@ const eventReasons = {
   NotificationLost: 'A notification could not be delivered within a day and was dropped.',
   ReceiverNotAllowed:
     "The operator's allowlist does not include this receiver from spec.notify, so nothing is sent to it.",
+  OwnershipNotRecorded: 'status.ownership could not be written to the store, where recover --all reads it.',
   GatesLeft: 'The scenario was deleted. The Event names the region that stays fenced and how to unfence it.',
 } as const;
 

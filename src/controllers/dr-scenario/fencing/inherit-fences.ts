@@ -5,6 +5,7 @@
  *
  *   relabel the objects ─► write the own fence ─► wait until it is enforced ─► remove the old one
  */
+import { isDeepStrictEqual } from 'node:util';
 import { scenarioLabel } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { isOpenIn, mayReplace } from '../../../domain/fencing/epochs.ts';
@@ -13,14 +14,16 @@ import { inheritedPlacement, obstacleOf, sideIn } from '../../../domain/ownershi
 import { nameFor } from '../../../domain/ownership/owners.ts';
 import { contains, selectsEveryWorkload } from '../../../domain/ownership/selection.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
-import { readFence, removeFence, writeFence } from '../../../fencing/fence.ts';
+import { FENCE_READ_TIMEOUT, readFence, removeFence, writeFence } from '../../../fencing/fence.ts';
 import { inheritObjects } from '../../../fencing/inherit-objects.ts';
 import { removalCommand } from '../../../fencing/policy.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
+import { type DeployerHost, inManagementCluster, localHost } from '../../../gitops/deployer-hosts.ts';
+import { inheritSuspensions } from '../../../gitops/suspend.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import { outcomeOf } from '../../../request-outcome.ts';
-import type { FenceHolder } from '../../scenario-owners.ts';
+import { type FenceHolder, hasReleasedFences } from '../../scenario-owners.ts';
 import { type FencingDeps, isOwnPlacement, type ObservedFence } from './read-fences.ts';
 import type { FencingRequest, FencingResult, OtherFences } from './request.ts';
 
@@ -111,6 +114,7 @@ async function inherit(
   const side = wanted && sideIn(wanted, region);
   if (wanted === undefined || side === undefined) return 'refused';
   if (await isAbandoned(fence, all, run, signal)) return 'refused';
+  if (!(await hasReleasedFences(label, run.deps.objective, signal))) return 'pending';
   const { place, gate } = observed;
   await inheritObjects(place, label, side, signal);
   if (mayReplace(gate, wanted)) {
@@ -118,9 +122,38 @@ async function inherit(
     if (unwritten?.kind !== 'failed') observations.set(region, { ...observed, gate: wanted });
     if (unwritten !== undefined) return 'pending';
   }
+  await inheritDeployers(fence, run, signal);
+  // `antipode recover` writes a fence without a scenario, and its newer placement must be inherited first.
+  if (!isDeepStrictEqual(await readFence({ ...place, scenario: label }, signal), placement)) return 'pending';
   // Access rules let a scenario write only its own fence. This one covers no namespace that it may not fence.
   await removeFence({ cluster: sharedClient(place.cluster), scenario: label }, signal);
   return 'inherited';
+}
+
+/** A fence never waits for deployers, because their management cluster may have failed with a region. */
+async function inheritDeployers(
+  { region, label }: OtherFence,
+  { request: { scenario, spec }, deps }: Run,
+  signal: AbortSignal,
+): Promise<void> {
+  if (spec.gitOps?.suspend !== true) return;
+  const access = deps.clusters.region(region, scenario);
+  if (access.kind === 'unavailable') return;
+  const inheritIn = (host: DeployerHost, bounded: AbortSignal) =>
+    inheritSuspensions(scenario, label, host, bounded);
+  const local = await outcomeOf(inheritIn(localHost(access.cluster), signal), signal);
+  const remote = await inManagementCluster(
+    access,
+    { clock: deps.clock, time: FENCE_READ_TIMEOUT },
+    signal,
+    inheritIn,
+  );
+  const problem = local.kind === 'done' ? remote.problem : local.error.message;
+  if (problem !== undefined)
+    deps.log.warn(
+      { scenario: keyText(scenario), earlier: label, problem },
+      'cannot take over the deployers that an earlier scenario has suspended: resume them manually',
+    );
 }
 
 /** Whether a user has undone the move by hand, and left only the open fence. @throws KubeError */

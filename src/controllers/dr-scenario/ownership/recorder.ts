@@ -2,11 +2,14 @@
  * The background job that copies `status.ownership`, or the deletion of a scenario, to the store. A deleted scenario is
  * known by its RecoveryPoints, which queue it at every start, so no finalizer has to wait for the store.
  */
+import type { KubeObject } from '../../../api/object.ts';
 import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { recoveryPointStatus } from '../../../api/v1alpha1/recovery-point.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
+import type { EventRecorder } from '../../../kube/events.ts';
 import type { Log } from '../../../kube/log.ts';
 import { after, done, type Key, keyText } from '../../../kube/reconciler.ts';
 import { recordOwnership } from '../../../replication/points/owner-records.ts';
@@ -22,6 +25,8 @@ interface Request {
   readonly scenario: ScenarioName;
   readonly store: StoreSpec;
   readonly state: OwnershipStatus | 'deleted' | undefined;
+  /** The scenario, for Events. */
+  readonly object?: KubeObject;
 }
 
 interface Result {
@@ -40,7 +45,12 @@ export function ownerRecordRequestOf(
   const { acceptedSpec, ownership } = inputs.parsed.status;
   return acceptedSpec === undefined || inputs.points.offered.length === 0
     ? undefined
-    : { scenario: identityOf(inputs), store: storePlace(acceptedSpec), state: ownership };
+    : {
+        scenario: identityOf(inputs),
+        store: storePlace(acceptedSpec),
+        state: ownership,
+        object: inputs.object,
+      };
 }
 
 /** @returns undefined if the deleted scenario has left no point of this installation. @throws KubeError */
@@ -71,20 +81,22 @@ export const createOwnerRecorder = ({
   storeAt,
   clock,
   log,
+  events,
 }: JobQueues &
-  Pick<ScenarioAccess, 'storeAt'> & { readonly clock: Clock; readonly log: Log }): BackgroundJobs<
-  Request,
-  Result
-> =>
+  Pick<ScenarioAccess, 'storeAt'> & {
+    readonly clock: Clock;
+    readonly log: Log;
+    readonly events: Pick<EventRecorder, 'record'>;
+  }): BackgroundJobs<Request, Result> =>
   createBackgroundJobs<Request, Result>({
     queue,
     callers,
     cache: {
       clock,
-      inputKey: (request) => JSON.stringify(request),
+      inputKey: ({ scenario, store, state }) => JSON.stringify([scenario, store, state]),
       refreshAfter: ({ problem }) => (problem === undefined ? REFRESH_INTERVAL : RETRY_INTERVAL),
     },
-    work: async ({ scenario, store, state }, before, signal) => {
+    work: async ({ scenario, store, state, object }, before, signal) => {
       const record = state === 'deleted' ? { deletedAt: toRfc3339(clock.now()) } : { ownership: state };
       const answer = await answerWithin(clock, TIMEOUT, signal, (bounded) =>
         recordOwnership(storeAt(store, scenario), scenario, record, bounded),
@@ -94,6 +106,14 @@ export const createOwnerRecorder = ({
         log.warn(
           { scenario: keyText(scenario), problem },
           'cannot record in the store whether the scenario is retired, will retry',
+        );
+      // An owner's next point overrides an outdated record.
+      if (problem !== undefined && object !== undefined && state !== undefined)
+        events.record(
+          object,
+          'Warning',
+          'OwnershipNotRecorded' satisfies DRScenarioEventReason,
+          `status.ownership is not recorded in the store, so recover --all may start this scenario unless you pass --except. Let the operator write to antipode/owners/: ${problem}`,
         );
       return { problem };
     },

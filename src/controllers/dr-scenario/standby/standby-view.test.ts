@@ -158,3 +158,14 @@ describe('the standby status', () => {
     expect(standbyView(from, decided(from), undefined).condition?.reason).toBe('StandbyUnsupported');
   });
 });
+
+it('removes the standby of a scenario that is taken over, but not of one that is only suspended', () => {
+  const [spec, status] = [
+    { ...warm, suspend: true },
+    { recoveryPoint, standby: kept },
+  ];
+  const ownership = { state: 'TakenOver', since: time, message: '' };
+
+  expect(requestOf(inputs(spec, status))).toBeUndefined();
+  expect(requestOf(inputs(spec, { ...status, ownership }))?.kind).toBe('end');
+});

@@ -40,6 +40,10 @@ export function standbyView(
       'NoStandby',
       `${effectiveSpec.recovery.region} is fenced and still holds the objects from when the application last ran there`,
     );
+  if (inputs.parsed.status.ownership?.state === 'TakenOver')
+    return before === undefined
+      ? withoutStandby(inputs, 'NoStandby', 'another scenario has taken over')
+      : removalView(inputs, before, cache);
   if (
     before !== undefined &&
     (!isStandbyWanted(effectiveSpec) || before.region !== effectiveSpec.recovery.region)

@@ -84,7 +84,7 @@ export function standbyRequestOf(
   { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
 ): StandbyRequest | undefined {
-  if (effectiveSpec === undefined || capture.kind === 'held') return undefined;
+  if (effectiveSpec === undefined) return undefined;
   // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
   if (inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
   const { status } = inputs.parsed;
@@ -98,6 +98,12 @@ export function standbyRequestOf(
     spec: effectiveSpec,
     outage: outageOf(inputs, region),
   });
+  // An outdated standby would conflict with the successor's failover.
+  if (standby !== undefined && status.ownership?.state === 'TakenOver')
+    return mayRemoveCopies(status) && outageOf(inputs, effectiveSpec.source.region) === undefined
+      ? { kind: 'end', ...wanted(standby.region) }
+      : undefined;
+  if (capture.kind === 'held') return undefined;
   if (standby !== undefined && (!wants || standby.region !== effectiveSpec.recovery.region))
     return { kind: 'end', ...wanted(standby.region) };
   const { recoveryPoint } = status;
