@@ -5,21 +5,48 @@ import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { parseJson } from '../api/fields.ts';
 import { onAbort } from '../kube/deadline.ts';
 import { ifAccessible } from '../mover/files.ts';
+import { intactReplacement, REPLACES_TAG } from '../mover/replacement.ts';
 import { environmentOf, flagsOf } from '../mover/restic.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import type { ReadSnapshot, SnapshotRequest } from './read-files.ts';
 
-export const resticReader =
-  (environment: NodeJS.ProcessEnv): ReadSnapshot =>
-  (request, signal) =>
-    runRestic(request, environment, signal);
+class NoSuchSnapshotError extends InspectError {}
+
+export const resticReader = (environment: NodeJS.ProcessEnv): ReadSnapshot =>
+  async function* ({ command, path, snapshot, connection }, signal) {
+    const run = (args: readonly string[], last: Buffer) =>
+      runRestic({ args, last, connection }, environment, signal);
+    const read = (id: string) =>
+      command === 'tree'
+        ? run(['cat', 'tree'], Buffer.concat([Buffer.from(`${id}:`), path]))
+        : run(['dump', id], path);
+    try {
+      yield* read(snapshot);
+    } catch (error) {
+      if (!(error instanceof NoSuchSnapshotError)) throw error;
+      const tagged = await text(
+        run(['snapshots', '--json'], Buffer.from(`--tag=${REPLACES_TAG}${snapshot}`)),
+      );
+      const replacement = intactReplacement(parseJson(tagged));
+      if (replacement === undefined) throw error;
+      yield* read(replacement);
+    }
+  };
+
+interface Run extends Pick<SnapshotRequest, 'connection'> {
+  readonly args: readonly string[];
+  readonly last: Buffer;
+}
 
 /** The bytes that are left below the container's limit. */
 const freeMemory = (): number =>
   Math.min(process.constrainedMemory() || totalmem(), totalmem()) - process.memoryUsage.rss();
 
+const NO_SUCH_SNAPSHOT = /^Fatal: (failed to|could not) find snapshot/m;
 const NO_SUCH_PATH = /(not found in snapshot|, but is a "\w+"|: not found|: not a directory)$/;
 
 /** Node.js encodes arguments as UTF-8, so a last argument with other bytes is passed through xargs. */
@@ -44,21 +71,14 @@ function startRestic(args: readonly string[], last: Buffer, env: NodeJS.ProcessE
 }
 
 async function* runRestic(
-  { command, path, ...source }: SnapshotRequest,
+  { args: command, last, ...source }: Run,
   environment: NodeJS.ProcessEnv,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   // restic is stopped beyond this, because the kernel would kill the operator with it.
   const memoryBytes = freeMemory() * 0.7;
   const scratch = await mkdtemp(join(tmpdir(), 'antipode-inspect-'));
-  const args = [
-    ...(command === 'tree' ? ['cat', 'tree'] : ['dump', source.snapshot]),
-    '--no-lock',
-    '--no-cache',
-    '--quiet',
-    ...flagsOf(source, scratch),
-  ];
-  const last = command === 'tree' ? Buffer.concat([Buffer.from(`${source.snapshot}:`), path]) : path;
+  const args = [...command, '--no-lock', '--no-cache', '--quiet', ...flagsOf(source, scratch)];
   const { child, kill, pid } = startRestic(args, last, environmentOf(source, scratch, environment));
   let [output, problem] = ['', ''];
   child.stderr.on('data', (data) => (output = `${output}${String(data)}`.slice(-600)));
@@ -78,6 +98,8 @@ async function* runRestic(
   try {
     yield* child.stdout;
     if ((await closed) === 0) return;
+    if (problem === '' && NO_SUCH_SNAPSHOT.test(output))
+      throw new NoSuchSnapshotError(`restic failed: ${output.trim()}`);
     if (problem === '' && NO_SUCH_PATH.test(output.trim())) throw new NoSuchPathError(output.trim());
     throw new InspectError(problem || `restic failed: ${output.trim()}`);
   } finally {

@@ -9,6 +9,12 @@ import { type RestorePlace, restore } from './restore.ts';
 
 export const REPLACES_TAG = 'replaces=';
 
+/** A repair keeps the tags of a snapshot from which it has removed files, and names the original. */
+export function intactReplacement(tagged: unknown): string | undefined {
+  const intact = arrayAt(tagged).findLast((found) => textAt(found, 'original') === undefined);
+  return textAt(intact, 'id');
+}
+
 export async function restoreOrReplacement(
   operation: RestoreOperation,
   place: RestorePlace,
@@ -16,9 +22,7 @@ export async function restoreOrReplacement(
   const result = await restore(operation, place);
   if (result.kind !== 'Failed' || result.reason !== 'ResticFailed') return result;
   const { value } = await query(place.restic, ['snapshots', `--tag=${REPLACES_TAG}${operation.snapshot}`]);
-  // A repair keeps the tags of a snapshot from which it has removed files, and names the original.
-  const intact = arrayAt(value).findLast((found) => textAt(found, 'original') === undefined);
-  const snapshot = textAt(intact, 'id');
+  const snapshot = intactReplacement(value);
   if (snapshot === undefined) return result;
   const again = await restore(
     { ...operation, snapshot, base: undefined, mustBeEmpty: false, hasSeed: false },

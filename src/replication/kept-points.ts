@@ -30,6 +30,8 @@ export interface PointSummary extends PointData {
   readonly isDataInStore?: true;
   /** The size of the files that the mover copied. */
   readonly fileBytes?: number;
+  /** The refKeys of its PVCs. */
+  readonly pvcs?: readonly string[];
   /** Why the point is exempt from retention. See {@link Engine.hold}. */
   readonly held?: string;
 }

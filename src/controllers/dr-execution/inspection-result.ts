@@ -2,9 +2,15 @@
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../../domain/counted.ts';
 import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admit.ts';
-import { type Choice, choosePoint, type PointFacts } from '../../domain/execution/choose-point.ts';
+import {
+  type Choice,
+  choosePoint,
+  type FoundPoint,
+  type PointFacts,
+} from '../../domain/execution/choose-point.ts';
 import { whyNoFiles } from '../../domain/execution/pvc-restore.ts';
 import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { oriented, transformsOfHistory } from '../../domain/fencing/reverse-replication.ts';
@@ -58,7 +64,7 @@ export function inspectionOffer(
         staysInSource: true,
       },
       recoveryPoints,
-      undefined,
+      readableByName(recoveryPoints.find((point) => point.name === wanted)),
     );
   const { action, against, pvc, path, recipient } = request;
   const [chosen, other] = [choose(recoveryPoint), against === undefined ? undefined : choose(against)];
@@ -83,6 +89,13 @@ export function inspectionOffer(
         what: `${action === 'List' ? 'the listing of ' : ''}${path} of PVC ${pvc} in ${point.name}`,
         read: (signal) => files(point, request, reading, signal),
       };
+}
+
+/** A move by version 0.3.0 has cleared the verification of earlier points. As in a restore, they must be named. */
+function readableByName(point: PointStatus | undefined): readonly FoundPoint[] | undefined {
+  if (point === undefined || point.foreign === true || point.damage !== undefined) return undefined;
+  const { name, capturedAt, digest, sourceRegion = '' } = point;
+  return [{ name, capturedAt, digest, sourceRegion }];
 }
 
 async function open(

@@ -60,14 +60,15 @@ function setup(...objects: KubeObject[]) {
       },
     },
   });
-  async function pass(annotations = {}, policy = key) {
-    objective.put(own('DRPolicy', { ...policy, annotations }, { spec, status }));
+  async function pass(annotations = {}, policy = key, template = {}) {
+    objective.put(own('DRPolicy', { ...policy, annotations }, { spec: { ...spec, template }, status }));
     await reconcile(policy, new AbortController().signal);
     const scenarios = objective.all({ group: 'antipode.dev', kind: 'DRScenario' });
     return {
       names: scenarios.map(({ metadata }) => metadata.name),
       specs: scenarios.map((one) => one['spec']),
       reason: findCondition(status?.conditions, 'Ready')?.reason,
+      retention: findCondition(status?.conditions, 'RetentionValid')?.reason,
     };
   }
   return { objective, source, target, pass };
@@ -182,3 +183,11 @@ it.each(['dr', 'team'])(
     expect(await pass()).toMatchObject({ names: ['shop'], reason: 'Generated' });
   },
 );
+
+it('reports a contradictory maxAge until it is corrected, and still protects', async () => {
+  const { pass } = setup(...application('shop'));
+  const withMaxAge = (maxAge: string) => pass({}, key, { replication: { retention: { daily: 30, maxAge } } });
+
+  expect(await withMaxAge('1m')).toMatchObject({ names: ['shop'], retention: 'MaxAgeTooShort' });
+  expect((await withMaxAge('720h')).retention).toBeUndefined();
+});

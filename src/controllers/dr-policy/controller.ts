@@ -26,6 +26,7 @@ import {
   tierIndexOf,
   whyIgnored,
 } from '../../domain/policy/generate.ts';
+import { retentionProblem } from '../../domain/protection/retention.ts';
 import type { PolicyObject } from '../../domain/region/plan.ts';
 import { type Clock, seconds } from '../../domain/time.ts';
 import { FENCE_READ_TIMEOUT } from '../../fencing/fence.ts';
@@ -92,9 +93,12 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
             ),
           )
         : { problem: { reason: 'InvalidSpec', message: parsed.message } };
+    const retention = parsed.kind === 'valid' ? retentionConditions(parsed.spec) : [];
     const conditions = withConditions(
-      parsed.status.conditions ?? [],
-      conditionsOf(problem, observed.coverage),
+      (parsed.status.conditions ?? []).filter(
+        ({ type }) => type !== 'RetentionValid' || retention.length > 0,
+      ),
+      [...conditionsOf(problem, observed.coverage), ...retention],
       parsed.generation,
       deps.clock.now(),
     );
@@ -292,6 +296,15 @@ async function readSource(
   }
   cache.inUse = new Set(source.namespaces.filter(({ isEmpty }) => !isEmpty).map((one) => one.name));
   return source;
+}
+
+function retentionConditions({ template, tiers }: PolicyObject['spec']): readonly ConditionUpdate[] {
+  const replication = template?.replication;
+  const [message] = tiers.flatMap(
+    ({ objectives }) => (replication && retentionProblem({ replication, objectives })) ?? [],
+  );
+  const reason: DRPolicyReason = 'MaxAgeTooShort';
+  return message === undefined ? [] : [{ type: 'RetentionValid', status: 'False', reason, message }];
 }
 
 function conditionsOf(

@@ -24,7 +24,10 @@ const specOf = (
           command: ['sync'],
         },
       ],
-      volumes: { claims: [{ claim: `${here}/cache-*`, strategy: 'Exclude' }] },
+      volumes: {
+        mover: { allowLiveCopy: [], blocks: [`${here}/db`], spare: [`${here}/db`] },
+        claims: [{ claim: `${here}/cache-*`, strategy: 'Exclude' }],
+      },
     },
     verification: {
       checks: [

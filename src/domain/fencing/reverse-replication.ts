@@ -85,6 +85,8 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
           mover: {
             ...mover,
             allowLiveCopy: (mover.allowLiveCopy ?? []).map(mapName),
+            ...(mover.blocks && { blocks: mover.blocks.map(mapName) }),
+            ...(mover.spare && { spare: mover.spare.map(mapName) }),
             ...(mover.volatile && { volatile: mover.volatile.map(mapName) }),
             ...(mover.exclude && {
               exclude: mover.exclude.map((entry) => ({ ...entry, claim: mapName(entry.claim) })),

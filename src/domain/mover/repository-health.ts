@@ -11,6 +11,11 @@ export const repositoryHealth = z.object({
   isLost: z.boolean().optional(),
   /** Epoch milliseconds. */
   repairedAt: z.number().optional(),
+  /** The beginning of the ID of a pack that was missing when the last repair removed snapshots. */
+  lostPack: z
+    .string()
+    .regex(/^[0-9a-f]{8,64}$/)
+    .optional(),
   /** Copies of these times are wrong if they rely on changed block tracking. */
   omissions: z.array(omission).optional(),
   /** Its size after the last prune. */

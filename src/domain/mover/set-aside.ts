@@ -35,10 +35,11 @@ export function heldContent(journal: KubeObject): string | undefined {
   return equal === undefined ? journal.metadata.annotations?.[HOLDS_ANNOTATION] : contentIdOf(equal);
 }
 
+/** @param lastGood oldest first. A volume that was created after one loss still predates the next. */
 export const predatesLoss = ({ metadata }: KubeObject, lastGood: readonly string[]): boolean =>
-  lastGood.length > 0 && !lastGood.includes(metadata.annotations?.[AFTER_LOSS_ANNOTATION] ?? '');
+  lastGood.length > 0 && lastGood.at(-1) !== metadata.annotations?.[AFTER_LOSS_ANNOTATION];
 
-/** For points that no scenario has judged yet: in an emergency recovery, or if only the store knows them. */
+/** For a loss without a finding: in a point that no scenario has judged yet, or in a PVC that already has one. */
 export function wouldBeDestroyed(
   staged: KubeObject,
   { sample, ...copy }: Pick<ResticCopy, 'sample' | 'bytes' | 'excludedPaths'>,

@@ -8,7 +8,7 @@ import {
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION as HOLDS,
 } from './fill-journal.ts';
-import { AFTER_LOSS_ANNOTATION } from './set-aside.ts';
+import { AFTER_LOSS_ANNOTATION, predatesLoss } from './set-aside.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
 import { nextAction, type StagingGoal } from './staging-action.ts';
 import { busyState, handOverStage, idleState, type StagingState } from './staging-state.ts';
@@ -163,4 +163,23 @@ test('a volume with the right snapshot is compared unless it was seen recently',
   const after = (age: number) =>
     nextAction(idle(holding('new', NOW - minutes(age))), { ...goalFor('Refresh'), reread }, NOW).kind;
   expect([after(49), after(51), after(-60)]).toEqual(['ReportFilled', 'StartPod', 'StartPod']);
+});
+
+test('a volume from after one loss survives a second if it is the only copy, or if that has its own finding', () => {
+  const annotations = { ...holding('old'), [AFTER_LOSS_ANNOTATION]: 'point-1' };
+  const goal = { ...goalFor('Refresh'), lastGood: 'point-1', sample: sampleOf(0) };
+
+  expect(nextAction(idle(annotations), goal, NOW).kind).toBe('StartPod');
+  expect(nextAction(idle(annotations), { ...goal, isOnlyCopy: true }, NOW).kind).toBe('SetAside');
+  expect(predatesLoss(object({ annotations }), ['point-1', 'point-9'])).toBe(true);
+});
+
+test.each([
+  ['new', 'newer', 'DeletePod'],
+  ['new', 'new', 'AwaitResult'],
+  ['old', 'newer', 'AwaitResult'],
+])('a hand-over of new meets a refresh from %s to %s', (held, filling, kind) => {
+  const staged = object({ annotations: { ...holding(held), [FILLING]: filling } });
+  const state = busyState(staged, object({}, { status: { phase: 'Running' } }), false);
+  expect(nextAction(state, goalFor('HandOver'), NOW).kind).toBe(kind);
 });

@@ -7,6 +7,7 @@ import type { ResticCopy } from '../protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, minutes } from '../time.ts';
 import {
   COMPARED_ANNOTATION,
+  FILLING_ANNOTATION,
   type FillGoal,
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION,
@@ -43,6 +44,8 @@ export interface StagingGoal
   readonly point?: string;
   /** The guard's answer for this PVC: its last good point, while a loss is unconfirmed. */
   readonly lastGood: string | undefined;
+  /** The store has lost the snapshot that the volume holds. */
+  readonly isOnlyCopy?: boolean | undefined;
   /** The state is that of a volume that was set aside with the content of `snapshot`. */
   readonly isSetAside: boolean;
 }
@@ -102,7 +105,9 @@ function guarded(action: StagingAction, goal: StagingGoal, now: Instant): Stagin
     action.kind === 'Replace' &&
     goal.purpose === 'HandOver' &&
     journal.metadata.annotations?.[COMPARED_ANNOTATION] === undefined;
-  const isUnjudgedLoss = goal.purpose !== 'Refresh' && wouldBeDestroyed(journal, goal, now);
+  // A refresh spares only a last copy, or a PVC that is emptied routinely would cost another volume each time.
+  const isUnjudgedLoss =
+    (goal.purpose !== 'Refresh' || goal.isOnlyCopy === true) && wouldBeDestroyed(journal, goal, now);
   if (!isGuarded && !isReplacedInOutage && !isUnjudgedLoss) return action;
   // The volume is retained. Its PVC must go first, or the next refresh would find and use it.
   if (action.kind === 'Discard' && action.staged !== undefined)
@@ -166,6 +171,8 @@ function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAct
       : { kind: 'AwaitPodDeletion' };
   if (isComparisonSkipped(staged.metadata.annotations, goal))
     return { ...state, kind: 'DeletePod', message: 'stopping the comparison of its pre-filled volume' };
+  if (state.kind !== 'PodEnded' && isLeavingGoal(staged, goal))
+    return { ...state, kind: 'DeletePod', message: 'stopping the refresh of its pre-filled volume' };
   const age = ageOf(pod.metadata.creationTimestamp, now) ?? millis(0);
   switch (state.kind) {
     case 'PodWithoutTask':
@@ -179,6 +186,17 @@ function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAct
     case 'PodEnded':
       return { ...state, kind: 'RecordResult' };
   }
+}
+
+/** Such a refresh would overwrite the data that the hand-over needs, or wait for a store that is down. */
+function isLeavingGoal(staged: KubeObject, goal: StagingGoal): boolean {
+  const [wanted, filling] = [namesOfContent(goal), staged.metadata.annotations?.[FILLING_ANNOTATION]];
+  return (
+    goal.purpose === 'HandOver' &&
+    filling !== undefined &&
+    !wanted.includes(filling) &&
+    wanted.includes(heldContent(staged) ?? '')
+  );
 }
 
 function duringHandOver(state: HandOverStage, goal: StagingGoal, now: Instant): StagingAction {

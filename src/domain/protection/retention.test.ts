@@ -377,3 +377,23 @@ test.each([
   });
   expect(retentionPolicy(spec).maxAge).toBe(maxAge);
 });
+
+test('keeps the last point that has everything its workloads need', () => {
+  const points = [true, true, false, false].map((isIncomplete, age) => ({
+    ...point(`2026-11-23T${13 - age}:00:00Z`),
+    isIncomplete,
+  }));
+
+  expect(keptOf(points, {})).toEqual(['2026-11-23T13:00:00Z', '2026-11-23T11:00:00Z']);
+});
+
+test('keeps the last point of a deleted PVC for a week, and at most three such points', () => {
+  const keptDays = (days: Record<number, string[]>) =>
+    keptOf(
+      Object.entries(days).map(([day, pvcs]) => ({ ...point(`2026-11-${day}T13:00:00Z`), pvcs })),
+      {},
+    ).map((name) => Number(name.slice(8, 10)));
+
+  expect(keptDays({ 23: ['a'], 22: ['a'], 21: ['a', 'b'], 20: ['a', 'b'], 10: ['c'] })).toEqual([23, 21]);
+  expect(keptDays({ 23: ['a'], 22: ['b'], 21: ['c'], 20: ['d'], 19: ['e'] })).toEqual([23, 22, 21, 20]);
+});

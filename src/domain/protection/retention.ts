@@ -34,6 +34,10 @@ export interface RetainedPoint {
   readonly isLastProven?: boolean;
   /** The size of the files that the mover copied. */
   readonly fileBytes?: number | undefined;
+  /** The refKeys of its PVCs. */
+  readonly pvcs?: readonly string[] | undefined;
+  /** It lacks an object that a workload needs. */
+  readonly isIncomplete?: boolean | undefined;
   /** The reason why the point is exempt from retention. */
   readonly held?: string | undefined;
 }
@@ -65,6 +69,9 @@ export type KeptBecause =
   | { readonly kind: 'fullest' }
   /** The files of the best point are less than half as large. That may be intended, so nobody is notified. */
   | { readonly kind: 'before-shrinking' }
+  /** Deleting a few PVCs is routine and no mass deletion, but may still be a mistake. */
+  | { readonly kind: 'deleted-pvc' }
+  | { readonly kind: 'complete' }
   | { readonly kind: 'proven' }
   | { readonly kind: 'recent' }
   /** `bucket` as 2026-11-23T14, 2026-11-23, 2026-11-23 (a Monday), 2026-11. */
@@ -93,7 +100,10 @@ const PERIOD_HOURS = [
 export function retentionProblem({
   replication: { retention },
   objectives: { rpo },
-}: DRScenarioSpec): string | undefined {
+}: {
+  readonly replication: Pick<DRScenarioSpec['replication'], 'retention'>;
+  readonly objectives: Pick<DRScenarioSpec['objectives'], 'rpo'>;
+}): string | undefined {
   const maxAge = parseDuration(retention.maxAge ?? '');
   if (maxAge === undefined) return undefined;
   const [period] =
@@ -192,6 +202,9 @@ function wantedBy(
   for (const point of newestFirst.filter(({ isLastProven }) => isLastProven)) want(point, { kind: 'proven' });
   const count = Math.max(keep, 1);
   const verified = newestFirst.filter((point) => point.verified);
+  const complete = verified.find(({ isIncomplete }) => isIncomplete !== true);
+  if (complete !== undefined && complete !== verified[0]) want(complete, { kind: 'complete' });
+  for (const point of lastWithDeletedPvcs(verified, now)) want(point, { kind: 'deleted-pvc' });
   // Points that failed verification must not displace verified ones.
   for (const point of new Set([...newestFirst.slice(0, count), ...verified.slice(0, count)]))
     want(point, { kind: 'count', keep: count });
@@ -218,6 +231,20 @@ function recentCopies(newestFirst: readonly RetainedPoint[]): readonly RetainedP
     0,
     6,
   );
+}
+
+/** An application that deletes PVCs all the time must not keep every point. */
+const DELETED_PVCS = { points: 3, window: 7 * LARGEST_POINT_WINDOW };
+
+function lastWithDeletedPvcs(newestFirst: readonly RetainedPoint[], now: Instant): readonly RetainedPoint[] {
+  const seen = new Set(newestFirst[0]?.pvcs);
+  const last: RetainedPoint[] = [];
+  for (const point of newestFirst) {
+    const before = seen.size;
+    for (const pvc of point.pvcs ?? []) seen.add(pvc);
+    if (seen.size > before && elapsed(point.capturedAt, now) <= DELETED_PVCS.window) last.push(point);
+  }
+  return last.slice(0, DELETED_PVCS.points);
 }
 
 function lastBeforeShrinking(newestFirst: readonly RetainedPoint[], now: Instant): RetainedPoint | undefined {
@@ -272,6 +299,10 @@ export function describeKept(because: KeptBecause): string {
       return 'the one with the most objects in the last day';
     case 'before-shrinking':
       return 'the last one before the volume data shrank by half';
+    case 'deleted-pvc':
+      return 'the last one with a PVC that was deleted since';
+    case 'complete':
+      return 'the last one with everything that its workloads need';
     case 'recent':
       return 'the first of a recent period of ten minutes';
     case 'proven':

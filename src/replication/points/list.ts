@@ -142,6 +142,7 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
     [];
   const copied = manifest.volumes?.filter(isCopied) ?? [];
   const isDataInStore = copied.length > 0 && copied.every((volume) => traitsOf(volume)?.location === 'store');
+  const pvcs = manifest.volumes?.map(({ claim }) => claim) ?? [];
   const fileBytes = copied.reduce((sum, { restic }) => sum + (restic?.bytes ?? 0), 0);
   return {
     name,
@@ -157,6 +158,7 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
     ...(lastWith === undefined ? {} : { lastWith }),
     ...(carriedFrom.length > 0 && { carriedFrom }),
     ...(isDataInStore && { isDataInStore }),
+    ...(pvcs.length > 0 && { pvcs }),
     ...(fileBytes > 0 && { fileBytes }),
   };
 }

@@ -151,5 +151,7 @@ const candidate = (
   objects,
   isDeduplicated: data.claimsWithData === 0 || data.isDataInStore,
   fileBytes: data.fileBytes,
+  pvcs: data.pvcs,
+  isIncomplete: data.unmetNeeds !== undefined,
   held,
 });

@@ -12,6 +12,7 @@ import { printableName } from '../../../src/inspect/file-names.ts';
 import { folderMark } from '../../../src/inspect/folder-archive.ts';
 import { listFolder, readFile } from '../../../src/inspect/read-files.ts';
 import { resticReader } from '../../../src/inspect/system-restic.ts';
+import { fingerprintOf } from '../../../src/mover/fingerprint.ts';
 import { listTree } from './tree.ts';
 
 const FETCH = join(import.meta.dirname, '../../../hack/lab/prebuilt/fetch.sh');
@@ -42,8 +43,8 @@ async function backUp(more: object = {}) {
   return result;
 }
 
-async function browse() {
-  const { snapshot } = await backUp();
+async function browse(id?: string) {
+  const snapshot = id ?? (await backUp()).snapshot;
   const from = {
     snapshot,
     connection: { url: repository, password: PASSWORD },
@@ -130,6 +131,16 @@ function describeVolumes(): void {
 }
 
 function describeDownloads(): void {
+  test('a lost snapshot is read from the one that was uploaded in its place', async () => {
+    shell('printf data > file');
+    const snapshot = 'a'.repeat(64);
+    await backUp({ replaces: { snapshot, fingerprint: fingerprintOf({ root: source, skipped: [] }) } });
+    const { list, download } = await browse(snapshot);
+
+    expect(await list('/')).toMatchObject([{ path: '/file' }]);
+    expect(String(await download('file'))).toBe('data');
+  });
+
   test('each name is downloaded as it is listed or typed', async () => {
     shell(String.raw`n=0; for name in $'Re\xcc\x81' '[a]*?:%s"' 'caf\xe9' $'caf\xe8' $'caf\xe9' $'z\xff\e\n'; do
       printf $((n++)) > "$name"; done`);

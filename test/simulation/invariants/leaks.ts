@@ -1,5 +1,6 @@
 /** What Antipode creates for one task is removed after it. */
 import { textAt } from '../../../src/api/fields.ts';
+import { ASIDE_LABEL, asideOwner } from '../../../src/replication/volumes/mover/marks.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import { MOVER_NAMESPACE } from '../world/installation.ts';
 import { scenarios } from '../world/resources.ts';
@@ -38,6 +39,15 @@ function isOrphanedVolume(world: World, { kind, metadata: { labels = {} } }: Api
   );
 }
 
+/** A volume is set aside only until the scenario that did so has no unconfirmed loss. */
+const isReleasable = (world: World, { metadata: { labels = {} } }: ApiObject): boolean =>
+  scenarios(world).some(
+    ({ metadata, status }) =>
+      labels[ASIDE_LABEL] === asideOwner({ owner: { namespace: '', ...metadata } }) &&
+      status?.phase === 'Protected' &&
+      status.vanished?.point === undefined,
+  );
+
 const temporaries = (world: World): Map<string, string> =>
   new Map(
     world.regions.flatMap(({ name, api }) =>
@@ -47,7 +57,7 @@ const temporaries = (world: World): Map<string, string> =>
           isOrphanedVolume(world, object)
             ? (object.kind === 'PersistentVolumeClaim' || isTemporary(object)) &&
               !isNamedAsKept(world, object)
-            : isTemporary(object),
+            : isTemporary(object) || isReleasable(world, object),
         )
         .map(({ kind, metadata }) => [
           metadata.uid,

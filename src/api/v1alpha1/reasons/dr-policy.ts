@@ -12,6 +12,9 @@ export const drPolicyReasons = {
   // Covered
   Covered: 'Every namespace and PVC is protected, or ignored on purpose.',
   NotCovered: 'Some namespaces or PVCs are not protected. See status.coverage.entries.',
+  // RetentionValid
+  MaxAgeTooShort:
+    "The template's `retention.maxAge` is shorter than a tier's RPO or than one configured period, so it is ignored. Raise or remove it.",
 } as const satisfies Record<string, string>;
 
 export type DRPolicyReason = keyof typeof drPolicyReasons;

@@ -25,6 +25,7 @@ function aSource() {
     points: [] as PointStatus[],
     region: 'west',
     namespace: 'shop',
+    elsewhere: {} as Pick<Parameters<typeof judgeCapture>[2], 'copies' | 'engineIn'>,
     error: undefined as Error | undefined,
   };
   const engine = {
@@ -65,7 +66,7 @@ function aSource() {
     const { judgement } = await judgeCapture(
       manifest,
       { status, points, executions },
-      { spec, engine, now: timeOf(sequence) },
+      { spec, engine, now: timeOf(sequence), ...world.elsewhere },
       signal,
     );
     meanwhile?.();
@@ -207,3 +208,29 @@ test.each([true, false])(
     expect(await capture({ a: 0 })).toEqual({});
   },
 );
+
+test('the regional copy shows a destruction after the bucket was wiped', async () => {
+  const { world, manifests, capture } = await after({ a: 99 });
+  const manifest = manifests.get('p1');
+  manifests.clear();
+  world.elsewhere = {
+    copies: { open: async () => manifest && { manifest, digest: 'p1', object: () => undefined } },
+  };
+
+  expect(await capture({ a: 0 })).toEqual({ a: 'p1' });
+});
+
+test.each([
+  ['shows a destruction', true, { a: 'p1' }],
+  ['that is gone does not end the protection', false, {}],
+])('a previous store %s', async (_, isReadable, findings) => {
+  const { world, manifests, capture } = await after({ a: 99 });
+  const earlier = manifests.get('p1');
+  manifests.clear();
+  const manifest = async () =>
+    isReadable ? earlier : Promise.reject(new StoreError('StoreUnavailable', 'down'));
+  world.points = world.points.map((point) => ({ ...point, store: {} }));
+  world.elsewhere = { engineIn: () => ({ manifest }) };
+
+  expect(await capture({ a: 0 })).toEqual(findings);
+});

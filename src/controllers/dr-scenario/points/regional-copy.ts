@@ -94,7 +94,7 @@ export function regionalCopyCondition(
         type,
         status: 'True',
         reason: 'RegionalCopyComplete' satisfies DRScenarioReason,
-        message: `${region} has a copy of the recovery point, so a failover does not need the store`,
+        message: `${region} has a copy of the last pre-filled recovery point, so a failover does not need the store unless it interrupts a refresh`,
       }
     : {
         type,

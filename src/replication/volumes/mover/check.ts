@@ -20,6 +20,7 @@ import { diagnose, readHealth, updateHealth } from './health.ts';
 import { moverId, moverMarks, uniqueName } from './marks.ts';
 import { bandwidthShare, runPod } from './pods.ts';
 import { withCleanup } from './remove.ts';
+import { hasPack } from './removed-snapshots.ts';
 
 /** Refreshes wait meanwhile, so no further Pod starts after this. */
 const RUN_BUDGET = minutes(1);
@@ -44,8 +45,16 @@ export async function checkRepositories(
     // Recorded first, so that checks that never succeed become overdue.
     if (health.rotation === undefined)
       await updateHealth(mover, repository, () => ({ rotation: state }), signal);
+    if (health.damage !== undefined) continue;
+    if (health.lostPack !== undefined && (await hasPack(mover.store, repository, health.lostPack, signal)))
+      await updateHealth(
+        mover,
+        repository,
+        () => ({ damage: 'its index lacks packs that have returned' }),
+        signal,
+      );
     const slice = dueSlice(state, bytes, period, now);
-    if (slice !== undefined && health.damage === undefined) due.push({ repository, slice, bytes, state });
+    if (slice !== undefined) due.push({ repository, slice, bytes, state });
   }
   const slot = {
     key: `region ${region.name}`,

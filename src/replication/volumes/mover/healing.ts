@@ -1,7 +1,8 @@
 /** Makes a copy repair its repository if that is damaged, and keeps a copy that may lack data out of a recovery point. */
 import { type BackupOperation, failure, type MoverResult } from '../../../domain/mover/task.ts';
 import type { Mover } from './access.ts';
-import { diagnose, readHealth, removeUnreadableSnapshots, repaired, updateHealth } from './health.ts';
+import { diagnose, readHealth, repaired, updateHealth } from './health.ts';
+import { afterRepair, beforeRepair } from './removed-snapshots.ts';
 
 /**
  * Call it with the repository's lock.
@@ -17,14 +18,20 @@ export async function withHealing(
   const { store, clock, log } = mover;
   const startedAt = clock.now();
   const { damage } = await readHealth(store, repository, signal);
-  if (damage !== undefined) await removeUnreadableSnapshots(store, repository, signal);
+  if (damage !== undefined) await beforeRepair(store, repository, signal);
   const result = await copy(damage === undefined ? 'Check' : 'Repair');
   if (typeof result === 'string') return result;
   if (result.kind === 'Failed')
     return { ...result, ...(await diagnose(result, { repository, startedAt }, mover, signal)) };
   if (result.kind !== 'BackedUp') return result;
   if (result.wasRepaired === true) {
-    await updateHealth(mover, repository, () => repaired(result.bytes, clock.now()), signal);
+    const lostPack = await afterRepair(store, repository, damage ?? '', signal);
+    await updateHealth(
+      mover,
+      repository,
+      () => ({ ...repaired(result.bytes, clock.now()), lostPack }),
+      signal,
+    );
     log.info({ repository, damage }, 'repaired a repository');
     return result;
   }

@@ -66,21 +66,17 @@ export async function snapshotsIn(
 }
 
 /** restic names its files after their digest. */
-export async function isIntact(store: Store, key: string, signal: AbortSignal): Promise<boolean> {
+export async function readIntact(
+  store: Store,
+  key: string,
+  signal: AbortSignal,
+): Promise<Uint8Array | undefined> {
   const body = await store.get(key, signal);
-  return body !== undefined && key.endsWith(`/${sha256(body)}`);
+  return body !== undefined && key.endsWith(`/${sha256(body)}`) ? body : undefined;
 }
 
-/** restic's repair skips a snapshot that it cannot decrypt, and its prune stops at it. @throws StoreError */
-export async function removeUnreadableSnapshots(
-  store: Store,
-  repository: string,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const id of await snapshotsIn(store, repository, signal))
-    if (!(await isIntact(store, snapshotKey(repository, id), signal)))
-      await store.remove(snapshotKey(repository, id), signal);
-}
+export const isIntact = async (store: Store, key: string, signal: AbortSignal): Promise<boolean> =>
+  (await readIntact(store, key, signal)) !== undefined;
 
 /** restic reports this as a wrong password, or as a repository that can be neither opened nor created. */
 async function lacksConfigOrKey(store: Store, repository: string, signal: AbortSignal): Promise<boolean> {

@@ -63,7 +63,7 @@ export async function prefill(
         volumes: spec.replication.volumes,
         purpose: 'Refresh',
         reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes), seenSince },
-        lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard)[0],
+        lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard).at(-1),
       } as const;
       const deadline = laterBy(
         fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
@@ -101,13 +101,13 @@ const resultOf = (result: VolumeEvidence | string): Omit<RestoreResult, 'isPrefi
 /** A failover to the last good point also needs the other PVCs, so theirs are kept too if the store has lost them. */
 async function withRelatedLoss(staging: Staging, guard: Guard, signal: AbortSignal): Promise<Staging> {
   const { mover, region, restic } = staging;
-  const [lastGood] = keptPoints(guard);
-  if (lastGood === undefined || staging.lastGood !== undefined) return staging;
+  const lastGood = staging.lastGood ?? keptPoints(guard)[0];
+  if (lastGood === undefined) return staging;
   const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
   const held = staged && evidenceOf(staged, mover.clock.now()).equal?.snapshot;
   const isLost =
     held !== undefined && (await mover.store.get(snapshotKey(restic.repository, held), signal)) === undefined;
-  return isLost ? { ...staging, lastGood } : staging;
+  return isLost ? { ...staging, lastGood, isOnlyCopy: true } : staging;
 }
 
 /** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot */

@@ -12,6 +12,7 @@ import { diagnose, readHealth, snapshotsIn, updateHealth } from './health.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { bandwidthShare, runPod } from './pods.ts';
 import { withCleanup } from './remove.ts';
+import { giveUpRemoved } from './removed-snapshots.ts';
 import { exclusively, isLockAwaited, pruneHost } from './repository-lock.ts';
 
 /** The task must fit into a Secret. A later run gets the rest. */
@@ -50,7 +51,10 @@ async function pruneOne(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { mover, region } = access;
-  if ((await readHealth(mover.store, repository, signal)).damage !== undefined) return undefined;
+  const { damage, repairedAt } = await readHealth(mover.store, repository, signal);
+  if (damage !== undefined) return undefined;
+  if (!(await giveUpRemoved(mover.store, repository, { repairedAt, now: mover.clock.now() }, signal)))
+    return undefined;
   const snapshots = (await snapshotsIn(mover.store, repository, signal)).slice(0, MAX_SNAPSHOTS);
   const asOf = mover.clock.now();
   // Read after the listing, so that it has the point of every listed snapshot that is still needed.
@@ -83,7 +87,7 @@ async function pruneOne(
       region.name,
     );
   if (result.kind === 'Pruned' && result.bytes !== undefined)
-    await updateHealth(mover, repository, () => ({ bytes: result.bytes }), signal);
+    await updateHealth(mover, repository, () => ({ bytes: result.bytes, lostPack: undefined }), signal);
   mover.log.info({ repository, ...result }, 'pruned a repository');
   if (result.kind === 'Pruned' && result.remaining === 0)
     await mover.store.remove(`${REPOSITORY_MARKERS}${repository}`, signal);

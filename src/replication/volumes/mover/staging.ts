@@ -50,6 +50,7 @@ export interface Staging {
   readonly aside?: string | undefined;
   readonly isPlannedMove?: boolean | undefined;
   readonly lastGood?: StagingGoal['lastGood'];
+  readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];
 }
 
 export type StagingProgress =
@@ -72,6 +73,7 @@ export const goalOf = ({
   volumes,
   point,
   lastGood,
+  isOnlyCopy,
   aside,
 }: Staging): StagingGoal => ({
   purpose,
@@ -82,6 +84,7 @@ export const goalOf = ({
   excludedPaths: restic.excludedPaths,
   ...(insteadOf === undefined && { point: point.manifest.name }),
   lastGood,
+  isOnlyCopy,
   isSetAside: aside !== undefined,
   pointSnapshot: (insteadOf ?? restic).snapshot,
   claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
