@@ -37,6 +37,7 @@ function withPoint(world: World, scenario: Scenario, label: string, command: str
   const points = usablePoints(world, scenario).map(({ metadata }) => `--point ${metadata.name}`);
   const [oldest, second] = points;
   const newest = command.includes('--in-place') ? points.at(-1) : '';
+  const withLoss = command.startsWith('failover') && scenario.status?.vanished?.point && points.at(-1);
   const run = (flag: string) => () => {
     announceReturn(world, scenario);
     return start(world, `${command} ${flag}`);
@@ -44,6 +45,7 @@ function withPoint(world: World, scenario: Scenario, label: string, command: str
   return [
     ...(newest === undefined ? [] : choice(label, run(newest))),
     ...(oldest && second ? choice(`${label} oldest`.trim(), run(oldest)) : []),
+    ...(withLoss ? choice('despite loss', run(withLoss)) : []),
   ];
 }
 
