@@ -75,8 +75,11 @@ export function judgePoint(facts: JudgedFacts, outlines: Outlines): Judgement {
   const lasting = open.filter(({ point, needsConfirmation }) => needsConfirmation || !compared.has(point));
   const openPoints = new Map(open.map(({ claim, point }) => [claim, point]));
   const isOpen = ({ claim, point }: Loss): boolean => openPoints.get(claim) === point;
+  const earlier = withOutlines(objects, facts, outlines);
   const detected = [
-    ...deletions(facts, withOutlines(objects, facts, outlines)),
+    // Restoring half of what was deleted must not release the copies of the rest.
+    ...(open.length === 0 ? [] : deletions(facts, earlier, 0).filter(isOpen)),
+    ...deletions(facts, earlier),
     ...destructions(facts, withOutlines(files, facts, outlines), outlines),
   ];
   const bySubject = new Map<string | undefined, Loss>();
@@ -154,13 +157,16 @@ const withOutlines = (
   });
 
 /** The objects are kept from before the deletion began, and each PVC from the last point that had it. */
-function deletions(facts: JudgedFacts, earlier: readonly Earlier[]): readonly Loss[] {
+function deletions(facts: JudgedFacts, earlier: readonly Earlier[], share?: number): readonly Loss[] {
   const counts = comparability(facts);
   const found = earlier.flatMap((point) => {
     const exempt = [...point.outline.volumes.keys()].filter((claim) => !counts(point, claim));
-    return detectMassDeletion(withoutPvcs(point.outline, exempt), facts.outline, facts.spec.resources).filter(
-      ({ claim }) => counts(point, claim),
-    );
+    return detectMassDeletion(
+      withoutPvcs(point.outline, exempt),
+      facts.outline,
+      facts.spec.resources,
+      share,
+    ).filter(({ claim }) => counts(point, claim));
   });
   return [
     ...detectRebuiltSource(

@@ -98,11 +98,15 @@ const MIN_DELETED_OBJECTS = 3;
 const MAX_MESSAGE_LENGTH = 1024;
 const MAX_LISTED_OBJECTS = 5;
 
-/** @returns the loss of the objects and of each PVC among them, unless most of those that are still selected remain */
+/**
+ * @param share how much of what is still selected must be gone
+ * @returns the loss of the objects and of each PVC among them
+ */
 export function detectMassDeletion(
   earlier: PointOutline,
   now: PointOutline,
   { namespaces, includeKinds, excludeKinds, exclude }: DRScenarioSpec['resources'],
+  share = 0.5,
 ): readonly Loss[] {
   const selected = new Set(namespaces);
   const isExcluded = exclusionMatcher({ excludeKinds, exclude });
@@ -119,8 +123,8 @@ export function detectMassDeletion(
   // A StatefulSet recreates a deleted PVC with an empty volume.
   const emptied = pvcs.filter((key) => isDifferentVolume(earlier.volumes.get(key), now.volumes.get(key)));
   const lostPvcs = pvcs.filter((key) => !isThere(key) || emptied.includes(key));
-  const isMassDeletion = gone.length >= MIN_DELETED_OBJECTS && gone.length * 2 >= expected.length;
-  if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length * 2 < pvcs.length)) return [];
+  const isMassDeletion = gone.length >= MIN_DELETED_OBJECTS && gone.length >= share * expected.length;
+  if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length < share * pvcs.length)) return [];
   const parts = [
     ...(gone.length === 0
       ? []

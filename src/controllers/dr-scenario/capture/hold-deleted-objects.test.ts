@@ -234,3 +234,9 @@ test.each([
 
   expect(await capture({ a: 0 })).toEqual(findings);
 });
+
+test('a finding lasts until the last deleted PVC is back', async () => {
+  const { capture } = await after({ a: 99, b: 99, c: 99 }, {});
+  expect(await capture({ a: 99, b: 99 })).toEqual({ objects: 'p1', c: 'p1' });
+  expect(await capture({ a: 99, b: 99, c: 99 })).toEqual({});
+});
