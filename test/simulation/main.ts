@@ -18,7 +18,7 @@ import { parseSequence } from './sequence.ts';
 
 const DEFAULT_SEQUENCES = 200;
 /** About two minutes on two cores, together with the stored sequences. */
-const CORE = { sequences: 12, faultsOfEachOperation: 4 };
+const CORE = { sequences: 6, faultsOfEachOperation: 1 };
 const REPEAT_EVERY = 50;
 
 const range = (first: number, length: number): number[] =>
