@@ -57,7 +57,7 @@ export const conditionReasons = {
   },
   RetentionValid: {
     MaxAgeTooShort:
-      '`retention.maxAge` is shorter than the RPO or than one configured period, so it is ignored. Raise or remove it.',
+      'The value of `retention.maxAge` is shorter than the RPO or than one configured period, so it is ignored. Raise or remove it.',
   },
   SourceIntact: {
     NothingVanished: 'No unconfirmed mass deletion was detected in the source region.',
