@@ -44,11 +44,11 @@ beforeEach(() => {
   );
 });
 
-const scenario = (recoveryPoints: readonly object[]): KubeObject =>
+const scenario = (recoveryPoints: readonly object[], vanished?: object): KubeObject =>
   anObject('DRScenario', 'dr/shop', {
     metadata: { uid: 'uid-1' },
     spec: shopSpec,
-    status: { acceptedSpec: shopSpec, recoveryPoints },
+    status: { acceptedSpec: shopSpec, recoveryPoints, vanished },
   });
 const execution = (status: object): KubeObject =>
   anObject('DRExecution', 'dr/fire', { apiVersion, spec: { scenario: 'shop', kind: 'Failover' }, status });
@@ -142,6 +142,17 @@ describe('a recovery point', () => {
     expect(calls).toEqual([]);
     expect(finalizers()).toEqual(RELEASED);
     expect(events[0]).toMatch(/^Normal DataKept: /);
+  });
+
+  it('is removed only once the loss that followed it is confirmed', async () => {
+    objective.put(scenario([verified('p2')], { point: 'p1' }));
+    aPoint({ deletionTimestamp });
+    await reconcile();
+    expect([calls, message()]).toEqual([[], expect.stringContaining('SourceIntact')]);
+
+    objective.put(scenario([verified('p2')]));
+    await reconcile();
+    expect(finalizers()).toEqual(RELEASED);
   });
 
   it('stays when it is another operator’s', async () => {

@@ -9,6 +9,7 @@ import {
   recoveryPointSpec,
   recoveryPointStatus,
 } from '../../api/v1alpha1/recovery-point.ts';
+import { keptPoints } from '../../domain/protection/last-good-data.ts';
 import { isVerified } from '../../domain/protection/point-data.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { minutes } from '../../domain/time.ts';
@@ -38,8 +39,13 @@ export function recoveryPointReconciler(
     const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
     if (parsed.kind === 'invalid') return done;
     const { spec, status } = parsed;
-    const point = { object, status, ...(await scenarioOf(key, spec.scenario, deps.objective, signal)) };
-    if (object.metadata.deletionTimestamp === undefined) return hold(point, spec.keep, deps, signal);
+    const point = {
+      object,
+      status,
+      keep: spec.keep,
+      ...(await scenarioOf(key, spec.scenario, deps.objective, signal)),
+    };
+    if (object.metadata.deletionTimestamp === undefined) return hold(point, deps, signal);
     const isOurs = object.metadata.finalizers?.includes(POINT_FINALIZER) === true;
     return isOurs ? removePoint(point, deps, signal) : done;
   };
@@ -61,6 +67,7 @@ async function scenarioOf(
     uid: object.metadata.uid ?? '',
     spec: status.acceptedSpec,
     departure: departurePoint(status),
+    kept: keptPoints(status),
     listed: new Set(points.map((point) => point.name)),
     verified: new Set((status.recoveryPoints ?? []).filter(isVerified).map((point) => point.name)),
   };
@@ -69,8 +76,7 @@ async function scenarioOf(
 
 /** Writes the hold to the store only when `spec.keep` has changed. */
 async function hold(
-  { object, status, scenario, scenarioKey }: Point,
-  reason: string | undefined,
+  { object, status, scenario, scenarioKey, keep: reason }: Point,
   { engine, objective, log }: RemovalDeps,
   signal: AbortSignal,
 ): Promise<Next> {

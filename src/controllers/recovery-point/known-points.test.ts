@@ -79,6 +79,24 @@ describe('the recovery points of a scenario', () => {
     expect(names(knownPoints([...gone, objectOf(unproven)], {}, accepted).offered)).toEqual(['c', 'u']);
   });
 
+  test('include a deleted one while a finding or its marker holds it', () => {
+    const [good, newest] = [objectOf(point('a'), {}, deleted), objectOf(point('b'))];
+    const marked = { ...good, spec: { scenario: 'shop', keep: 'deleted by mistake?' } };
+
+    expect(names(knownPoints([good, newest], { vanished: { point: 'a' } }, accepted).offered)).toEqual([
+      'a',
+      'b',
+    ]);
+    expect(names(knownPoints([marked, newest], {}, accepted).offered)).toEqual(['a', 'b']);
+  });
+
+  test.each([
+    ['was removed', []],
+    ['is lost and deleted', [objectOf(point('a'), { missing: true }, deleted)]],
+  ])('list the point of a finding as missing if it %s', (_, objects) => {
+    expect(names(knownPoints(objects, { vanished: { point: 'a' } }, accepted).missing)).toEqual(['a']);
+  });
+
   test('are missing when their object says so, until it is deleted', () => {
     const status = { missingPoints: [{ name: 'a', claimsWithData: 1 }] };
     const missing = { missing: true };

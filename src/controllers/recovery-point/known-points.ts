@@ -15,6 +15,7 @@ import {
   recoveryPointSpec,
   recoveryPointStatus,
 } from '../../api/v1alpha1/recovery-point.ts';
+import { awaitsConfirmation, keptPoints } from '../../domain/protection/last-good-data.ts';
 import { asHistory, isVerified } from '../../domain/protection/point-data.ts';
 import { isSameStore } from '../../domain/protection/point-store.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
@@ -36,7 +37,7 @@ export interface PointObject {
   readonly status: RecoveryPointStatus;
   /** The reason in `spec.keep`. */
   readonly keep: string | undefined;
-  /** The object was deleted. The point is removed as soon as nothing needs it. */
+  /** The object was deleted, and no unconfirmed loss holds the point. It is removed as soon as nothing needs it. */
   readonly isDeleted: boolean;
 }
 
@@ -75,11 +76,16 @@ export const isNotServed = (error: unknown): boolean =>
  */
 export function knownPoints(
   objects: readonly KubeObject[] | undefined,
-  { recoveryPoints = [], missingPoints = [] }: Pick<DRScenarioStatus, 'recoveryPoints' | 'missingPoints'>,
+  {
+    recoveryPoints = [],
+    missingPoints = [],
+    vanished,
+  }: Pick<DRScenarioStatus, 'recoveryPoints' | 'missingPoints' | 'vanished'>,
   accepted: Accepted | undefined,
 ): KnownPoints {
   if (objects === undefined) return { offered: recoveryPoints, missing: missingPoints, objects };
-  const known = new Map(objects.map((object) => [object.metadata.name, pointObject(object)] as const));
+  const kept = keptPoints({ vanished });
+  const known = new Map(objects.map((object) => [object.metadata.name, pointObject(object, kept)] as const));
   const listed = new Map(recoveryPoints.map((point) => [point.name, point]));
   const lost = new Map(missingPoints.map((point) => [point.name, point]));
   const offered: PointStatus[] = [];
@@ -97,26 +103,35 @@ export function knownPoints(
         isOfSource({ ...point?.status, ...merged }, accepted?.sourceRegion) ? merged : asHistory(merged),
       );
   }
+  // A point can be removed while a capture compares with it. Listing it gives it an object to confirm the loss on.
+  const present = new Set([...offered, ...missing].map(({ name }) => name));
+  missing.unshift(...kept.filter((name) => !present.has(name)).map((name) => ({ name })));
   return { offered: withoutDeleted(offered, known), missing, objects: known };
 }
 
-/** Drops deleted points, but keeps the last verified one until another is verified. */
+/**
+ * Drops deleted points, but keeps the last verified one until another is verified.
+ * @param kept the points from before the losses that a capture has just found
+ */
 export function withoutDeleted(
   points: readonly PointStatus[],
   objects: KnownPoints['objects'],
+  kept: readonly string[] = [],
 ): readonly PointStatus[] {
-  const staying = points.filter(({ name }) => objects?.get(name)?.isDeleted !== true);
+  const staying = points.filter(({ name }) => objects?.get(name)?.isDeleted !== true || kept.includes(name));
   const last = staying.some(isVerified) ? undefined : newestVerified(points);
   return points.filter((point) => point === last || staying.includes(point));
 }
 
-function pointObject(object: KubeObject): PointObject {
+function pointObject(object: KubeObject, kept: readonly string[]): PointObject {
   const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
+  const keep = parsed.kind === 'valid' ? parsed.spec.keep : undefined;
+  const { name, deletionTimestamp } = object.metadata;
   return {
     object,
     status: parsed.status,
-    keep: parsed.kind === 'valid' ? parsed.spec.keep : undefined,
-    isDeleted: object.metadata.deletionTimestamp !== undefined,
+    keep,
+    isDeleted: deletionTimestamp !== undefined && !awaitsConfirmation(name, keep, kept),
   };
 }
 

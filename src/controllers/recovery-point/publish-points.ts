@@ -55,7 +55,7 @@ export async function publishPoints(
   ].map((point) => ({ name: point.name, known: objects.get(point.name), status: statusOf(point, wanted) }));
   const names = new Set(desired.map(({ name }) => name));
   const dropped = [...objects.values()].filter(
-    ({ object, isDeleted }) => !isDeleted && !names.has(object.metadata.name),
+    ({ object: { metadata } }) => metadata.deletionTimestamp === undefined && !names.has(metadata.name),
   );
   const steps = [
     ...desired.map(

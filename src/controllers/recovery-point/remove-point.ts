@@ -11,6 +11,7 @@ import {
   type RecoveryPointStatus,
   recoveryPointKind,
 } from '../../api/v1alpha1/recovery-point.ts';
+import { awaitsConfirmation } from '../../domain/protection/last-good-data.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { seconds } from '../../domain/time.ts';
 import type { Cluster, Principal, ResourceType, ScenarioClusters } from '../../kube/cluster.ts';
@@ -48,6 +49,8 @@ export interface ScenarioView {
   readonly spec: DRScenarioSpec | undefined;
   /** Names of the points that its status lists. */
   readonly listed: ReadonlySet<string>;
+  /** Names of the points from before an unconfirmed loss. */
+  readonly kept: readonly string[];
   /** Names of the verified points. */
   readonly verified: ReadonlySet<string>;
 }
@@ -55,6 +58,8 @@ export interface ScenarioView {
 export interface Point {
   readonly object: KubeObject;
   readonly status: RecoveryPointStatus;
+  /** The reason in `spec.keep`. */
+  readonly keep: string | undefined;
   readonly scenarioKey: { readonly namespace: string; readonly name: string };
   /** Undefined if the scenario has been deleted. */
   readonly scenario: ScenarioView | undefined;
@@ -64,10 +69,12 @@ const RETRY_SOON = after(seconds(2));
 const RETRY_LATER = after(seconds(15));
 
 export async function removePoint(point: Point, deps: RemovalDeps, signal: AbortSignal): Promise<Next> {
-  const { object, status } = point;
+  const { object, status, keep, scenario } = point;
   const kept =
     status.foreign === true ? FOREIGN_MESSAGE : await cascadeReason(object, deps.objective, signal);
   if (kept !== undefined) return release(point, 'DataKept', kept, deps, signal);
+  if (scenario !== undefined && awaitsConfirmation(object.metadata.name, keep, scenario.kept))
+    return wait(point, UNCONFIRMED_MESSAGE, deps, signal);
   if (isOffered(point) && !isLast(point)) return RETRY_SOON;
   const needed = isOffered(point) ? LAST_VERIFIED_MESSAGE : await reasonInUse(point, deps.objective, signal);
   if (needed !== undefined) return wait(point, needed, deps, signal);
@@ -87,6 +94,8 @@ const isLast = ({ object, scenario }: Point): boolean =>
 
 const LAST_VERIFIED_MESSAGE =
   'it is the last verified recovery point, and will be removed once another is verified';
+const UNCONFIRMED_MESSAGE =
+  "it is the last recovery point before an unconfirmed mass deletion. Check the DRScenario's SourceIntact condition, then remove spec.keep to confirm";
 const FOREIGN_MESSAGE =
   'the recovery point belongs to another objective cluster, so its data is kept. Delete it from that cluster';
 

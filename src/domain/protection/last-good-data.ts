@@ -5,6 +5,7 @@
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_VOLUME_FINDINGS, type PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from './mass-deletion.ts';
 import { isIntact, wasVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 import { openLosses, pointsOf } from './source-losses.ts';
@@ -28,6 +29,17 @@ export function lastGoodPoint({ vanished }: Guard, claim: string): string | unde
 export const keptPoints = ({ vanished }: Guard): readonly string[] => [
   ...new Set([vanished?.point ?? [], pointsOf(openLosses(vanished))].flat()),
 ];
+
+/**
+ * Whether the deletion of a point must wait. Its marker counts too, because the status may be lost or written later.
+ * @param keep its `spec.keep`
+ * @param kept see {@link keptPoints}
+ */
+export const awaitsConfirmation = (
+  point: string,
+  keep: string | undefined,
+  kept: readonly string[],
+): boolean => kept.includes(point) || hasDeletionMarker(keep, MASS_DELETION_MARKER);
 
 /** Whether copies that belong to no point may be removed: a standby's objects, or the volumes that a move replaced. */
 export const mayRemoveCopies = (guard: Guard): boolean => keptPoints(guard).length === 0;

@@ -11,7 +11,7 @@ import {
   type PointStatus,
 } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
-import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/protection/mass-deletion.ts';
+import { awaitsConfirmation } from '../../../domain/protection/last-good-data.ts';
 import { currentAsOf, isAhead } from '../../../domain/protection/point-age.ts';
 import { asHistory, isVerified } from '../../../domain/protection/point-data.ts';
 import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/protection/point-store.ts';
@@ -54,10 +54,11 @@ export function pointsAfter(
     missing: known.missing.map(placed),
   };
   if (capture?.stored !== undefined) {
+    const kept = capture.kind === 'succeeded' ? pointsOf(lossesIn(capture.vanished)) : [];
     const listed = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
-    const offered = [...listed, ...without(keptInFormerStore(before.offered, known, capture), listed)];
+    const offered = [...listed, ...without(keptInFormerStore(before.offered, known, kept), listed)];
     const missing = missingAfter(before, capture.stored);
-    return { offered: withoutDeleted(offered, known.objects), missing };
+    return { offered: withoutDeleted(offered, known.objects, kept), missing };
   }
   if (discovered === undefined || discovered.points.length === 0) return before;
   const found = discovered.points.map(({ verifiedAt, confirmedAt, sourceCluster, ...point }) =>
@@ -76,14 +77,11 @@ export function pointsAfter(
 function keptInFormerStore(
   points: readonly PointStatus[],
   { objects }: KnownPoints,
-  capture: CaptureOutcome,
+  kept: readonly string[],
 ): readonly PointStatus[] {
-  const kept = capture.kind === 'succeeded' ? pointsOf(lossesIn(capture.vanished)) : [];
   return points
     .filter(isFormer)
-    .filter(
-      ({ name }) => kept.includes(name) || hasDeletionMarker(objects?.get(name)?.keep, MASS_DELETION_MARKER),
-    )
+    .filter(({ name }) => awaitsConfirmation(name, objects?.get(name)?.keep, kept))
     .map(asHistory);
 }
 

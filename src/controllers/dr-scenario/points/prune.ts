@@ -50,8 +50,8 @@ export async function storedAfterPrune(
 ): Promise<StoreContents> {
   const { scenario, spec, engine, objective } = input;
   const { store } = spec.replication;
-  const { known, awaited, lostBefore, verified } = listedPoints(input);
   const guarded = [...keptPoints(input.inputs.parsed.status), ...pointsOf(lossesIn(input.vanished))];
+  const { known, awaited, lostBefore, verified } = listedPoints(input, guarded);
   try {
     const request = {
       listed: [
@@ -82,11 +82,11 @@ export async function storedAfterPrune(
 }
 
 /** Sorts the known points by store. Only those in the store being pruned can be looked up there. */
-function listedPoints({ inputs, spec }: PruneInput) {
+function listedPoints({ inputs, spec }: PruneInput, guarded: readonly string[]) {
   const { offered: recoveryPoints, missing: missingPoints } = inputs.points;
   const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, spec);
   const isInThisStore = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
-  const gone = pointsGone(inputs.object);
+  const gone = new Set([...pointsGone(inputs.object)].filter((name) => !guarded.includes(name)));
   const awaited = missingPoints.filter(isInThisStore);
   const elsewhere = missingPoints.filter((point) => !isInThisStore(point) && !gone.has(point.name));
   return {

@@ -1,6 +1,6 @@
 /**
  * Tracks each loss in the source until an administrator confirms it, by removing or changing the marker in `spec.keep`
- * of the point from before the loss, or by deleting that point. Pure.
+ * of the point from before the loss. Deleting that point is no confirmation: the user may not know of the loss. Pure.
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
@@ -58,11 +58,9 @@ function isConfirmed(
   { objects, offered, missing }: ScenarioInputs['points'],
 ): boolean {
   const object = objects?.get(point);
-  // Nothing is left of such a point, not even an object to confirm the loss on.
+  // Without the RecoveryPoint CRD, there is no object to confirm the loss on, so it ends with its point.
   if (object === undefined) return ![...offered, ...missing].some(({ name }) => name === point);
-  return (
-    object.isDeleted || (state?.isTold === true && !hasDeletionMarker(object.keep, massDeletionMarker(state)))
-  );
+  return state?.isTold === true && !hasDeletionMarker(object.keep, massDeletionMarker(state));
 }
 
 /** Builds the `SourceIntact` condition. Undefined if no mass deletion has ever been detected. */
@@ -111,6 +109,6 @@ function adviceFor(
     return `${kept}, but ${point} is damaged or missing in the store, and ${remedy}. ${rescueOf(claim) ?? 'A pre-filled volume that still has the files will appear in status.setAside'}. To give up the remaining copies, confirm the deletion`;
   }
   return vanished.needsConfirmation
-    ? `${kept}. If the files are needed, restore the PVC from that point or fail over to it by name. If this is routine, list the PVC in spec.replication.volumes.mover.volatile. Then confirm`
+    ? `${kept}. If the files are needed, restore the PVC from that point or fail over to it by name. If this is routine, list the PVC in spec.replication.volumes.mover.volatile. Then confirm, because restores default to that point until you do`
     : `${kept}. If the deletion was a mistake, restore the objects with a DRExecution of kind Restore or, if the region is also lost, fail over to that point by name. If it was intended, confirm it`;
 }

@@ -46,8 +46,12 @@ export async function syncRecoveryPoints(
     effectiveSpec,
     now,
   );
+  const kept = keptPoints(status);
+  // A loss is confirmed on the object of its point, so that is recreated, and stays until it is deleted again.
   const isNotRemoved = ({ name }: { readonly name: string }): boolean =>
-    !deps.removed.has(`${scenario.namespace}/${name}`);
+    !deps.removed.has(`${scenario.namespace}/${name}`) ||
+    kept.includes(name) ||
+    inputs.points.objects?.get(name)?.isDeleted === false;
   const inStore = outcome.capture?.stored?.points ?? outcome.discovered?.points ?? [];
   const stored = new Map(inStore.map((point) => [point.name, point]));
   const store = deps.storePlace(effectiveSpec);
