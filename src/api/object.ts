@@ -57,6 +57,10 @@ export function controllerOf({ metadata }: KubeObject): OwnerReference | undefin
   return metadata.ownerReferences?.find(({ controller }) => controller === true);
 }
 
+/** Whether the object exists and is not being deleted. */
+export const isPresent = (object: KubeObject | undefined): boolean =>
+  object !== undefined && object.metadata.deletionTimestamp === undefined;
+
 export function refOf(object: KubeObject): ObjectRef {
   const { name, namespace } = object.metadata;
   const ref = { group: groupOf(object.apiVersion), kind: object.kind, name };

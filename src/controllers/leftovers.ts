@@ -142,7 +142,7 @@ function judgeIn(region: string, watched: Omit<Watched, 'regions'>): (found: Fou
   );
   return (found) => {
     const { object, purpose } = found;
-    if (executing.has(found.scenario)) return fateOf({ ...found, owner: 'working' });
+    if (executing.has(found.scenario)) return fateOf({ ...found, owner: 'executing' });
     if (executionIdOf(found) !== undefined) return { kind: 'remove', after: GRACE };
     // An application's PVC may still be waiting for this snapshot.
     if (purpose === 'restore') return { kind: 'leave' };
@@ -209,6 +209,6 @@ function reportKept(kept: readonly FoundTemporary[], { events, health, region }:
     health,
     'Normal',
     'VolumesKept' satisfies RegionHealthReason,
-    `no scenario updates these volumes, and they are kept because they may be the last copy of their data: ${firstFew(names, 4)}. Recreate or resume the scenario to use them, or delete those that no application uses. To list them, run in ${region.name}: kubectl -n ${MOVER_NAMESPACE} get pvc,pv -l antipode.dev/volume-purpose=staging -L antipode.dev/scenario`,
+    `no scenario updates these volumes, and they are kept because they may be the last copy of their data: ${firstFew(names, 4)}. To use them, repeat the unfinished execution, or recreate or resume the scenario. Otherwise delete those that no application uses. To list them, run in ${region.name}: kubectl -n ${MOVER_NAMESPACE} get pvc,pv -l antipode.dev/volume-purpose=staging -L antipode.dev/scenario`,
   );
 }

@@ -4,12 +4,20 @@ import { fateOf, GRACE, ownerStateOf } from './leftovers.ts';
 const PODS = ['none', 'starting', 'running', 'ended'] as const;
 
 test('a staging volume or a hand-over is never removed, and is reported once its scenario is gone', () => {
-  for (const role of ['staging-volume', 'hand-over'] as const)
+  for (const role of ['staging-volume', 'hand-over', 'set-aside'] as const)
     for (const pod of PODS) {
-      expect(fateOf({ role, pod, owner: 'working' }).kind).toBe('leave');
+      expect(fateOf({ role, pod, owner: 'executing' }).kind).toBe('leave');
       expect(fateOf({ role, pod, owner: 'paused' }).kind).not.toBe('remove');
       expect(fateOf({ role, pod, owner: 'gone' }).kind).toBe('report');
     }
+});
+
+test.for([
+  ['hand-over', 'report'],
+  ['staging-volume', 'leave'],
+  ['set-aside', 'leave'],
+] as const)("without an execution, the fate of a working scenario's %s is %s", ([role, expected]) => {
+  expect(fateOf({ role, pod: 'none', owner: 'working' }).kind).toBe(expected);
 });
 
 test.for([

@@ -31,9 +31,10 @@ export interface Temporary {
   /**
    * `run`: a part of one copy, prune or read-back. `input`: anything else that is created again when it is needed.
    * `fill`: the Pod that fills or uploads a staging volume, or an alias that it mounts.
+   * `hand-over` and `set-aside`: a PersistentVolume that an execution has begun to move to the application's PVC.
    */
-  readonly role: 'run' | 'input' | 'fill' | 'staging-volume' | 'hand-over';
-  readonly owner: OwnerState;
+  readonly role: 'run' | 'input' | 'fill' | 'staging-volume' | 'hand-over' | 'set-aside';
+  readonly owner: OwnerState | 'executing';
   /** The Pod of its run or fill. `none` includes a Pod that can never start. */
   readonly pod: 'none' | 'starting' | 'running' | 'ended';
 }
@@ -52,9 +53,11 @@ const START_GRACE = minutes(60);
 /** `after` is how long the object must have had this fate without interruption. */
 export function fateOf({ role, owner, pod }: Temporary): Fate {
   const isRunOver = role === 'run' && (pod === 'none' || pod === 'ended');
-  if (owner === 'working' && !isRunOver) return { kind: 'leave' };
+  // Only an execution finishes a hand-over, and a scenario whose source is gone never replaces the volume.
+  if (role === 'hand-over' && owner !== 'executing') return { kind: 'report', after: GRACE };
+  if ((owner === 'working' || owner === 'executing') && !isRunOver) return { kind: 'leave' };
   if (role === 'staging-volume' && owner === 'paused') return { kind: 'leave' };
-  if (role === 'staging-volume' || role === 'hand-over') return { kind: 'report', after: GRACE };
+  if (role === 'staging-volume' || role === 'set-aside') return { kind: 'report', after: GRACE };
   // Stopping it would leave the volume with a mixture of two recovery points.
   if (role === 'fill' && pod === 'running') return { kind: 'leave' };
   return { kind: 'remove', after: role === 'fill' && pod === 'starting' ? START_GRACE : GRACE };

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
-import { instant, minutes, toRfc3339 } from '../time.ts';
+import { fromRfc3339, instant, minutes, toRfc3339 } from '../time.ts';
 import {
   COMPARED_ANNOTATION as COMPARED,
   FILLING_ANNOTATION as FILLING,
@@ -76,6 +76,17 @@ test.each<[string, StagingState, string, string?]>([
   expect(nextAction(state, goalFor('Refresh'), NOW).kind).toBe(refresh);
   expect(nextAction(state, goalFor('HandOver'), NOW).kind).toBe(handOver);
 });
+
+test.for([
+  [12, 'ReportTaken'],
+  [1, 'Discard'],
+] as const)(
+  'an abandoned hand-over is kept until a later copy: one from %i minutes ago gives %s',
+  ([age, expected]) => {
+    const goal = { ...goalFor('Refresh'), copiedAt: fromRfc3339(ago(age)) };
+    expect(nextAction(unclaimed(SHOP, 'Available', 'new', 11), goal, NOW).kind).toBe(expected);
+  },
+);
 
 const goals = fc.constantFrom(...PURPOSES).map(goalFor);
 const snapshots = fc.constantFrom('old', 'new');

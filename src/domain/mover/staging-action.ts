@@ -42,6 +42,8 @@ export interface StagingGoal
   readonly startTimeout: Millis;
   /** The recovery point that has `snapshot`, if it is known. */
   readonly point?: string;
+  /** For a refresh: when the source last had the data of `snapshot`. */
+  readonly copiedAt?: Instant | undefined;
   /** The guard's answer for this PVC: its last good point, while a loss is unconfirmed. */
   readonly lastGood: string | undefined;
   /** The store has lost the snapshot that the volume holds. */
@@ -203,10 +205,13 @@ function duringHandOver(state: HandOverStage, goal: StagingGoal, now: Instant): 
   const { volume } = state;
   const { [HOLDS_ANNOTATION]: holds, [HANDOVER_ANNOTATION]: startedAt } = volume.metadata.annotations ?? {};
   if (goal.purpose === 'Compare') return { kind: 'ReportAbsent' };
-  if (goal.purpose === 'Refresh')
-    return (ageOf(startedAt, now) ?? ABANDONED_AFTER) < ABANDONED_AFTER
-      ? { kind: 'ReportTaken' }
-      : abandonment(state);
+  if (goal.purpose === 'Refresh') {
+    const isRecent = (ageOf(startedAt, now) ?? ABANDONED_AFTER) < ABANDONED_AFTER;
+    // Only a later copy shows that the source still has the data. The store may be damaged without anyone knowing.
+    const mayBeLastCopy =
+      state.kind !== 'Delivered' && (goal.copiedAt ?? now) <= (fromRfc3339(startedAt ?? '') ?? 0);
+    return isRecent || mayBeLastCopy ? { kind: 'ReportTaken' } : abandonment(state);
+  }
   if (state.kind === 'Delivered' || holds !== goal.pointSnapshot) return abandonment(state);
   switch (state.kind) {
     case 'Marked':

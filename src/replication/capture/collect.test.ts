@@ -116,6 +116,20 @@ describe('a collection', () => {
     expect(dependencyDetailsOf(found).servicesWithoutBackend).toEqual([]);
   });
 
+  it.each([
+    { namespaces: ['pay'], kept: [], missing: ['pay'] },
+    { namespaces: ['shop', 'pay'], kept: [route, shop], missing: ['pay'] },
+    { namespaces: ['shop'], kept: [route, shop], missing: [] },
+  ])('of $namespaces has nothing from a terminating namespace', async ({ namespaces, kept, missing }) => {
+    const terminating = { ...pay, metadata: { name: 'pay', deletionTimestamp: '2026-01-01T00:00:00Z' } };
+    const backend = aWorkload('Deployment', 'pay/checkout');
+
+    const found = await collected([route, shop, terminating, checkout, backend], { namespaces });
+
+    expect(found.keys).toEqual(keysOf(...kept));
+    expect(found.missingNamespaces).toEqual(missing);
+  });
+
   it('skips forbidden dependencies and names the missing permission', async () => {
     const issuer = anObject('ClusterIssuer', 'authority', { apiVersion: 'cert-manager.io/v1' });
     const annotations = { 'cert-manager.io/cluster-issuer': 'authority' };

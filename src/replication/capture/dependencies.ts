@@ -102,6 +102,10 @@ export async function addDependencies(
     includeOrExclude(state, found, source.grant);
     for (const { to } of wanted) visited.add(refKey(to));
   }
+  // A dependency's Namespace is read after the dependency, so the search is repeated if that is terminating.
+  const doomed = inTerminatingNamespaces(state).filter(({ key }) => !chosen.has(key));
+  if (doomed.length > 0)
+    return addDependencies({ chosen, listed, leftOut: [...leftOut, ...doomed] }, source, options, signal);
   const unserved = [...candidates].filter(([key]) => !supported.has(key)).map(([, { object }]) => object);
   const injectors = unserved.filter(
     (object) => object.kind === 'MutatingWebhookConfiguration' && !options.excluded(refOf(object)),
@@ -114,6 +118,13 @@ export async function addDependencies(
     injectors,
   };
 }
+
+/** These could not be restored, because their Namespace is omitted. */
+const inTerminatingNamespaces = ({ supported, seen }: SearchState): readonly LeftOut[] =>
+  [...supported].flatMap(([key, { object }]) => {
+    const namespace = seen.get(`Namespace/${object.metadata.namespace ?? ''}`)?.object;
+    return namespace?.metadata.deletionTimestamp === undefined ? [] : { key, reason: 'BeingDeleted' };
+  });
 
 async function readWanted(
   { left, withheld: forbidden }: SearchState,

@@ -3,7 +3,7 @@
  * the whole read fails and names it, because a silently incomplete copy is worse than none. A dependency that cannot
  * be read is only reported.
  */
-import { type KubeObject, type ObjectRef, objectKey } from '../../api/object.ts';
+import { isPresent, type KubeObject, type ObjectRef, objectKey } from '../../api/object.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
 import { isViewKind } from '../../domain/graph/platform-objects.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
@@ -29,7 +29,7 @@ export interface Listed {
   readonly objects: ReadonlyMap<string, SourceObject>;
   /** The resource version of each list, by keys such as `Deployment.apps/shop`. */
   readonly resourceVersions: Readonly<Record<string, string>>;
-  /** The selected namespaces that exist in the source. */
+  /** The selected namespaces that exist in the source. A terminating one is missing, whatever it still contains. */
   readonly namespaces: readonly string[];
   readonly missingNamespaces: readonly string[];
 }
@@ -51,7 +51,7 @@ export async function listNamespaces(
   }));
   const objects = new Map<string, SourceObject>();
   for (const { found } of read) if (found !== undefined) objects.set(keyOf(found), found);
-  const present = read.filter(({ found }) => found !== undefined).map(({ name }) => name);
+  const present = read.filter(({ found }) => isPresent(found?.object)).map(({ name }) => name);
   const listed = await listKinds(source, source.kinds.all.filter(wanted), present, signal);
   for (const [key, found] of listed.objects) objects.set(key, found);
   const missingNamespaces = namespaces.filter((name) => !present.includes(name));

@@ -43,7 +43,7 @@ export interface PointOwner {
 }
 
 const UID_ANNOTATION = 'antipode.dev/scenario-uid';
-const OBJECTIVE_ANNOTATION = 'antipode.dev/objective-uid';
+export const OBJECTIVE_ANNOTATION = 'antipode.dev/objective-uid';
 const STORE_ANNOTATION = 'antipode.dev/store';
 /**
  * What an object is for. Objects with the same purpose are cleaned up together.

@@ -9,7 +9,7 @@ import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { APPLICATIONS, type Application } from '../sequence.ts';
 import { claimsOf, createClaim, createWorkload, deploy, podSpec, VOLUMES_OF } from '../world/applications.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
-import { movesOf, scenarios, unfinished } from '../world/resources.ts';
+import { movesOf, scenarios, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, forEachApplication } from './action.ts';
 
@@ -75,7 +75,15 @@ export const APPLICATION_ACTIONS: Actions = {
         return false;
       return choice('', () => {
         giveUp(world, `${application}/`);
-        world.truth.retired.set(application, { at: world.now, region: home, isAnnounced: false });
+        const wasProtected = scenariosOf(world, application).every(
+          ({ status }) => status?.phase === 'Protected',
+        );
+        world.truth.retired.set(application, {
+          at: world.now,
+          region: home,
+          wasProtected,
+          isAnnounced: false,
+        });
         home.api.remove(namespace);
       });
     }),

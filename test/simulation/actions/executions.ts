@@ -1,5 +1,6 @@
 /** Users start, control and delete executions, of one scenario or of a region. */
 
+import { expectReturn, recoverableDeletions } from '../invariants/deleted.ts';
 import { readHistory, usablePoints } from '../invariants/history.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import { restoreRecordName } from '../invariants/restores.ts';
@@ -88,9 +89,14 @@ function regionOperation(kind: 'Test' | 'Failover' | 'Switchover' | 'Failback', 
     weight: ({ applications }) => (applications.length > 1 ? 5 : 0.5),
     choices: inObjective((world) =>
       regionsFor(scenarios(world)).flatMap((region) =>
-        choice(region, () =>
-          start(world, `${command} ${region} -A ${flags}`, (output) => readPreview(world, output)),
-        ),
+        choice(region, async () => {
+          const expected = flags.includes('--include-deleted') ? recoverableDeletions(world, region) : [];
+          const outcome = await start(world, `${command} ${region} -A ${flags}`, (output) =>
+            readPreview(world, output),
+          );
+          for (const application of expected) await expectReturn(world, application, region);
+          return outcome;
+        }),
       ),
     ),
   };
@@ -269,6 +275,18 @@ export const EXECUTION_ACTIONS: Actions = {
           metadata: { namespace, generateName: `${name}-requested-` },
           spec: { scenario: name, kind: 'Failover', approval: 'Required' },
         });
+      }),
+    ),
+  },
+  // The move then reserves its volumes, but cannot create their PVCs.
+  'delete-target-namespace': {
+    weight: 0,
+    choices: forEachScenario((world, scenario) =>
+      choice('', () => {
+        const { api } = world.otherRegion(world.cluster(scenario.status?.activeRegion ?? 'west'));
+        const namespace = api.get('Namespace', '', applicationOf(scenario) ?? '');
+        if (namespace !== undefined) api.remove(namespace);
+        return namespace !== undefined;
       }),
     ),
   },

@@ -3,7 +3,7 @@ import { textAt } from '../../../src/api/fields.ts';
 import { ASIDE_LABEL, asideOwner } from '../../../src/replication/volumes/mover/marks.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import { MOVER_NAMESPACE } from '../world/installation.ts';
-import { scenarios } from '../world/resources.ts';
+import { applicationOf, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { PURPOSE_LABEL } from './copies.ts';
 
@@ -28,14 +28,20 @@ const isNamedAsKept = ({ objective }: World, { metadata }: ApiObject): boolean =
     .filter((event) => textAt(event, 'reason') === 'VolumesKept')
     .some((event) => new RegExp(`${metadata.name}|and \\d+ more`).test(textAt(event, 'message') ?? ''));
 
-/** A staging volume without a scenario may be the last copy. It may stay, but only if the user is told. */
+/**
+ * A staging volume without a scenario may be the last copy, and so may an unfinished hand-over of a deleted
+ * application. It may stay, but only if the user is told.
+ */
 function isOrphanedVolume(world: World, { kind, metadata: { labels = {} } }: ApiObject): boolean {
+  const scenario = scenarios(world).find(
+    ({ metadata }) => `${metadata.namespace}.${metadata.name}` === labels['antipode.dev/scenario'],
+  );
+  const application = scenario && applicationOf(scenario);
+  const isRetired = application !== undefined && world.truth.retired.has(application);
   return (
     kind.startsWith('PersistentVolume') &&
     labels[PURPOSE_LABEL] === 'staging' &&
-    !scenarios(world).some(
-      ({ metadata }) => `${metadata.namespace}.${metadata.name}` === labels['antipode.dev/scenario'],
-    )
+    (scenario === undefined || (kind === 'PersistentVolume' && isRetired))
   );
 }
 

@@ -33,7 +33,12 @@ export class Truth {
   /** When a user deleted the namespace, and whether anything has announced its return since. */
   readonly retired = new Map<
     Application,
-    { readonly at: number; readonly region: ModelCluster; isAnnounced: boolean }
+    {
+      readonly at: number;
+      readonly region: ModelCluster;
+      readonly wasProtected: boolean;
+      isAnnounced: boolean;
+    }
   >();
   readonly deployedAt = new Map<Application, number>();
   /** Volumes, as `shop/data`, that get their documents when they are first mounted. */

@@ -3,6 +3,7 @@
  * protected immediately instead of after minutes of backoff. Queries only the missing names.
  */
 
+import { isPresent } from '../../../api/object.ts';
 import { oriented } from '../../../domain/fencing/reverse-replication.ts';
 import {
   afterSourceCheck,
@@ -79,7 +80,7 @@ async function existingNamespaces(
   const present: string[] = [];
   for (const name of names) {
     try {
-      if ((await access.cluster.get(NAMESPACES, { name }, signal)) !== undefined) present.push(name);
+      if (isPresent(await access.cluster.get(NAMESPACES, { name }, signal))) present.push(name);
     } catch (error) {
       if (!(error instanceof KubeError) || signal.aborted) throw error;
       return present;

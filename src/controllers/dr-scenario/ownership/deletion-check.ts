@@ -2,7 +2,7 @@
  * The background job that notices that all namespaces of an application were deleted. A capture would, but only after
  * up to an RPO. A rebuilt cluster lacks them too, and that is a disaster and no deletion.
  */
-import type { KubeObject } from '../../../api/object.ts';
+import { isPresent } from '../../../api/object.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
@@ -45,21 +45,19 @@ interface Result {
 const INTERVAL = seconds(20);
 const TIMEOUT = seconds(10);
 
-const exists = (namespace: KubeObject | undefined): boolean =>
-  namespace !== undefined && namespace.metadata.deletionTimestamp === undefined;
-
 export function createDeletionChecks(
   deps: JobQueues & { readonly clusters: Pick<ScenarioClusters, 'region'>; readonly clock: Clock },
 ): DeletionChecks {
   const { queue, callers, clusters, clock } = deps;
   const listed = sharedRead(clock, TIMEOUT, async (cluster, signal) => {
     const { items } = await cluster.list(NAMESPACES, {}, signal);
-    return new Set(items.filter(exists).map(({ metadata }) => metadata.name));
+    return new Set(items.filter(isPresent).map(({ metadata }) => metadata.name));
   });
   const isDeleted = async (request: Request, cluster: Cluster, signal: AbortSignal): Promise<boolean> => {
     const names = request.hasFailed ? undefined : await listed(cluster, INTERVAL, signal);
     for (const name of request.namespaces)
-      if (names?.has(name) === true || exists(await cluster.get(NAMESPACES, { name }, signal))) return false;
+      if (names?.has(name) === true || isPresent(await cluster.get(NAMESPACES, { name }, signal)))
+        return false;
     return request.cluster === undefined || request.cluster === (await readClusterUid(cluster, signal));
   };
   const jobs = createBackgroundJobs<Request, Result>({

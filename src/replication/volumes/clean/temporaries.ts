@@ -13,7 +13,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { type KindName, listOf, removeOne } from '../../../kube/requests.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, MOVER_INPUT_LABEL, POD, PVC, SNAPSHOT, VOLUME } from '../kinds.ts';
-import { MOVER_LABEL } from '../mover/marks.ts';
+import { ASIDE_LABEL, MOVER_LABEL } from '../mover/marks.ts';
 import { lacksTask } from '../mover/pods.ts';
 import { removeClaim } from '../mover/remove.ts';
 import { ALIAS_LABEL } from '../mover/source-volumes.ts';
@@ -60,7 +60,8 @@ function roleOf(object: KubeObject): Temporary['role'] {
   const isAlias =
     labelOf(object, ALIAS_LABEL) !== '' ||
     textAt(object, 'spec', 'selector', 'matchLabels', ALIAS_LABEL) !== undefined;
-  if (object.kind === VOLUME.kind && !isAlias) return 'hand-over';
+  if (object.kind === VOLUME.kind && !isAlias)
+    return labelOf(object, ASIDE_LABEL) === '' ? 'hand-over' : 'set-aside';
   // It uploads a volume that was set aside, in either region.
   if (purpose === 'prune' && claimNamesOf(at(object, 'spec')).length > 0) return 'fill';
   if (purpose !== 'staging') return RUNS.includes(purpose) ? 'run' : 'input';

@@ -87,7 +87,8 @@ async function observe(staging: Staging, signal: AbortSignal): Promise<StagingSt
 }
 
 const HANDING_OVER: Outcome = { kind: 'waiting', message: 'handing its filled volume over', isBrief: true };
-const TAKEN = 'a DRExecution has taken its pre-filled volume. Another one is filled within 10 minutes';
+const TAKEN =
+  'a DRExecution has taken its pre-filled volume. Repeat the execution to use it. Otherwise another one is filled after 10 minutes, once the PVC has been captured again';
 
 /** @returns undefined if the next action can follow at once */
 async function perform(

@@ -24,7 +24,7 @@ import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
-import { PVC } from '../kinds.ts';
+import { OBJECTIVE_ANNOTATION, PVC } from '../kinds.ts';
 import { isKnownToLackBlocks } from './health.ts';
 import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
@@ -63,6 +63,9 @@ export async function mark(
       [OLDER_DATA_ANNOTATION]: insteadOf?.asOf ?? null,
       [LACKS_BLOCKS_ANNOTATION]: (await isKnownToLackBlocks(restic, mover, signal)) ? 'true' : null,
       [REPOSITORY_ANNOTATION]: restic.repository,
+      // An installation reports only its own leftovers.
+      [OBJECTIVE_ANNOTATION]:
+        staging.maker.owner.objective ?? staged.metadata.annotations?.[OBJECTIVE_ANNOTATION],
       [POLICY_ANNOTATION]: textAt(volume, 'spec', 'persistentVolumeReclaimPolicy'),
       [HANDOVER_ANNOTATION]: toRfc3339(mover.clock.now()),
     },
@@ -94,7 +97,12 @@ export async function reserve(
 /** The repository stays recorded, so that copies in the other direction use it too. */
 const UNMARKED = {
   labels: Object.fromEntries(LABELS.map((label) => [label, null])),
-  annotations: { [HOLDS_ANNOTATION]: null, [POLICY_ANNOTATION]: null, [HANDOVER_ANNOTATION]: null },
+  annotations: {
+    [HOLDS_ANNOTATION]: null,
+    [POLICY_ANNOTATION]: null,
+    [HANDOVER_ANNOTATION]: null,
+    [OBJECTIVE_ANNOTATION]: null,
+  },
 };
 
 async function finish(volume: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {

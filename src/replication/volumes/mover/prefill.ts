@@ -62,6 +62,7 @@ export async function prefill(
         restic,
         volumes: spec.replication.volumes,
         purpose: 'Refresh',
+        copiedAt: fromRfc3339(source.instant ?? point.manifest.capturedAt),
         reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes), seenSince },
         lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard).at(-1),
       } as const;

@@ -51,6 +51,7 @@ export interface Staging {
   readonly isPlannedMove?: boolean | undefined;
   readonly lastGood?: StagingGoal['lastGood'];
   readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];
+  readonly copiedAt?: StagingGoal['copiedAt'];
 }
 
 export type StagingProgress =
@@ -74,6 +75,7 @@ export const goalOf = ({
   point,
   lastGood,
   isOnlyCopy,
+  copiedAt,
   aside,
 }: Staging): StagingGoal => ({
   purpose,
@@ -85,6 +87,7 @@ export const goalOf = ({
   ...(insteadOf === undefined && { point: point.manifest.name }),
   lastGood,
   isOnlyCopy,
+  copiedAt,
   isSetAside: aside !== undefined,
   pointSnapshot: (insteadOf ?? restic).snapshot,
   claim: `${claim.metadata.namespace}/${claim.metadata.name}`,

@@ -1,0 +1,37 @@
+/** `--include-deleted` brings back an application that was protected until its namespace was deleted. */
+import type { Application } from '../sequence.ts';
+import { RPO_SECONDS } from '../world/installation.ts';
+import { applicationOf, scenarios, unfinished } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { usablePoints } from './history.ts';
+import { describeStatus } from './on-call.ts';
+import { servingProblem } from './protection.ts';
+
+/** The region's deleted applications. None if anything else is wrong, because one scenario can hold up another. */
+export function recoverableDeletions(world: World, region: string): Application[] {
+  const isFaultDue = (world.faults.armed?.remaining ?? 0) > 0;
+  if (world.harms.length > 0 || unfinished(world).length > 0 || isFaultDue) return [];
+  const troubled = scenarios(world).filter(({ status }) => status?.phase !== 'Protected');
+  const deleted = troubled.flatMap((scenario) => {
+    const application = applicationOf(scenario);
+    const deletion = application && world.truth.retired.get(application);
+    if (application === undefined || deletion?.wasProtected !== true) return [];
+    const isIntact =
+      scenario.status?.ownership?.state === 'NamespaceDeleted' &&
+      scenario.spec?.suspend !== true &&
+      usablePoints(world, scenario).length > 0 &&
+      world.faults.quietSeconds() > (world.now - deletion.at) / 1000 + RPO_SECONDS;
+    return isIntact && deletion.region.name === region ? application : [];
+  });
+  return deleted.length === troubled.length ? deleted : [];
+}
+
+export async function expectReturn(world: World, application: Application, from: string): Promise<void> {
+  const problem = () => servingProblem(world, application, world.otherRegion(world.cluster(from)));
+  const isBack = await world.until(300, () => problem() === undefined);
+  world.judge(
+    'not-recovered',
+    !isBack &&
+      `the failover of ${from} included deleted applications, but ${problem()}. ${await describeStatus(world, application)}`,
+  );
+}
