@@ -5,7 +5,7 @@
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_VOLUME_FINDINGS, type PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
-import { hasDeletionMarker, MASS_DELETION_MARKER } from './mass-deletion.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from './deletion-marker.ts';
 import { isIntact, wasVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 import { openLosses, pointsOf } from './source-losses.ts';

@@ -2,13 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import {
-  detectMassDeletion,
   hasDeletionMarker,
   MASS_DELETION_MARKER,
-  outlineOf,
   withDeletionMarker,
   withoutDeletionMarker,
-} from './mass-deletion.ts';
+} from './deletion-marker.ts';
+import { detectMassDeletion, outlineOf } from './mass-deletion.ts';
 import type { PointManifest } from './point.ts';
 
 const resources = { namespaces: ['shop'] };

@@ -4,13 +4,9 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { pvcsReplacedSince } from '../../../domain/execution/pvc-restore.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/protection/deletion-marker.ts';
 import { comparedWith, type JudgedFacts, judgePoint } from '../../../domain/protection/judge-point.ts';
-import {
-  hasDeletionMarker,
-  MASS_DELETION_MARKER,
-  outlineOf,
-  type PointOutline,
-} from '../../../domain/protection/mass-deletion.ts';
+import { outlineOf, type PointOutline } from '../../../domain/protection/mass-deletion.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { lineageOf } from '../../../domain/protection/point-lineage.ts';
 import { nextSequence } from '../../../domain/protection/point-order.ts';

@@ -7,12 +7,12 @@ import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { describeSetAside } from '../../../domain/mover/set-aside.ts';
-import { intactPointUpTo, keptPoints } from '../../../domain/protection/last-good-data.ts';
 import {
   hasDeletionMarker,
   MASS_DELETION_MARKER,
   withoutDeletionMarker,
-} from '../../../domain/protection/mass-deletion.ts';
+} from '../../../domain/protection/deletion-marker.ts';
+import { intactPointUpTo, keptPoints } from '../../../domain/protection/last-good-data.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { afterConfirmation, afterJudgement, openLosses } from '../../../domain/protection/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/stored-text.ts';

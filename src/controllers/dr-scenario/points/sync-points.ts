@@ -2,12 +2,12 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
-import { keptPoints } from '../../../domain/protection/last-good-data.ts';
 import {
   hasDeletionMarker,
   withDeletionMarker,
   withoutDeletionMarker,
-} from '../../../domain/protection/mass-deletion.ts';
+} from '../../../domain/protection/deletion-marker.ts';
+import { keptPoints } from '../../../domain/protection/last-good-data.ts';
 import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { Instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
