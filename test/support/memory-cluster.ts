@@ -14,10 +14,10 @@ export interface MemoryCluster {
   /** Returns all objects of a kind. */
   all(kind: KindName): readonly KubeObject[];
   /** Creates or replaces objects, as a user or a controller would. */
-  put(...objects: readonly KubeObject[]): void;
+  readonly put: (...objects: readonly KubeObject[]) => void;
   /** Replaces the status of an existing object. */
   setStatus(key: string, status: object): void;
-  remove(key: string): void;
+  readonly remove: (key: string) => void;
   /** Verb and kind of every call but dry runs, e.g. `list VolumeSnapshot`. */
   readonly calls: string[];
 }

@@ -1,5 +1,5 @@
 /**
- * A pre-filled volume from before an unconfirmed loss may be the last copy of the data, because whoever destroyed the
+ * A pre-filled volume from before an unconfirmed loss may be the last copy of the data, because an attack on the
  * source may also have damaged the bucket. It is set aside instead of being overwritten or deleted: it gets a label
  * of its own, and a new volume takes its place. Pure.
  */
