@@ -41,7 +41,7 @@ export function verifySteps(
 
 export interface Verification {
   readonly findings: readonly HealthFinding[];
-  /** Whether there are databases, and no other restored PVC is in use. Its software could be down unnoticed. */
+  /** Whether databases were checked, and no other restored PVC is in use. Its software could be down unnoticed. */
   readonly coversAllData: boolean;
 }
 

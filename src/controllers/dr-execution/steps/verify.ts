@@ -13,6 +13,7 @@ import { databasesIn } from '../../../domain/databases/test-coverage.ts';
 import { kindOf } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { concludeVerification, membersToCheck, type Verification } from '../../../domain/execution/verify.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
 import { readyEndpoints, servicesToCheck } from '../../../domain/readiness-baseline/endpoints.ts';
 import { between, seconds } from '../../../domain/time.ts';
 import { mountedIn } from '../../../domain/volumes/mounted-pvcs.ts';
@@ -91,13 +92,18 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
   const services = await inParallel(servicesToCheck(point), EXEC_CONCURRENCY, (key) =>
     checkService(key, context, signal),
   );
-  const ids = new Set(members.map(({ id }) => id));
-  const used = (point.manifest.volumes ?? []).filter(({ claim }) => mounted(claim) !== 'no');
+  const isChecked = new Map(members.map(({ id }, index) => [id, checked[index]?.length === 1]));
+  const isCovered = (volume: PointVolume): boolean => {
+    const results = [...databasesIn([volume]).keys()].map((id) => isChecked.get(id));
+    return results.includes(true) && !results.includes(false);
+  };
+  // A Restore may select a PVC without the workload that mounts it.
+  const used = (point.manifest.volumes ?? []).filter(
+    ({ claim }) => kind === 'Restore' || mounted(claim) !== 'no',
+  );
   return {
     findings: [...databases, ...services],
-    coversAllData:
-      databases.length > 0 &&
-      used.every((volume) => [...databasesIn([volume]).keys()].some((id) => ids.has(id))),
+    coversAllData: databases.length > 0 && used.every(isCovered),
   };
 }
 

@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+import {
+  depsOf,
+  engineOf,
+  openPoint,
+  untouchable,
+  worldOf,
+} from '../../../../test/support/dr-execution/world.ts';
+import { done, never } from '../../../../test/support/hooks/region.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { pendingStep } from '../../../domain/execution/step-kinds.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { millis } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { emptyCache } from '../deps.ts';
+import { createPassReader } from '../pass-reader.ts';
+import type { StepContext } from './step.ts';
+import { verify } from './verify.ts';
+
+const aVolume = (name: string, ...containers: string[]): PointVolume => ({
+  claim: `PersistentVolumeClaim/shop/${name}`,
+  strategy: 'Mover',
+  reason: '',
+  databases: containers.map((container) => ({
+    profile: 'redis',
+    pod: name,
+    container,
+    mounts: ['/data'],
+    paths: [],
+  })),
+});
+
+/** Verifies a Restore in a namespace where healthy databases run on the PVCs `a` and `b`. */
+async function verifyRestore(volumes: PointVolume[]) {
+  const region = memoryCluster('eu-north', { '': ['Pod'] });
+  for (const name of ['a', 'b'])
+    region.put(
+      anObject('Pod', `shop/${name}`, {
+        spec: {
+          containers: [{ name: 'db', volumeMounts: [{ name, mountPath: '/data' }] }],
+          volumes: [{ name, persistentVolumeClaim: { claimName: name } }],
+        },
+      }),
+    );
+  let lists = 0;
+  const cluster: Cluster = {
+    ...region.cluster,
+    exec: async () => done,
+    list: (...request) => {
+      lists += 1;
+      return region.cluster.list(...request);
+    },
+  };
+  const step = pendingStep('Verify');
+  const { plan, acceptedSpec, ...world } = worldOf([step]);
+  const replication = { ...acceptedSpec.replication, databases: { enabled: true } };
+  const context: StepContext = {
+    step,
+    world: {
+      ...world,
+      plan: { ...plan, sourceRegion: plan.recoveryRegion },
+      acceptedSpec: { ...acceptedSpec, replication },
+    },
+    cache: emptyCache(),
+    deps: depsOf({
+      engine: () => engineOf({ point: { ...openPoint(), manifest: { ...openPoint().manifest, volumes } } }),
+      clusters: { objective: untouchable, region: () => ({ kind: 'available', cluster }) },
+    }),
+    age: millis(0),
+    record: () => undefined,
+    readerFor: (target) => createPassReader(target, []),
+  };
+  return { ...(await verify.act(context, never)), lists };
+}
+
+test.each([
+  ['another healthy database', 'Served', aVolume('b', 'db')],
+  ['a database without a Pod', 'Ready', aVolume('c', 'db')],
+  ['a PVC on which only one of two databases runs', 'Ready', aVolume('b', 'db', 'cache')],
+  ['the PVC of other software', 'Ready', aVolume('b')],
+])('a Restore of a healthy database and %s is %s, after one list of Pods', async (_what, token, volume) => {
+  expect(await verifyRestore([aVolume('a', 'db'), volume])).toMatchObject({ kind: 'done', token, lists: 1 });
+});
