@@ -114,7 +114,7 @@ function neighboursOf(edges: readonly ObjectEdge[], withRule: ReadonlySet<string
   return { dependants, served, apart };
 }
 
-export function append(lists: Map<string, string[]>, key: string, value: string): void {
+export function append<T>(lists: Map<string, T[]>, key: string, value: T): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [value]);
   else list.push(value);

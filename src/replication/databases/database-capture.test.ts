@@ -9,9 +9,10 @@ import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.t
 import { systemClock } from '../../clock.ts';
 import { DETECT_SCRIPT } from '../../domain/databases/built-in.ts';
 import { databaseStatus } from '../../domain/databases/guarantee.ts';
+import { seconds } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { DatabaseCapture } from './database-capture.ts';
-import { findDatabases } from './find-databases.ts';
+import { type Database, findDatabases } from './find-databases.ts';
 
 const claim = 'PersistentVolumeClaim/shop/data';
 const folder = mkdtempSync(join(tmpdir(), "antipode it's $(false) "));
@@ -199,4 +200,39 @@ test('a warning does not fail its script, and is reported without the password',
   const { volume, status } = await capture({ flush: 'warn "weak: $DB_PASSWORD"' }, { isAtomic: true });
 
   expect([volume.consistency, status?.warning]).toEqual(['Application', 'ledger: weak: ***']);
+});
+
+test('each PVC gets the databases on it, and the group that they connect', () => {
+  const databases = [['a', 'b'], ['b'], ['c']].map(
+    (names, index): Database => ({
+      profile: { name: 'ledger' },
+      target: { namespace: 'shop', name: `db-${index}`, container: 'db' },
+      claims: names.map((name) => `${claim}-${name}`),
+      mounts: [],
+      paths: [],
+      volumes: [],
+      maxHold: seconds(10),
+    }),
+  );
+  const run = new DatabaseCapture(databases, new Map(), {
+    cluster: region([], container).cluster,
+    clock: systemClock,
+  });
+
+  const volumes = ['a', 'b', 'c', 'd'].map((name) =>
+    run.describe({ claim: `${claim}-${name}`, strategy: 'Mover', reason: '' }),
+  );
+
+  expect(volumes.map((one) => one.databases?.map(({ pod }) => pod))).toEqual([
+    ['db-0'],
+    ['db-0', 'db-1'],
+    ['db-2'],
+    undefined,
+  ]);
+  expect(volumes.map((one) => one.consistencyGroup)).toEqual([
+    'shop/data-a',
+    'shop/data-a',
+    undefined,
+    undefined,
+  ]);
 });

@@ -18,6 +18,7 @@ import {
   type Stage,
 } from '../../domain/databases/copy-plan.ts';
 import { workloadGroups } from '../../domain/databases/workload-groups.ts';
+import { append } from '../../domain/graph/units.ts';
 import type { PointVolume } from '../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import { isCopied as hasCopy } from '../../domain/volumes/shared-storage.ts';
@@ -36,6 +37,8 @@ export class DatabaseCapture {
   readonly online: OnlineBackups;
   readonly #members: readonly MemberCapture[];
   readonly #groups: readonly ConsistencyGroup<Database>[];
+  readonly #membersByClaim = new Map<string, MemberCapture[]>();
+  readonly #groupByClaim: ReadonlyMap<string, ConsistencyGroup>;
   readonly #workloads: readonly ConsistencyGroup[];
   readonly #plan: CopyPlan;
   readonly #deps: CaptureDeps;
@@ -53,14 +56,20 @@ export class DatabaseCapture {
   ) {
     this.#previous = previous.filter(({ claim }) => copies.has(claim));
     this.#groups = consistencyGroups(databases, this.#previous);
-    const known = new Set(this.#groups.flatMap(({ claims }) => claims));
+    this.#groupByClaim = new Map(
+      this.#groups.flatMap((group) => group.claims.map((claim) => [claim, group])),
+    );
     // A PVC that was never copied has no last copy for the others to match.
-    const unknown = this.#previous.filter((volume) => hasCopy(volume) && !known.has(volume.claim));
+    const unknown = this.#previous.filter(
+      (volume) => hasCopy(volume) && !this.#groupByClaim.has(volume.claim),
+    );
     this.#workloads = workloadGroups(
       new Map(unknown.map(({ claim }) => [claim, copies.get(claim)?.users ?? []])),
     );
     this.#plan = planCopies(this.#groups, copies);
     this.#members = databases.map((database) => new MemberCapture(database, this.#plan.copies, deps));
+    for (const member of this.#members)
+      for (const claim of new Set(member.database.claims)) append(this.#membersByClaim, claim, member);
     this.online = new OnlineBackups(this.#members, deps);
     this.lastRound = Math.max(0, ...this.#plan.leads.values());
     this.#deps = deps;
@@ -192,7 +201,7 @@ export class DatabaseCapture {
       ({ database }) => database.claims.some((claim) => this.#plan.leads.has(claim)),
       async (member) => {
         const { target, claims } = member.database;
-        const group = this.#groupOf(claims[0] ?? '');
+        const group = this.#groupByClaim.get(claims[0] ?? '');
         if (group?.members.some(({ health }) => health?.role === 'replica') !== true) return;
         if (!(await member.hasChangedRole(signal))) return;
         const problem = `Pod ${target.name} changed its role during the capture, so the copies of its cluster may not match. The next capture uses the new roles`;
@@ -208,7 +217,7 @@ export class DatabaseCapture {
 
   /** Adds the results to a PVC's entry in the recovery point. */
   describe({ consistencyGroup: _earlier, ...entry }: PointVolume): PointVolume {
-    const [first = '', second] = this.#groupOf(entry.claim)?.claims ?? [];
+    const [first = '', second] = this.#groupByClaim.get(entry.claim)?.claims ?? [];
     const volume = second === undefined ? entry : { ...entry, consistencyGroup: pvcNameFromKey(first) };
     const members = this.#on(volume.claim);
     if (members.length === 0 || volume.carriedFrom !== undefined) return volume;
@@ -259,12 +268,8 @@ export class DatabaseCapture {
     return database.claims.some((claim) => this.#plan.copies.get(claim)?.stage === stage);
   }
 
-  #groupOf(claim: string): ConsistencyGroup | undefined {
-    return this.#groups.find(({ claims }) => claims.includes(claim));
-  }
-
   #on(claim: string): readonly MemberCapture[] {
-    return this.#members.filter(({ database }) => database.claims.includes(claim));
+    return this.#membersByClaim.get(claim) ?? [];
   }
 
   /** Once a lock is stuck, the capture is lost, and nothing more runs in production. */
