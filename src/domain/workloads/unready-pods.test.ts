@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aWorkload } from '../../../test/support/objects.ts';
 import type { Fields } from '../../api/fields.ts';
-import { whyPodsAreUnready } from './unready-pods.ts';
+import { hasFailingProgram, whyPodsAreUnready } from './unready-pods.ts';
 
 const workload = { ...aWorkload('StatefulSet', 'shop/db'), metadata: { name: 'db', uid: 'set' } };
 const probes = {
@@ -69,4 +69,20 @@ test("without an unready Pod, only the workload's own Event is reported", () => 
   expect(whyPodsAreUnready(workload, pods, [anEvent('set', '1', 'exceeded quota')])).toContain(
     'exceeded quota',
   );
+});
+
+test.each([
+  ['is not scheduled', false, false, {}],
+  ['pulls its image', false, false, main({ state: { waiting: { reason: 'ContainerCreating' } } })],
+  ['lacks memory', false, false, crashed],
+  ['is ready', false, false, main({ ready: true, state: { running: {} } })],
+  ['runs', false, true, running],
+  ['has exited', true, true, main({ lastState: { terminated: { exitCode: 1 } } })],
+])('a Pod that %s has a failing program: %s at first, %s when overdue', (_what, early, late, status) => {
+  const pods = [aPod('db-0', status), aPod('api-0', running, 'api')];
+
+  expect([false, true].map((isOverdue) => hasFailingProgram(workload, pods, isOverdue))).toEqual([
+    early,
+    late,
+  ]);
 });

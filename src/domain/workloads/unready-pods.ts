@@ -38,6 +38,24 @@ export function whyPodsAreUnready(
   return parts.length === 0 ? undefined : parts.join('; ');
 }
 
+/**
+ * Whether a program of the workload has started and fails, as opposed to waiting for a node, a volume or an image.
+ * @param isOverdue whether a running container has had enough time to become ready
+ */
+export const hasFailingProgram = (
+  workload: KubeObject,
+  pods: readonly KubeObject[],
+  isOverdue: boolean,
+): boolean =>
+  podsOfWorkload(workload, pods)
+    .map(unreadyContainer)
+    .some((status) => {
+      const ended = terminationOf(status);
+      return ended === undefined
+        ? isOverdue && fieldsAt(status, 'state', 'running') !== undefined
+        : textAt(ended, 'reason') !== 'OOMKilled';
+    });
+
 export function podsOfWorkload(workload: KubeObject, pods: readonly KubeObject[]): readonly KubeObject[] {
   if (workload.kind === 'Pod') return [workload];
   const selector =
@@ -87,8 +105,11 @@ function describeProbe(probe: unknown): string {
   return `${handler} on port ${numberAt(probe, handler, 'port') ?? textAt(probe, handler, 'port')}`;
 }
 
+const terminationOf = (status: unknown) =>
+  fieldsAt(status, 'state', 'terminated') ?? fieldsAt(status, 'lastState', 'terminated');
+
 function lastExit(status: unknown): string | undefined {
-  const ended = fieldsAt(status, 'state', 'terminated') ?? fieldsAt(status, 'lastState', 'terminated');
+  const ended = terminationOf(status);
   return (
     ended && `last exited with code ${numberAt(ended, 'exitCode')} (${textAt(ended, 'reason') ?? 'Error'})`
   );

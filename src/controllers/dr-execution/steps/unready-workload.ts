@@ -6,8 +6,8 @@ import { API_CLIENT_HINT } from '../../../domain/dr-test/api-clients.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/graph/pod-template.ts';
 import { expectedPods, membersIn } from '../../../domain/startup/members.ts';
-import { seconds } from '../../../domain/time.ts';
-import { whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';
+import { minutes, parseDuration, seconds } from '../../../domain/time.ts';
+import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';
 import { type Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
@@ -18,7 +18,6 @@ import type { RestoreContext } from './in-region.ts';
 
 /** A shorter wait is not worth listing Pods and Events for. */
 const EXPLAIN_AFTER = seconds(10);
-const HINT_AFTER = seconds(60);
 
 /** @returns details for the step's message. Errors are among them, because the workload may still become ready. */
 export async function attendToWorkload(
@@ -35,12 +34,10 @@ export async function attendToWorkload(
   const failure = await startMembersTogether(workload, start, cluster, signal).catch(
     failureTo('start its Pods together', signal),
   );
+  const isApiClient = isDrTestPoint(point) && point.apiClients.has(objectKey(workload));
   return [
     ...(typeof failure === 'string' ? [failure] : []),
-    ...(await explainWait(workload, cluster, { age, world }, signal)),
-    ...(age >= HINT_AFTER && isDrTestPoint(point) && point.apiClients.has(objectKey(workload))
-      ? [API_CLIENT_HINT]
-      : []),
+    ...(await explainWait(workload, cluster, { age, world, isApiClient }, signal)),
   ];
 }
 
@@ -54,17 +51,24 @@ const failureTo = (action: string, signal: AbortSignal) => (error: unknown) => {
 export async function explainWait(
   workload: KubeObject,
   cluster: Cluster,
-  { age, world }: Pick<RestoreContext, 'age' | 'world'>,
+  {
+    age,
+    world,
+    isApiClient = false,
+  }: Pick<RestoreContext, 'age' | 'world'> & { readonly isApiClient?: boolean },
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (age < EXPLAIN_AFTER) return [];
   const { namespace = '' } = workload.metadata;
-  const explain = async () =>
-    whyPodsAreUnready(
-      workload,
-      await listOf(cluster, POD, { namespace }, signal),
-      await listOf(cluster, EVENT, { namespace, fieldSelector: 'type=Warning' }, signal),
-    );
+  const isOverdue = age >= (parseDuration(world.plan.stepTimeout) ?? minutes(5)) / 2;
+  const explain = async () => {
+    const pods = await listOf(cluster, POD, { namespace }, signal);
+    const warnings = await listOf(cluster, EVENT, { namespace, fieldSelector: 'type=Warning' }, signal);
+    return [
+      whyPodsAreUnready(workload, pods, warnings),
+      isApiClient && hasFailingProgram(workload, pods, isOverdue) ? API_CLIENT_HINT : undefined,
+    ];
+  };
   // Where scripts cannot run, nothing else names the manual step.
   const profiles = profilesOf(world.acceptedSpec.replication.databases).filter(
     ({ manualStep }) => manualStep,
@@ -73,5 +77,7 @@ export async function explainWait(
   return [
     member && `once it runs: ${member.profile.manualStep}`,
     await explain().catch(failureTo('read its Pods and Events', signal)),
-  ].filter((detail) => detail !== undefined);
+  ]
+    .flat()
+    .filter((detail) => detail !== undefined);
 }
