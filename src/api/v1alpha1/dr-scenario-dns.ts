@@ -166,3 +166,18 @@ export const dns = z
       .describe('How long to wait for the authoritative servers to serve the new records.'),
   })
   .default({ records: [], moment: 'AfterReady', timeout: '2m' });
+
+export const dnsState = z
+  .enum([
+    'NoRecords',
+    'Served',
+    'Unchecked',
+    'Unclear',
+    'NotServed',
+    'NotOwned',
+    'NotPublished',
+    'NotSwitchable',
+    'Diverted',
+  ])
+  .describe('Internal: the state that the DNSReady condition describes. Admission rules read it.');
+export type DnsStateName = z.infer<typeof dnsState>;

@@ -15,6 +15,10 @@ export const replicationStatus = z.object({
     .optional()
     .describe('Duration of the last capture that created a recovery point, in milliseconds.'),
   lastResult: z.enum(['Succeeded', 'Failed']).optional().describe('Result of the last capture.'),
+  wasUnreachable: z
+    .boolean()
+    .optional()
+    .describe('Internal: the last capture failed because a region was unreachable.'),
   lastMessage: messageText.optional().describe('Details of the last result.'),
   consecutiveFailures: z
     .int()

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { conditions, messageText, objectName, timestamp } from './common.ts';
-import { dns } from './dr-scenario-dns.ts';
+import { dns, dnsState } from './dr-scenario-dns.ts';
 import { failover, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
 import { divergenceStatus, fencesStatus } from './dr-scenario-fencing.ts';
@@ -82,6 +82,7 @@ export const drScenarioStatus = z.object({
     .describe('Internal: where the last failover, switchover or failback placed the application.'),
   attemptedPlacement: attemptedPlacement.optional(),
   gates: fencesStatus.optional().describe('State of the fence in each region.'),
+  dnsState: dnsState.optional(),
   fencingState: fencingState.optional(),
   inheritedEpoch: z
     .int()

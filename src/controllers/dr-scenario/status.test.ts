@@ -6,7 +6,7 @@ import { findCondition } from '../../domain/conditions.ts';
 import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
-import type { Announcement } from './dns/dns-condition.ts';
+import type { Announcement } from './dns/dns-state.ts';
 import { type ScenarioInputs } from './inputs.ts';
 import type { StoreContents } from './points/store-contents.ts';
 import { statusFor } from './status.ts';

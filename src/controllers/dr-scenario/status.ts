@@ -12,6 +12,7 @@ import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicator
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { databasesCondition } from '../../domain/databases/health-condition.ts';
+import { type DnsState, dnsCondition } from '../../domain/dns/state.ts';
 import { hasSteps } from '../../domain/execution/move-kinds.ts';
 import { isHalfRestored, unsettledRestoreAfter } from '../../domain/execution/restore-frame.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
@@ -41,7 +42,7 @@ import {
   volumesCondition,
 } from './conditions.ts';
 import type { Decision } from './decide.ts';
-import { type DnsOutcome, dnsCondition } from './dns/dns-condition.ts';
+import { currentDnsState, type DnsOutcome } from './dns/dns-state.ts';
 import { drTestView } from './dr-test/schedule.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/view.ts';
 import type { ScenarioInputs } from './inputs.ts';
@@ -130,12 +131,13 @@ export function statusFor(
           outcome.replicators,
           whyReplicatorsPause(inputs, decision),
         );
+  const dns = decision.effectiveSpec && currentDnsState(inputs, decision, decision.effectiveSpec, outcome);
   const updates = [
     ...conditionUpdates(
       inputs,
       decision,
       outcome,
-      { points, recoveryPoint, vanished, claims, volumes, replicators },
+      { points, recoveryPoint, vanished, claims, volumes, replicators, dns },
       now,
     ),
     ...(outcome.gates ?? []),
@@ -154,6 +156,7 @@ export function statusFor(
     recoveryKey: keyStateOf(inputs, outcome.capture).key,
     vanished,
     unsettledRestore,
+    dnsState: dns?.kind ?? before.dnsState,
     failoverDeniedBy: decision.failover.kind === 'denied' ? decision.failover.rule : undefined,
     missingPoints: missing.length === 0 ? undefined : [...missing],
     replication: replicationStatus(before, decision, outcome.capture, outcome.replication, now),
@@ -229,6 +232,7 @@ interface Points {
   readonly vanished: DRScenarioStatus['vanished'];
   readonly volumes: DRScenarioStatus['volumes'];
   readonly claims: PvcDataSummary | undefined;
+  readonly dns: DnsState | undefined;
   readonly replicators: readonly ReplicatorStatus[];
 }
 
@@ -236,7 +240,7 @@ function conditionUpdates(
   inputs: ScenarioInputs,
   decision: Decision,
   outcome: JobResults,
-  { points, recoveryPoint: point, vanished, claims, volumes, replicators }: Points,
+  { points, recoveryPoint: point, vanished, claims, volumes, replicators, dns }: Points,
   now: Instant,
 ): readonly ConditionUpdate[] {
   const update = acceptedCondition(decision, outcome.capture, inputs.parsed);
@@ -260,7 +264,7 @@ function conditionUpdates(
       : undefined,
     outcome.immutable && unlessDamaged(outcome.immutable, point),
     operatorCondition(inputs, decision),
-    dnsCondition(inputs, decision, effectiveSpec, outcome),
+    dns && dnsCondition(dns),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
     sourceIntactCondition(

@@ -7,7 +7,7 @@ const conditions = withConditions(
   [],
   [
     { type: 'Closable', status: 'True', reason: 'MayClose', message: '' },
-    { type: 'Replicated', status: 'False', reason: 'CaptureFailed', message: '' },
+    { type: 'Replicated', status: 'False', reason: 'DatabaseLocked', message: '' },
   ],
   1,
   instant(0),
@@ -36,4 +36,15 @@ test('a planned move waits for the retry of a failed DNS announcement', () => {
       false,
     ),
   ).toMatchObject({ rule: 'NamesStuck', isTemporary: true });
+});
+
+test('captures that failed during an outage do not hold back a planned move', () => {
+  const replication = { consecutiveFailures: 5, wasUnreachable: true };
+
+  expect(moveObstacleOf({ conditions, replication, dnsState: 'Served' }, false)).toBeUndefined();
+});
+
+test('diverted DNS records refuse a move even without preflight checks', () => {
+  expect(moveObstacleOf({ conditions, dnsState: 'Diverted' }, true)?.rule).toBe('LastMoveUnsettled');
+  expect(moveObstacleOf({ conditions, dnsState: 'NotOwned' }, true)).toBeUndefined();
 });

@@ -3,6 +3,7 @@
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
 import { findCondition } from '../conditions.ts';
+import { dnsStateOf } from '../dns/state.ts';
 import { fencingStateOf } from '../fencing/state.ts';
 import type { Violation } from './admission-rules.ts';
 
@@ -25,7 +26,7 @@ const TOLERATED_STATES: readonly FencingStateName[] = [
 
 function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
   const { conditions, placement } = status;
-  const [closable, dns] = ['Closable', 'DNSReady'].map((type) => findCondition(conditions, type));
+  const closable = findCondition(conditions, 'Closable');
   const fenced = fencingStateOf(status);
   if (closable === undefined || closable.status === 'Unknown') {
     const message = 'the operator has not yet checked whether both regions can be fenced';
@@ -48,25 +49,24 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
       ...(fenced.kind === 'InProgress' && { isTemporary: true }),
     };
   }
+  const dns = dnsStateOf(status);
   // A rollback would fence the region that the DNS records point to.
-  return dns?.reason === 'NamesElsewhere' ? { rule: 'LastMoveUnsettled', message: dns.message } : undefined;
+  return dns?.kind === 'Diverted' ? { rule: 'LastMoveUnsettled', message: dns.message } : undefined;
 }
 
 export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
 
-function preflightObstacle({
-  conditions,
-  replication,
-  recoveryPoint,
-}: DRScenarioStatus): Violation | undefined {
+function preflightObstacle(status: DRScenarioStatus): Violation | undefined {
+  const { conditions, replication, recoveryPoint } = status;
   // If the source lacks the object too, not even a rollback could start the stopped Pods again.
   if (recoveryPoint?.unmetNeeds !== undefined)
     return {
       rule: 'PreflightFailed',
       message: `${recoveryPoint.unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`,
     };
-  const [replicated, dns] = ['Replicated', 'DNSReady'].map((type) => findCondition(conditions, type));
-  if (replicated?.reason === 'CaptureFailed' || replicated?.reason === 'VerificationFailed') {
+  const replicated = findCondition(conditions, 'Replicated');
+  // The region may be back already, and the move contacts both regions before it stops anything.
+  if (replicated?.status === 'False' && replication?.wasUnreachable !== true) {
     const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;
     // One failure may be transient, and its retry is due soon.
     return {
@@ -75,9 +75,10 @@ function preflightObstacle({
       ...(replication?.consecutiveFailures === 1 && { isTemporary: true }),
     };
   }
-  if (dns === undefined || dns.status === 'True') return undefined;
+  const dns = dnsStateOf(status);
+  if (dns === undefined || dns.kind === 'Served' || dns.kind === 'NoRecords') return undefined;
   const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
   // external-dns needs a moment to publish a record, and the next check another. A failed request is retried.
-  const isPending = ['RecordsAnnounced', 'RecordsNotServed', 'AnnouncementFailed'].includes(dns.reason);
+  const isPending = dns.kind === 'Unchecked' || dns.kind === 'NotServed' || dns.kind === 'NotPublished';
   return { rule: 'NamesStuck', message, ...(isPending && { isTemporary: true }) };
 }

@@ -3642,6 +3642,19 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - region
+                dnsState:
+                  description: 'Internal: the state that the DNSReady condition describes. Admission rules read it.'
+                  type: string
+                  enum:
+                    - NoRecords
+                    - Served
+                    - Unchecked
+                    - Unclear
+                    - NotServed
+                    - NotOwned
+                    - NotPublished
+                    - NotSwitchable
+                    - Diverted
                 fencingState:
                   description: 'Internal: the state that the Fenced condition describes. Admission rules and clients read it.'
                   type: string
@@ -6886,6 +6899,9 @@ spec:
                       enum:
                         - Succeeded
                         - Failed
+                    wasUnreachable:
+                      description: 'Internal: the last capture failed because a region was unreachable.'
+                      type: boolean
                     lastMessage:
                       description: Details of the last result.
                       type: string

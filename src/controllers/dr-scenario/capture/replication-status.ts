@@ -65,6 +65,8 @@ function lastRun(
       ? { lastCaptureMillis: Math.round(capture.took), wasFirstCopy: capture.isInitialCopy === true }
       : {}),
     lastResult: succeeded ? ('Succeeded' as const) : ('Failed' as const),
+    wasUnreachable:
+      !succeeded && (capture.reason === 'SourceUnavailable' || capture.reason === 'RecoveryUnavailable'),
     lastMessage: messageOf(capture),
     consecutiveFailures: succeeded ? 0 : (before?.consecutiveFailures ?? 0) + 1,
   };

@@ -8,7 +8,7 @@ import { between } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
 import type { ReplicationDeps } from '../deps.ts';
-import type { Announcement } from '../dns/dns-condition.ts';
+import type { Announcement } from '../dns/dns-state.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { type CaptureSubject, capture } from './capture.ts';
 import type { CaptureOutcome } from './outcome.ts';

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
+import { dnsCondition } from '../../../domain/dns/state.ts';
 import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, tick } from '../../../domain/time.ts';
 import { decide } from '../decide.ts';
-import { dnsCondition } from './dns-condition.ts';
+import { currentDnsState } from './dns-state.ts';
 
 const record = (hostname: string) => ({
   hostname,
@@ -42,7 +43,8 @@ function conditionOf(
   const { parsed } = inputs;
   if (parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
   const announcements = isAnnounced ? [{ hostname: 'a.test' }, { hostname: 'b.test' }] : undefined;
-  return dnsCondition(inputs, decision, parsed.spec, { announcements, checkedRecords });
+  const state = currentDnsState(inputs, decision, parsed.spec, { announcements, checkedRecords });
+  return state && dnsCondition(state);
 }
 
 test.each([

@@ -1,0 +1,95 @@
+/** Determines whether the DNS records resolve to the active region and can be switched. Pure. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DnsStateName } from '../../../api/v1alpha1/dr-scenario-dns.ts';
+import { hostnamesOf } from '../../../domain/dns/desired.ts';
+import { type DnsState, dnsStateOf } from '../../../domain/dns/state.ts';
+import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
+import { isFailedOver } from '../conditions.ts';
+import type { Decision } from '../decide.ts';
+import { describeDivertedRecords } from '../failover/diverted-dns.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+
+/** The result of publishing one DNS record. */
+export interface Announcement {
+  readonly hostname: string;
+  /** Why the record could not be published. */
+  readonly problem?: string | undefined;
+  /** Why a failover could not switch the record from its published targets. */
+  readonly stuck?: string | undefined;
+}
+
+export interface DnsOutcome {
+  /** Undefined if no records were published since the last reconcile. */
+  readonly announcements: readonly Announcement[] | undefined;
+  /** The responses of the DNS servers. Undefined until they have been queried. */
+  readonly checkedRecords?: readonly DnsRecordCheck[] | undefined;
+}
+
+/** States that are only cleared when the records are published again. */
+const PUBLISH_STATES: ReadonlySet<DnsStateName> = new Set(['NotPublished', 'NotSwitchable']);
+
+/** @returns undefined to keep the published state: there is no new result, or an execution is switching DNS */
+export function currentDnsState(
+  inputs: ScenarioInputs,
+  decision: Decision,
+  spec: DRScenarioSpec,
+  { announcements, checkedRecords }: DnsOutcome,
+): DnsState | undefined {
+  const { divertedRecords, running, activeRegion } = decision;
+  if (running !== undefined) return undefined;
+  if (divertedRecords.length > 0)
+    return { kind: 'Diverted', message: describeDivertedRecords(divertedRecords, inputs, spec) };
+  const hostnames = hostnamesOf(spec);
+  if (hostnames.length === 0) return { kind: 'NoRecords', message: 'the scenario has no DNS records' };
+  const before = dnsStateOf(inputs.parsed.status)?.kind;
+  if (isFailedOver(decision, spec)) {
+    const isSwitched = (hostname: string) => inputs.names.get(hostname)?.region === activeRegion;
+    return hostnames.every(isSwitched) ? checkedState(hostnames, checkedRecords, before) : undefined;
+  }
+  if (announcements !== undefined)
+    return problemOf(announcements) ?? checkedState(hostnames, checkedRecords, before);
+  return before === undefined || PUBLISH_STATES.has(before)
+    ? undefined
+    : checkedState(hostnames, checkedRecords, before);
+}
+
+function problemOf(announcements: readonly Announcement[]): DnsState | undefined {
+  const problems = announcements.flatMap(({ hostname, problem }) =>
+    problem === undefined ? [] : [`${hostname}: ${problem}`],
+  );
+  const stuck = announcements.flatMap((announcement) => announcement.stuck ?? []);
+  if (problems.length > 0) return { kind: 'NotPublished', message: [...problems, ...stuck].join('; ') };
+  if (stuck.length === 0) return undefined;
+  return {
+    kind: 'NotSwitchable',
+    message: `a failover would be unable to switch some DNS records: ${stuck.join('; ')}`,
+  };
+}
+
+/** States that come from a DNS check. They are kept until the next check, even across a restart. */
+const CHECK_STATES: ReadonlySet<DnsStateName> = new Set(['Served', 'NotServed', 'NotOwned', 'Unclear']);
+
+function checkedState(
+  hostnames: readonly string[],
+  checkedRecords: readonly DnsRecordCheck[] | undefined,
+  before: DnsStateName | undefined,
+): DnsState | undefined {
+  if (checkedRecords === undefined) {
+    if (before !== undefined && CHECK_STATES.has(before)) return undefined;
+    const message = `${hostnames.join(', ')}: published to external-dns; the DNS servers have not been checked yet`;
+    return { kind: 'Unchecked', message };
+  }
+  const worst = WORST_FIRST.find(({ state }) => checkedRecords.some((name) => name.state === state));
+  if (worst === undefined)
+    return { kind: 'Served', message: checkedRecords.map(({ message }) => message).join('; ') };
+  const { state, kind } = worst;
+  const messages = checkedRecords.filter((name) => name.state === state).map(({ message }) => message);
+  return { kind, message: messages.join('; ') };
+}
+
+const WORST_FIRST = [
+  { state: 'not-served', kind: 'NotServed' },
+  { state: 'stuck', kind: 'NotSwitchable' },
+  { state: 'not-owned', kind: 'NotOwned' },
+  { state: 'unclear', kind: 'Unclear' },
+] as const;
