@@ -44,6 +44,26 @@ export class NotModelled extends Error {
   override readonly name = 'NotModelled';
 }
 
+const BATCH = 200;
+
+/**
+ * Gives a function that waits until all promises have settled. Node.js settles them between any two immediates, so a
+ * batch of those shares one turn of the event loop and its system calls.
+ */
+function promiseBarrier(): () => Promise<void> {
+  let queued = 0;
+  let wake: () => void;
+  const next = (): void => {
+    queued -= 1;
+    wake();
+  };
+  return () =>
+    new Promise((resolve) => {
+      wake = resolve;
+      if (queued === 0) for (; queued < BATCH; queued += 1) setImmediate(next);
+    });
+}
+
 export class Scheduler {
   /** In epoch milliseconds. */
   now = START;
@@ -66,6 +86,7 @@ export class Scheduler {
   /** Runs events until `script` ends. @throws what the script or an event throws */
   async run<T>(script: () => Promise<T>): Promise<T> {
     const state = { isDone: false };
+    const settled = promiseBarrier();
     const result = this.pause(0).then(script);
     const end = (): boolean => (state.isDone = true);
     result.then(end, end);
@@ -82,7 +103,7 @@ export class Scheduler {
       }
       this.now = event.at;
       run();
-      if (owner !== undefined) await new Promise(setImmediate);
+      if (owner !== undefined) await settled();
     }
     return result;
   }
