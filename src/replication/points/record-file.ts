@@ -14,13 +14,13 @@ import { type JsonRecord, RECORD_KINDS } from './records.ts';
 const ED25519_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 const PARALLEL_READS = 8;
 
+export const keyFromSeed = (seed: Uint8Array): SigningKey['key'] =>
+  createPrivateKey({ key: Buffer.concat([ED25519_PREFIX, seed]), format: 'der', type: 'pkcs8' });
+
 /** Stored signatures rely on this derivation. */
 export function signingKeyOf({ secret, id }: RecoveryKey): SigningKey {
   const seed = Buffer.from(hkdfSync('sha256', secret, '', 'antipode.dev/recovery-point-signature/v1', 32));
-  return {
-    id,
-    key: createPrivateKey({ key: Buffer.concat([ED25519_PREFIX, seed]), format: 'der', type: 'pkcs8' }),
-  };
+  return { id, key: keyFromSeed(seed) };
 }
 
 export const jsonFile = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);

@@ -38,6 +38,8 @@ export const gunzipBase64 = async (base64: string, limit: number): Promise<strin
   gunzipSync(Buffer.from(base64, 'base64'), { maxOutputLength: limit }).toString();
 
 const BASE_POINT = Uint8Array.from({ length: 32 }, (_, index) => (index === 0 ? 9 : 0));
+/** The prefix of an X25519 private key (RFC 8410). A JWK would also need the public key. */
+const PKCS8 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 const encoded = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
 
 /** A point is read many times. */
@@ -50,8 +52,7 @@ export async function scalarMult(scalar: Uint8Array, point: Uint8Array): Promise
   const product =
     products.get(id) ??
     diffieHellman({
-      // Node.js requires `x` in a private key, but does not use it.
-      privateKey: createPrivateKey({ format: 'jwk', key: { ...key, d: encoded(scalar) } }),
+      privateKey: createPrivateKey({ format: 'der', type: 'pkcs8', key: Buffer.concat([PKCS8, scalar]) }),
       publicKey: createPublicKey({ format: 'jwk', key }),
     });
   products.set(id, product);

@@ -1,9 +1,10 @@
 /** The modelled outside world of one operator or CLI process. */
-import { createPrivateKey, createPublicKey } from 'node:crypto';
+import { createPublicKey } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { millis } from '../../../src/domain/time.ts';
 import { InspectError } from '../../../src/inspect/error.ts';
 import type { Outside } from '../../../src/outside.ts';
+import { keyFromSeed } from '../../../src/replication/points/record-file.ts';
 import { retrying } from '../../../src/store/retry.ts';
 import { StoreError } from '../../../src/store/store.ts';
 import { bucketStore, type Send } from '../data/bucket.ts';
@@ -65,8 +66,7 @@ export function modelledOutside(world: World, client: Client): Outside {
       yield Buffer.from(JSON.stringify({ nodes }));
     },
     makeKeyPair: () => {
-      const d = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString('base64url');
-      const key = createPrivateKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', d, x: d } });
+      const key = keyFromSeed(crypto.getRandomValues(new Uint8Array(32)));
       return {
         privateKey: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
         publicKey: createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString(),
