@@ -1,7 +1,11 @@
 /** `antipode open`: chooses the active region manually. It annotates the scenario, and the operator updates the fences. */
 import { RUNS_IN_ANNOTATION } from '../api/v1alpha1/placement.ts';
 import { executionsOf } from '../controllers/executions.ts';
-import { activationConsequences, previewActivation } from '../domain/overview/activation-preview.ts';
+import {
+  activationConsequences,
+  activationRefusal,
+  previewActivation,
+} from '../domain/overview/activation-preview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
@@ -80,5 +84,7 @@ async function readOpening(
     );
   if (!regions.includes(region))
     return problem(`${region} is not a region of ${name}: choose ${regions.join(' or ')}`);
+  const refusal = activationRefusal(current, executions, region);
+  if (refusal !== undefined) return problem(refusal);
   return { kind: 'possible', epoch, course: activationConsequences(current, preview, region) };
 }

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import {
   type ActivationPreview,
   activationConsequences,
+  activationRefusal,
   previewActivation,
 } from '../../../src/domain/overview/activation-preview.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
@@ -19,7 +20,8 @@ export function ActivateButton({ scenario, world }: { scenario: ScenarioObject; 
   const { whyDisabled } = useLive();
   const [isOpen, setOpen] = useState(false);
   const [requested, setRequested] = useState<{ readonly region: string; readonly epoch: number }>();
-  const preview = previewActivation(scenario, executionsOf(scenario, world.executions));
+  const executions = executionsOf(scenario, world.executions);
+  const preview = previewActivation(scenario, executions);
   if (preview.regions.length === 0) return null;
   const disabledReason =
     whyDisabled(scenario.namespace, 'patch DRScenarios') ??
@@ -41,7 +43,10 @@ export function ActivateButton({ scenario, world }: { scenario: ScenarioObject; 
         <ActivateDialog
           scenario={scenario}
           preview={preview}
-          blocker={disabledReason}
+          blockerFor={(region) => {
+            const refusal = activationRefusal(scenario, executions, region);
+            return disabledReason ?? (refusal && formatMessage(refusal));
+          }}
           onClose={() => setOpen(false)}
           onRequested={(region) => setRequested({ region, epoch: preview.epoch })}
         />
@@ -53,12 +58,12 @@ export function ActivateButton({ scenario, world }: { scenario: ScenarioObject; 
 interface DialogProps {
   readonly scenario: ScenarioObject;
   readonly preview: ActivationPreview;
-  readonly blocker: string | undefined;
+  readonly blockerFor: (region: string) => string | undefined;
   readonly onClose: () => void;
   readonly onRequested: (region: string) => void;
 }
 
-function ActivateDialog({ scenario, preview, blocker, onClose, onRequested }: DialogProps) {
+function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }: DialogProps) {
   const { scenarios } = useLive();
   const { namespace, name } = scenario;
   // Fixed when the dialog opens: the confirmation must not apply after another move.
@@ -67,7 +72,7 @@ function ActivateDialog({ scenario, preview, blocker, onClose, onRequested }: Di
   const [typed, setTyped] = useState('');
   const [error, setError] = useState<string>();
   const disabledReason =
-    blocker ??
+    blockerFor(region) ??
     (epoch === preview.epoch
       ? undefined
       : `${name} has moved since you opened this dialog. Cancel and review its state.`) ??

@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
+import { executed, journalAt } from '../../../test/support/fencing/executed.ts';
 import { reversedStatus } from '../../../test/support/moves.ts';
 import { anExecution, aScenario } from '../../../test/support/overview/fixtures.ts';
-import { activationConsequences, previewActivation } from './activation-preview.ts';
+import { placementBy } from '../fencing/placement.ts';
+import { activationConsequences, activationRefusal, previewActivation } from './activation-preview.ts';
 
 const moved = reversedStatus('west', 'north');
 
@@ -32,4 +34,26 @@ it('warns if the other region cannot be fenced', () => {
   const [fencing] = activationConsequences(scenario, previewActivation(scenario, []), 'west');
 
   expect(fencing).toContain('north may NOT be fenced');
+});
+
+it.each([
+  ['prepare', {}, ['north']],
+  ['capture', {}, ['north']],
+  ['open', {}, ['north']],
+  ['restore/db', {}, []],
+  ['capture', { returns: true }, []],
+] as const)('after a move that failed at %s with %o, refuses %o', (step, more, refused) => {
+  const [from, to] = [
+    { region: 'west', namespaces: [] },
+    { region: 'north', namespaces: [] },
+  ];
+  const { status } = executed(
+    { epoch: 1, planned: true, from, to, ...more },
+    journalAt(step, { phase: 'Failed' }),
+    { phase: 'Failed' },
+  );
+  const move = anExecution('Switchover', status);
+  const scenario = { uid: status.plan?.scenarioUid, status: { placement: placementBy(move) } };
+
+  expect(['west', 'north'].filter((region) => activationRefusal(scenario, [move], region))).toEqual(refused);
 });

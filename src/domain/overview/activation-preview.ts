@@ -3,6 +3,7 @@
 import { findCondition } from '../conditions.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { moves } from '../execution/move-kinds.ts';
+import { hasBegun } from '../execution/rollback.ts';
 import { nextEpoch } from '../fencing/epochs.ts';
 import { intendedPlacement, newestOf } from '../fencing/placement.ts';
 import { asPlacement } from '../fencing/unfenced-regions.ts';
@@ -35,6 +36,30 @@ export function previewActivation(scenario: Scenario, executions: readonly Execu
     ]),
     blocker: running && `${running.spec.kind} ${running.name} is still running: wait for it, or cancel it`,
   };
+}
+
+/** Refuses a region that only failed moves have aimed at, because activating it would stop the only copy. */
+export function activationRefusal(
+  { uid, status: { placement, attemptedPlacement } }: Scenario,
+  executions: readonly Execution[],
+  region: string,
+): string | undefined {
+  const attempts = executions.filter(
+    ({ status: { plan } }) => plan?.scenarioUid === uid && plan?.move?.to.region === region,
+  );
+  const hasOtherHistory =
+    attemptedPlacement !== undefined ||
+    (placement !== undefined &&
+      (placement.active.region === region ||
+        attempts.every(({ status }) => status.startedAt !== placement.startedAt)));
+  // After the loss of the source, an administrator may have restored the application manually.
+  const mayBeRestored = attempts.some(
+    ({ status: { plan, steps = [] } }) =>
+      hasBegun(steps, 'Restore') || plan?.move?.returns === true || plan?.sourceVerdict === 'Failed',
+  );
+  return attempts.length === 0 || hasOtherHistory || mayBeRestored
+    ? undefined
+    : `the move to ${region} ended before it restored anything, so activating that region would stop the application. Use switchover or failover to move it`;
 }
 
 /** The consequences of activating `region`, one sentence each. */
