@@ -50,7 +50,7 @@ export function monitor(world: World): Stopwatch {
     checkListedSnapshots(world, stored);
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });
-  let [requestsBefore, lastExecutionAt] = [0, 0];
+  let [requestsBefore, lastExecutionAt, repairs] = [0, 0, 0];
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
@@ -64,11 +64,14 @@ export function monitor(world: World): Stopwatch {
     );
     requestsBefore = total;
     world.timeline.note('status', `${count} requests in the last minute`);
-    if (idleSeconds > 90 && unfinished(world).length === 0)
-      world.judge(
-        'too-many-requests',
-        count > limit && `${count} requests in an idle minute; the limit is ${limit}`,
-      );
+    if (idleSeconds <= 90 || unfinished(world).length > 0) return;
+    // Damage may be found long after it was done. Each harm allows for one more capture, once.
+    const isRepair = count > limit && count <= limit + perScenario && repairs < world.harms.length;
+    if (isRepair) repairs += 1;
+    world.judge(
+      'too-many-requests',
+      count > limit && !isRepair && `${count} requests in an idle minute; the limit is ${limit}`,
+    );
   });
   objective.api.onChange(({ old, object }) => {
     if (object.kind === 'RecoveryPoint') notePoint(world, object as Point);
