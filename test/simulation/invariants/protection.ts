@@ -38,19 +38,21 @@ export function servingProblem(
 function protectionProblem(world: World, application: Application): string | undefined {
   const busy = unfinished(world).find(({ spec }) => spec?.scenario === application || spec?.scenario === '*');
   if (busy !== undefined) return `${keyOf(busy)} has not ended (${busy.status?.message})`;
-  const problems = scenariosOf(world, application)
-    .filter((scenario) => !isSuspendedByPolicy(scenario))
-    .map((scenario) => {
-      const { phase, activeRegion = 'west', observedGeneration } = scenario.status ?? {};
-      const region = world.cluster(activeRegion);
-      const serving = servingProblem(world, application, region);
-      if (serving !== undefined || world.otherRegion(region).isDown) return serving;
-      if (phase !== 'Protected' || observedGeneration !== scenario.metadata.generation)
-        return `${keyOf(scenario)} is ${phase}`;
-      return newestPointAt(scenario) < Math.max(world.now - RPO_SECONDS * 1000, world.lastEditAt)
-        ? `${keyOf(scenario)} has no current point`
-        : undefined;
-    });
+  const candidates = scenariosOf(world, application).filter((scenario) => !isSuspendedByPolicy(scenario));
+  // This needs the engineer even while another scenario protects the application.
+  const blocked = candidates.find(({ status }) => status?.unsettledRestore?.obstacle !== undefined);
+  if (blocked !== undefined) return `${keyOf(blocked)} reports an incomplete restore`;
+  const problems = candidates.map((scenario) => {
+    const { phase, activeRegion = 'west', observedGeneration } = scenario.status ?? {};
+    const region = world.cluster(activeRegion);
+    const serving = servingProblem(world, application, region);
+    if (serving !== undefined || world.otherRegion(region).isDown) return serving;
+    if (phase !== 'Protected' || observedGeneration !== scenario.metadata.generation)
+      return `${keyOf(scenario)} is ${phase}`;
+    return newestPointAt(scenario) < Math.max(world.now - RPO_SECONDS * 1000, world.lastEditAt)
+      ? `${keyOf(scenario)} has no current point`
+      : undefined;
+  });
   return problems.includes(undefined) ? undefined : problems[0];
 }
 
