@@ -45,6 +45,7 @@ import {
 } from './capture-cache.ts';
 import { damageWarnings, isStored, loadLastCapture } from './check-stored-point.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from './collect.ts';
+import { deletedNamespaceMessages } from './deleted-namespaces.ts';
 import { measureObjects } from './measure-objects.ts';
 import { readerWarnings } from './reader-warnings.ts';
 import { restoreOrderOf } from './restore-order.ts';
@@ -275,12 +276,14 @@ async function conclude(
 async function publishPoint(
   { deps, scenario, key, spec, view, inputsKey, last, regions }: Capture,
   unnamed: Draft,
-  { included, chosen, forbidden }: Collection,
+  { included, chosen, forbidden, listed }: Collection,
   baselines: ScenarioBaselines,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy, log, cache, store, manifests, objective } = deps;
   await regions.beforePublish?.();
+  const messages = await deletedNamespaceMessages({ listed }, regions.source, signal);
+  if (messages.length > 0) return { kind: 'incomplete', messages };
   const sequence = await nextPointSequence(store, scenario, manifests, log, signal);
   const desiredName = pointName(scenario, unnamed.capturedAt);
   const name = unnamed.name === '' ? await freeName(store, desiredName, busy, signal) : unnamed.name;

@@ -310,3 +310,54 @@ describe('the capture of a fenced source', () => {
     expect(await engine.capture(shop, spec, fenced(), signal)).toMatchObject({ kind: 'captured' });
   });
 });
+
+describe('a source that changes during the capture', () => {
+  const { signal } = new AbortController();
+  const regions = () => ({ source: world.source.cluster, recovery: undefined });
+
+  test.each([
+    ['velero', { deletionTimestamp: '2026-03-01T12:00:00Z' }],
+    ['native', { deletionTimestamp: '2026-03-01T12:00:00Z' }],
+    ['native', { uid: 'recreated' }],
+  ])('gets no point from the %s engine if its namespace now has %j', async (name, change) => {
+    const engine = name === 'velero' ? world.engine() : nativeEngine({ ...world, log: silent });
+    const beforePublish = async () => {
+      const { objects } = world.source;
+      for (const [index, object] of objects.entries())
+        if (object.kind === 'Namespace')
+          objects[index] = { ...object, metadata: { ...object.metadata, ...change } };
+    };
+
+    const result = await engine.capture(
+      shop,
+      specWith({ engine: name }),
+      { ...regions(), beforePublish },
+      signal,
+    );
+
+    expect(result).toEqual({ kind: 'incomplete', messages: [expect.stringContaining('namespace shop')] });
+    expect(await engine.points(shop, signal)).toEqual([]);
+  });
+
+  test('has its backup discarded if a PVC swap has started', async () => {
+    const error = new Error('swapping');
+    const swapping = { ...regions(), beforePublish: () => Promise.reject(error) };
+
+    await expect(world.engine().capture(shop, specWith(), swapping, signal)).rejects.toBe(error);
+
+    expect(await world.engine().points(shop, signal)).toEqual([]);
+    expect(world.source.objects.map(({ kind }) => kind)).toContain('DeleteBackupRequest');
+  });
+
+  test('gets a new backup after a restore, instead of the interrupted one', async () => {
+    await world.store.remove(manifestKey((await captured()).name), signal);
+    world.source.objects.push(anObject('ConfigMap', 'shop/restored'));
+
+    const result = await world
+      .engine()
+      .capture(shop, specWith(), { ...regions(), isRequested: true }, signal);
+
+    const objects = expect.arrayContaining([expect.objectContaining({ key: 'ConfigMap/shop/restored' })]);
+    expect(result).toMatchObject({ kind: 'captured', point: { manifest: { objects } } });
+  });
+});

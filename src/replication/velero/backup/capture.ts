@@ -14,7 +14,7 @@ import { scenarioKey } from '../../capture/capture-cache.ts';
 import { type Collection, collect } from '../../capture/collect.ts';
 import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
 import type { CaptureResult, Regions } from '../../engine.ts';
-import { type HookedResult, withCaptureHooks } from '../../hooks/hook-order.ts';
+import { type HookedResult, hasCaptureHooks, withCaptureHooks } from '../../hooks/hook-order.ts';
 import { newestPoint } from '../../points/points.ts';
 import { checkStoreWritable } from '../../points/write-check.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
@@ -33,7 +33,14 @@ export async function capture(
   deps: VeleroDeps,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
-  { source, recovery, isSourceHealthy = false, isSourceFenced = false }: Regions,
+  {
+    source,
+    recovery,
+    isSourceHealthy = false,
+    isSourceFenced = false,
+    isRequested = false,
+    beforePublish,
+  }: Regions,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { settings, clock, store } = deps;
@@ -58,16 +65,17 @@ export async function capture(
     return requested;
   };
   try {
-    const copied = isSourceFenced
-      ? await copyFenced(request, spec, source, deps, signal)
-      : await copyBetweenHooks(request, scenario, spec, source, deps, signal);
+    const copied =
+      isSourceFenced || (isRequested && !hasCaptureHooks(spec.replication.hooks))
+        ? await copyCurrent(request, spec, source, deps, signal)
+        : await copyBetweenHooks(request, scenario, spec, source, deps, signal);
     if (copied.kind === 'done') {
       const { value: requested } = copied;
       const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
       const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy };
-      return await awaitAndPublish(run, deps, signal);
+      return await awaitAndPublish({ ...run, beforePublish }, deps, signal);
     }
     for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };
@@ -161,8 +169,11 @@ async function copyBetweenHooks(
   };
 }
 
-/** A backup that started earlier may lack the last writes. It is not published, and is deleted later as an orphan. */
-async function copyFenced(
+/**
+ * A backup that started earlier may lack the last writes, or have read a half-restored application. It is not
+ * published, and is deleted later as an orphan.
+ */
+async function copyCurrent(
   request: (start: typeof requestBackup) => Promise<Requested>,
   { replication: { volumes } }: DRScenarioSpec,
   source: Cluster,

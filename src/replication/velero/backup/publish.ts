@@ -13,7 +13,8 @@ import type { Log } from '../../../kube/log.ts';
 import type { Memory } from '../../../memory/size-limits.ts';
 import { currentKey, type Store } from '../../../store/store.ts';
 import type { Collection } from '../../capture/collect.ts';
-import { type CaptureResult, PointDamagedError } from '../../engine.ts';
+import { deletedNamespaceMessages } from '../../capture/deleted-namespaces.ts';
+import { type CaptureResult, PointDamagedError, type Regions } from '../../engine.ts';
 import { archiveKey } from '../../points/layout.ts';
 import { type ManifestCache, nextPointSequence } from '../../points/list.ts';
 import { writeManifest } from '../../points/manifest-file.ts';
@@ -61,6 +62,7 @@ export interface Run {
   readonly source: Cluster;
   readonly recovery: Cluster | undefined;
   readonly isSourceHealthy: boolean;
+  readonly beforePublish?: Regions['beforePublish'];
 }
 
 /** @throws VeleroProblem, KubeError, StoreError, InvalidRulesError */
@@ -72,6 +74,11 @@ export async function awaitAndPublish(
   const { requested, source, spec, recovery } = run;
   const { volumes } = spec.replication;
   const ended = await waitForBackup(requested.name, { source, volumes }, deps, signal);
+  await run.beforePublish?.().catch(async (error: unknown) => {
+    // The next capture would otherwise adopt it.
+    await discardBackup(requested.name, run.scenario, source, deps, signal);
+    throw error;
+  });
   const result = await publishEnded(ended, run, deps, signal);
   if (result.kind !== 'captured') {
     await discardBackup(requested.name, run.scenario, source, deps, signal);
@@ -94,6 +101,8 @@ async function publishEnded(
     const reason = await withLog(stage.reason, logKey(name), store, signal);
     return { kind: 'incomplete', messages: [`${subject} failed: ${reason}`] };
   }
+  const deleted = await deletedNamespaceMessages(run.live, run.source, signal);
+  if (deleted.length > 0) return { kind: 'incomplete', messages: deleted };
   const archive = await store.get(archiveKey(name), signal);
   if (archive === undefined) throw notInStore(name, store);
   const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);
