@@ -177,6 +177,23 @@ test('a restore of older data is no loss, even once its execution is deleted', a
   expect(await capture({ a: 1 })).toEqual({});
 });
 
+test.each([
+  [0, { a: 'p2' }],
+  [80, {}],
+])(
+  'an undo that returns %i files is judged although the undone execution is gone',
+  async (files, findings) => {
+    const { executions, capture } = await after({ a: 99 }, { a: 99 });
+    const swap = { ...pendingStep('Swap'), phase: 'Succeeded', finishedAt: toRfc3339(timeOf(2.5)) } as const;
+    executions.push({
+      name: 'undo',
+      spec: drExecutionSpec.parse({ scenario: 'shop', kind: 'Restore', inPlace: true, undo: 'gone' }),
+      status: { steps: [pendingStep('Fill', 'PersistentVolumeClaim/shop/a'), swap] },
+    });
+    expect(await capture({ a: files })).toEqual(findings);
+  },
+);
+
 test('points that were adopted from the store are compared too', async () => {
   const { world, capture } = await after({ a: 99 });
   world.points = world.points.map((point) => ({ ...point, verifiedAt: undefined }));

@@ -169,7 +169,8 @@ function originOf(
 ): string | undefined {
   if (spec.undo === undefined) return status.plan?.recoveryPoint;
   const { startedAt = '' } = executions.find(({ name }) => name === spec.undo)?.status ?? {};
-  return lineage.find(({ capturedAt }) => capturedAt < startedAt)?.name;
+  // Without the undone execution or a point from before it, the copies that are about to be replaced stand in.
+  return (lineage.find(({ capturedAt }) => capturedAt < startedAt) ?? lineage[0])?.name;
 }
 
 async function readOutline(
