@@ -64,7 +64,13 @@ export type CaptureResult =
   /** The newest point still matched the source at `asOf`, from which its age now counts. Nothing was published. */
   | { readonly kind: 'unchanged'; readonly point: PublishedPoint; readonly asOf: Instant }
   /** A hook or a volume copy failed, or the scenario exceeds a size limit. Nothing was published. */
-  | { readonly kind: 'incomplete'; readonly messages: readonly string[]; readonly isDatabaseLocked?: true }
+  | {
+      readonly kind: 'incomplete';
+      readonly messages: readonly string[];
+      /** Why each PVC was not copied, by refKey. */
+      readonly copyErrors?: ReadonlyMap<string, string>;
+      readonly isDatabaseLocked?: true;
+    }
   /** There is no restore order, because of a cycle or an edge that matches no object. Nothing was published. */
   | { readonly kind: 'unorderable'; readonly problem: Exclude<GraphResult, { kind: 'graph' }> }
   /** No object matches the selection. */

@@ -115,6 +115,7 @@ export function statusFor(
   const observations = {
     source,
     sampled,
+    copyErrors: outcome.capture?.kind === 'failed' ? outcome.capture.copyErrors : undefined,
     maintenance: outcome.maintenance,
     inspected: outcome.inspection?.get(recoveryPoint?.digest ?? ''),
     executions: inputs.executions,

@@ -46,7 +46,7 @@ test('data in the newest point is not dropped when no replication method is avai
   for (const known of [{ point: last }, undefined]) {
     const { result, concluded } = await captureAfter(known);
 
-    expect(result).toEqual({
+    expect(result).toMatchObject({
       kind: 'incomplete',
       messages: [expect.stringContaining(`${CLAIM}: the newest recovery point has its data`)],
     });
@@ -82,7 +82,7 @@ test('data replicated by VolSync is not dropped because the recovery region is u
 
   const { result, concluded } = await captureAfter(undefined, { source, recovery: undefined });
 
-  expect(result).toEqual({
+  expect(result).toMatchObject({
     kind: 'incomplete',
     messages: [`${CLAIM}: eu-north cannot be reached, so VolSync cannot copy the PVC there`],
   });

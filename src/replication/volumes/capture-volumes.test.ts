@@ -119,7 +119,11 @@ test('snapshots of a tested driver are still taken while the recovery region is 
 
 test('a capture that needs the unreachable recovery region fails and leaves no snapshots', async () => {
   const messages = [expect.stringContaining('eu-north cannot be reached')];
-  expect(await captureAndSettle('VolSync', false)).toEqual({ kind: 'incomplete', messages });
+  expect(await captureAndSettle('VolSync', false)).toEqual({
+    kind: 'incomplete',
+    messages,
+    copyErrors: new Map([[KEY, messages[0]]]),
+  });
   expect(await captureAndSettle('Auto', false)).toEqual({ kind: 'incomplete', messages });
   expect(source.all(SNAPSHOT)).toEqual([]);
 });

@@ -217,7 +217,7 @@ describe('a PVC that VolSync copies', () => {
     await clock.advance(seconds(1));
     if (isListening) recovery.setStatus(DESTINATION, LISTENING);
     await clock.advance(seconds(20));
-    expect(await result).toEqual({ kind: 'incomplete', messages: [expect.stringMatching(message)] });
+    expect(await result).toMatchObject({ kind: 'incomplete', messages: [expect.stringMatching(message)] });
     expect(calls.includes('freeze')).toBe(isListening);
     expect(calls.filter((call) => call === 'thaw')).toHaveLength(isListening ? 1 : 0);
   });

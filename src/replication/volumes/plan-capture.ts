@@ -44,6 +44,7 @@ export interface Incomplete {
   readonly kind: 'incomplete';
   /** One message for each PVC, naming it. */
   readonly messages: readonly string[];
+  readonly copyErrors?: Problems;
   readonly isDatabaseLocked?: true;
 }
 
@@ -158,6 +159,7 @@ export function assignedIn(round: number, choices: Choices, databases: DatabaseC
 export const incomplete = (problems: ReadonlyMap<string, string>): Incomplete => ({
   kind: 'incomplete',
   messages: [...problems].map(([claim, problem]) => `${claim}: ${problem}`),
+  copyErrors: problems,
 });
 
 /** A failed capture is retried soon, and each attempt tries to remove the lock again. */

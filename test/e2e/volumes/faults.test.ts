@@ -43,7 +43,7 @@ test('a snapshot that never becomes ready fails the capture with the PVC name, i
   const volumes = { ...SHORT_TIMEOUT.volumes, firstSnapshotTimeout: '15s' };
   const result = await capture(world, world.engine, specOf(world, namespace, { volumes }));
 
-  expect(result).toEqual({
+  expect(result).toMatchObject({
     kind: 'incomplete',
     messages: [
       `PersistentVolumeClaim/${namespace}/db: its snapshot was taken, but is not ready to use after 15s`,

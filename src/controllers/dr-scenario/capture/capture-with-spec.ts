@@ -30,6 +30,7 @@ export interface CaptureFailure {
   readonly message: string;
   readonly stored?: StoreContents;
   readonly restoreObstacle?: string;
+  readonly copyErrors?: ReadonlyMap<string, string> | undefined;
   /** The selected namespaces, if the source has none of them. */
   readonly missing?: readonly string[];
   /** The dependency edge that refers to an unknown object. */
@@ -223,10 +224,13 @@ export function refusedCapture(
   result: Exclude<CaptureResult, { kind: 'captured' | 'unchanged' }>,
 ): CaptureFailure {
   if (result.kind === 'incomplete')
-    return failure(
-      result.isDatabaseLocked ? 'DatabaseLocked' : 'CaptureFailed',
-      result.messages.slice(0, 5).join('; '),
-    );
+    return {
+      ...failure(
+        result.isDatabaseLocked ? 'DatabaseLocked' : 'CaptureFailed',
+        result.messages.slice(0, 5).join('; '),
+      ),
+      copyErrors: result.copyErrors,
+    };
   if (result.kind === 'nothing-selected') {
     const { missingNamespaces: missing } = result;
     const message =

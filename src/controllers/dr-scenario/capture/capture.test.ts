@@ -195,3 +195,12 @@ it('abandons a capture if a restore record appears before its point is published
     reason: 'RestoreIncomplete',
   });
 });
+
+it('reports the PVCs that kept a point from being published', async () => {
+  const copyErrors = new Map([['PersistentVolumeClaim/shop/data', 'denied']]);
+
+  expect(await run(async () => ({ kind: 'incomplete', messages: [], copyErrors }))).toMatchObject({
+    kind: 'failed',
+    copyErrors,
+  });
+});

@@ -58,6 +58,8 @@ type CaptureResultByKind =
       readonly message: string;
       /** Set if PVCs may be half swapped. */
       readonly restoreObstacle?: string;
+      /** Why each PVC was not copied, by refKey. */
+      readonly copyErrors?: ReadonlyMap<string, string> | undefined;
       /** Set if the store was pruned: a point failed verification, or the store is full. */
       readonly stored?: StoreContents;
       readonly startedAt: Tick;

@@ -56,6 +56,17 @@ test('a failed refresh ends the protection until one succeeds', () => {
   expect(after(failed.volumes, undefined).reasons).toEqual([]);
 });
 
+test('a PVC is stale if its failed copy kept the whole point from being published', () => {
+  const before = after(copied, undefined).volumes.map((one) => ({ ...one, instant: '2026-03-01T12:00:00Z' }));
+  const copyErrors = new Map([[claim, 'denied']]);
+  const news = { source: undefined, sampled: undefined, maintenance: undefined, executions: [], copyErrors };
+  const volumes = volumeStatuses(before, news, specTo('north'), instant(0)) ?? [];
+  expect(after(volumes, null)).toMatchObject({
+    volumes: [{ copyError: 'denied' }],
+    reasons: ['VolumeDataStale'],
+  });
+});
+
 test('a restore in one region is no evidence for another', () => {
   expect(after(after(copied, undefined).volumes, undefined, 'south').reasons).toEqual(['RestoreNotVerified']);
 });

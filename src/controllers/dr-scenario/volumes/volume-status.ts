@@ -25,6 +25,8 @@ export interface VolumeObservations {
   readonly source: SourceView | undefined;
   /** Keys of the PVCs for which its verification restored a sample. Undefined without a capture. */
   readonly sampled: readonly string[] | undefined;
+  /** From a capture that published no point, by key of the PVC. */
+  readonly copyErrors?: ReadonlyMap<string, string> | undefined;
   readonly maintenance: MaintenanceResult | undefined;
   /** The copies in the newest recovery point, once it has been inspected. */
   readonly inspected?: readonly InspectedCopy[] | undefined;
@@ -63,8 +65,10 @@ export function volumeStatuses(
     const fresh = isRestored ? { region, at: toRfc3339(now) } : undefined;
     const restored = isSame && known.restored?.region === region ? known.restored : fresh;
     const checks = volume.repository !== undefined && checksOf(volume, known, observations, spec, now);
+    const copyError = volume.instant && observations.copyErrors?.get(volume.claim);
     return {
       ...volume,
+      ...(copyError && { copyError }),
       ...(restored && { restored }),
       ...(prefill && { prefill: unlessExpired(prefill, now) }),
       ...checks,
