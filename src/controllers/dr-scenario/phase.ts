@@ -23,8 +23,8 @@ export function withVerdict(
   decision: Decision,
   now: Instant,
 ): DRScenarioStatus {
-  // Deployers wait for the Ready condition, and a preflight finding can be wrong, for example about an autoscaler.
-  const gap = gapsIn(status, inputs, decision, now).find(({ kind }) => kind !== 'PreflightFailed');
+  // Deployers wait for the Ready condition, so a wrong estimate would block them for good.
+  const gap = gapsIn(status, inputs, decision, now).find(({ isEstimate }) => isEstimate !== true);
   const phase = phaseOf(status, decision, gap);
   const summary = scenarioSummary({ ...status, phase }, gap?.message);
   return {

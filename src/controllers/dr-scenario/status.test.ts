@@ -8,6 +8,7 @@ import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
 import type { Announcement } from './dns/dns-state.ts';
 import { type ScenarioInputs } from './inputs.ts';
+import { withVerdict } from './phase.ts';
 import type { StoreContents } from './points/store-contents.ts';
 import { statusFor } from './status.ts';
 
@@ -571,6 +572,21 @@ describe('the status of a scenario', () => {
       expect(status.phase).toBe('AtRisk');
     });
   });
+});
+
+it.each([
+  ['RecoveryRefuses', 'AtRisk', 'False'],
+  ['StoreInSourceRegion', 'AtRisk', 'False'],
+  ['RecoveryTooSmall', 'Protected', 'True'],
+] as const)('the preflight finding %s gives the phase %s', (reason, expected, ready) => {
+  const inputs = aScenarioInputs();
+  const decision = decide(inputs, NO_PAST_CAPTURES, now);
+  const status = statusFor(inputs, decision, { ...nothingDone, capture: captured }, noon);
+  const findings = [{ object: 'Service/shop/web', reason, message: 'denied', remedy: 'allow it' }];
+
+  const { phase, conditions } = withVerdict({ ...status, feasibility: { findings } }, inputs, decision, noon);
+
+  expect([phase, findCondition(conditions, 'Ready')?.status]).toEqual([expected, ready]);
 });
 
 describe('PVC data', () => {

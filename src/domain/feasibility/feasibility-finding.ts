@@ -23,3 +23,7 @@ export const describeFinding = ({ object, message, remedy }: Omit<Finding, 'reas
 /** With the other findings, a recovery succeeds but misses an objective. */
 export const failsRecovery = ({ reason }: Pick<Finding, 'reason'>): boolean =>
   reason !== 'RTOTooShort' && reason !== 'RPOTooShort';
+
+/** The other findings are estimates, for example of what an autoscaler or a deployer will do. */
+export const isCertainFailure = ({ reason }: Pick<Finding, 'reason'>): boolean =>
+  reason === 'StoreInSourceRegion' || reason === 'Unplannable' || reason === 'RecoveryRefuses';

@@ -10,7 +10,7 @@ import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
 import { type RegionFacts } from '../execution/admit.ts';
 import { NOT_RECAPTURED } from '../execution/restore-frame.ts';
-import { describeFinding, failsRecovery } from '../feasibility/feasibility-finding.ts';
+import { describeFinding, failsRecovery, isCertainFailure } from '../feasibility/feasibility-finding.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
@@ -41,6 +41,8 @@ export interface Gap {
   readonly message: string;
   /** As `namespace/name`. Absent if the gap concerns the whole application. */
   readonly pvcs?: readonly string[];
+  /** It was not observed, and can be wrong. */
+  readonly isEstimate?: boolean;
 }
 
 export interface Evidence {
@@ -136,8 +138,17 @@ function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
 }
 
 function preflightGaps({ status }: Evidence): Gap[] {
+  // The most serious finding comes first.
   const finding = status.feasibility?.findings.find(failsRecovery);
-  return gapIf('PreflightFailed', finding && describeFinding(finding));
+  return finding === undefined
+    ? []
+    : [
+        {
+          kind: 'PreflightFailed',
+          message: describeFinding(finding),
+          isEstimate: !isCertainFailure(finding),
+        },
+      ];
 }
 
 function volumeGaps(evidence: Evidence): Gap[] {

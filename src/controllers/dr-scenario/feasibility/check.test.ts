@@ -196,6 +196,19 @@ describe('the feasibility check', () => {
     expect(rehearsed).toHaveLength(2);
   });
 
+  it('runs again after two minutes while the cluster refuses an object', async () => {
+    const { pass, rehearsed, clock } = setting([aPoint('p1')]);
+    const cache = await pass(protectedBy('p1'), undefined);
+    const findings = [
+      { object: 'Service/shop/web', reason: 'RecoveryRefuses', message: '', remedy: '' },
+    ] as const;
+    const answer = { kind: 'rehearsed', accepted: 0, notRehearsed: [], unchecked: [], findings } as const;
+
+    await clock.advance(minutes(2));
+    const next = await pass(protectedBy('p1'), cache && { ...cache, answer });
+    expect([rehearsed.length, next?.answer]).toMatchObject([2, { findings: [] }]);
+  });
+
   it('skips a new point with the same content, whichever process captured it', async () => {
     const { pass, rehearsed, clock } = setting([aPoint('p1'), aPoint('p3')]);
     const first = await pass(protectedBy('p1'), undefined);

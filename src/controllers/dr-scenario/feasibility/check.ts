@@ -7,7 +7,7 @@
 import { fieldsAt, pick } from '../../../api/fields.ts';
 import type { Demand } from '../../../domain/feasibility/capacity-demand.ts';
 import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
-import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { type Finding, isCertainFailure } from '../../../domain/feasibility/feasibility-finding.ts';
 import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
 import type { RegionNames } from '../../../domain/feasibility/missing-dependencies/hosts.ts';
 import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
@@ -69,6 +69,8 @@ export interface FeasibilityCheckDeps extends Pick<ReplicationDeps, 'clusters' |
 
 /** Classes, quotas, policies and nodes can change without notice. */
 const REFRESH_INTERVAL = minutes(10);
+/** The scenario is AtRisk until a check has seen the fix. */
+const REFUSED_INTERVAL = minutes(2);
 /** Limits the rate of checks for content that changes constantly. */
 const MIN_INTERVAL = seconds(30);
 /** The delay after a failed check, even for a new point, so that an unreachable region is not queried constantly. */
@@ -129,10 +131,11 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
   return age >= (isSame ? lifetimeOf(cache.answer) : MIN_INTERVAL);
 }
 
-const lifetimeOf = (answer: RecoveryDryRun): Millis =>
-  answer.kind === 'rehearsed' && answer.findings.some(({ isTemporary }) => isTemporary)
-    ? RETRY_DELAY
-    : REFRESH_INTERVAL;
+function lifetimeOf(answer: RecoveryDryRun): Millis {
+  const findings = answer.kind === 'rehearsed' ? answer.findings : [];
+  if (findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
+  return findings.some(isCertainFailure) ? REFUSED_INTERVAL : REFRESH_INTERVAL;
+}
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
 
