@@ -56,6 +56,14 @@ function switchRecords({ world, row: { namespace, name }, value: region }: Case)
       api.patch(service, { metadata: { annotations: { 'antipode.dev/region': region } } });
 }
 
+/** A recreated PVC keeps a foreign finalizer, so that can outlast the fault that added it. */
+function removeForeignFinalizers({ world, row, value: claim }: Case): void {
+  const { api } = world.cluster(row.region);
+  const pvc = api.get('PersistentVolumeClaim', row.name, claim);
+  const finalizers = pvc?.metadata.finalizers?.filter((name) => name.includes('kubernetes.io/'));
+  if (pvc !== undefined) api.patch(pvc, { metadata: { finalizers } });
+}
+
 const edit = ({ world, scenario }: Case, spec: object): unknown =>
   world.objective.api.patch(scenario, { spec });
 
@@ -73,6 +81,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
         if (object.metadata.name === restoreRecordName(scenario)) api.remove(object);
     },
   ],
+  [/finalizer stays, remove it with: kubectl -n \S+ edit pvc ([\w-]+)/, removeForeignFinalizers],
   [/kubectl dr key install/, ({ world }) => dr(world, `key install ${world.keyFile}`)],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [
