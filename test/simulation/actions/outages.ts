@@ -22,6 +22,7 @@ export function cutPower(world: World, cluster: ModelCluster, seconds: number): 
   for (const operator of stopped) operator.kill(Infinity);
   world.faults.begin(`outage ${cluster.name}`, seconds, () => {
     cluster.start();
+    world.returnedAt.set(cluster, world.now);
     for (const { name } of stopped) world.faults.endAfter(`${name} stopped`, 0);
   });
 }

@@ -17,7 +17,11 @@ export function checkMove(world: World, { metadata, spec, status }: Execution): 
   if (report?.achievedRpoMillis === undefined || (report.emptyVolumes ?? 0) > 0) return;
   const [source, target] = [world.cluster(plan.sourceRegion), world.cluster(plan.recoveryRegion)];
   const isPlanned = spec?.kind !== 'Failover';
-  const until = report.lossIsGrowing === true ? Date.parse(startedAt) : world.now;
+  // Only the next health check can show that a region has returned, and accepts writes again.
+  const returnedAt = world.returnedAt.get(source) ?? 0;
+  const isReturnUnseen = !isPlanned && world.now - returnedAt <= (HEALTH_INTERVAL_SECONDS + 1) * 1000;
+  const observedUntil = isReturnUnseen ? returnedAt : world.now;
+  const until = report.lossIsGrowing === true ? Date.parse(startedAt) : observedUntil;
   const allowed = isPlanned ? -1 : report.achievedRpoMillis + toleranceMillis(world);
   const missing = world.truth.missingFrom(
     world.truth.received(target, application),

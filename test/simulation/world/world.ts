@@ -69,6 +69,7 @@ export class World {
   isRecovering = false;
   /** When each cluster last lost power. */
   readonly lostAt = new Map<ModelCluster, number>();
+  readonly returnedAt = new Map<ModelCluster, number>();
   /** Nothing has power until then. */
   shutDownUntil = 0;
   readonly violations: Violation[] = [];
