@@ -40,12 +40,14 @@ export interface ShardDeps {
 
 export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
   const { objective, cachedObjective, namespace, election, regions, quit } = deps;
-  const held = new Map<string, Leadership>();
+  // A region stays here until the process exits. A foreign key leaves its queue, so a Lease that only seems overdue,
+  // as after a clock step, must not make it foreign. The write guard checks the Lease.
+  const held = new Set<string>();
   const isMain = sharding.own === undefined;
   const regionNamed = (name: string): KubeObject | undefined =>
     regions().find(({ metadata }) => metadata.name === name);
   const isForeignRegion = (name: string): boolean =>
-    regionNamed(name) === undefined ? !isMain : held.get(name)?.isLeading() !== true;
+    regionNamed(name) === undefined ? !isMain : !held.has(name);
   // An object that is too new for the cache must not fall to the main operator.
   const read = async (kind: KindDefinition, key: Key, signal: AbortSignal): Promise<KubeObject | undefined> =>
     (await cachedObjective.get(resourceOf(kind), key, signal)) ??
@@ -66,7 +68,7 @@ export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
     const lead = async (leadership: Leadership): Promise<void> => {
       onAbort(leadership.signal, quit);
       deps.guard.dependOn(leadership);
-      held.set(region, leadership);
+      held.add(region);
       deps.onGained(region);
       await work;
     };

@@ -85,7 +85,7 @@ function candidate(
   };
   return self;
 }
-const leads = ({ leadership }: Candidate): boolean => leadership?.isLeading() === true;
+const leads = ({ leadership }: Candidate): boolean => leadership?.signal.aborted === false;
 
 test('of two candidates one leads, and the other takes over at once when it stops', async () => {
   const [clock, lease] = [manualClock(), sharedLease()];

@@ -54,7 +54,6 @@ export interface ElectionDeps {
 export interface Leadership {
   /** Aborts when leadership ends for whatever reason: all work must stop then. */
   readonly signal: AbortSignal;
-  isLeading(): boolean;
   /**
    * Passes while no other replica can hold the lease, which includes the cleanup during a shutdown. An overdue renewal
    * aborts `signal` first, so that no work continues after a refused write.
@@ -300,7 +299,6 @@ function leadershipOf(deps: ElectionDeps, term: Term, ended: AbortSignal): Leade
   const isOver = (): boolean => ended.aborted || term.lost.signal.aborted;
   return {
     signal: term.end.signal,
-    isLeading: () => !term.end.signal.aborted && isRenewed(),
     assertLeaseHeld: () => {
       // After a freeze, a response can be handled before the timer that enforces the deadline.
       if (!isOver() && !isRenewed()) lose(deps, term, 'the lease was not renewed in time');

@@ -50,7 +50,7 @@ function replica(identity: string, kubeconfig: string) {
     return end;
   };
   const ended = run();
-  return { stop, ended, leads: () => state.leadership?.isLeading() === true, state };
+  return { stop, ended, leads: () => state.leadership?.signal.aborted === false, state };
 }
 
 test('the lease is read and renewed ahead of the calls that are queued', async () => {
