@@ -15,4 +15,6 @@ export interface Disk {
   readonly id: string;
   /** Replaced on each write and never changed in place, so a snapshot is only a reference. */
   files: Files;
+  /** When a mover last compared the content of every file with a snapshot. */
+  comparedAt?: number;
 }

@@ -83,6 +83,7 @@ export function* restore(
     return !canTrustTimestamps || old === undefined || !looksUnchanged(old, file);
   });
   const differing = compared.filter(([path, file]) => !hasSameContent(present.get(path), file));
+  if (compared.length === wanted.size) disk.comparedAt = restic.now;
   const half = Math.floor(differing.length / 2);
   download(differing.slice(0, half), target, restic);
   target.write(downloadable(differing.slice(half, half + 1), restic), {

@@ -1,5 +1,5 @@
 /** A planned move loses nothing, and a failover no more than it reports. */
-import { applicationNamed } from '../world/applications.ts';
+import { applicationNamed, claimsOf } from '../world/applications.ts';
 import { HEALTH_INTERVAL_SECONDS } from '../world/installation.ts';
 import type { Execution } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -31,9 +31,14 @@ export function checkMove(world: World, { metadata, spec, status }: Execution): 
   );
   const last = Math.max(...missing.map(({ to }) => to));
   const worst = missing.find(({ from }) => last - from > allowed);
-  // A failover does not read the content of a pre-filled volume, as docs/operate/volume-checks.md says.
+  // As docs/operate/volume-checks.md says, a failover does not read the content of a pre-filled volume, and a planned
+  // move reads it once. Neither finds a later change that keeps sizes and modification times.
+  const volume = /^volume (\S+) is "altered/.exec(worst?.description ?? '')?.[1];
+  const claim = claimsOf(target, application).get(volume ?? '');
+  const comparedAt = target.diskOf(application, claim ?? '')?.comparedAt ?? 0;
+  const wasCompared = comparedAt + 2 * world.faults.maxSkewMillis >= Date.parse(startedAt);
   const isExcused =
-    !isPlanned && worst?.description.includes('"altered') && world.recentHarms(application).length > 0;
+    volume !== undefined && (!isPlanned || wasCompared) && world.recentHarms(application).length > 0;
   if (!isExcused)
     world.judge(
       'loss-above-report',
