@@ -9,6 +9,7 @@ import {
 } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../conditions.ts';
+import { abandonedTarget } from './unfenced-regions.ts';
 
 export interface FencingState {
   readonly kind: FencingStateName;
@@ -105,6 +106,8 @@ export function currentState({
     return inProgress(
       `DRExecution ${runningMove.name} is running, so the application may run in both regions until it finishes`,
     );
+  const abandoned = runningMove === undefined ? abandonedTarget(status) : undefined;
+  if (abandoned !== undefined) return undecided(scenario, `a move was interrupted. ${abandoned.warning}`);
   const isBlocked = observed?.kind === 'Undecided' || observed?.kind === 'ActiveFenced';
   if (runningMove === undefined && attempted !== undefined && !isBlocked)
     return undecided(scenario, describeAttempt(attempted));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
-import { attemptedAfter, unfencedSides, withoutRetired } from './unfenced-regions.ts';
+import { abandonedTarget, attemptedAfter, unfencedSides, withoutRetired } from './unfenced-regions.ts';
 
 const AT = '2026-03-01T11:00:00.000Z';
 const side = (region: string) => ({ region, namespaces: ['shop'] });
@@ -33,4 +33,16 @@ test('a failed failover is remembered without its execution, until a later place
   expect(
     attemptedAfter({ attemptedPlacement: attempted, placement: { ...placement, epoch: 12 } }, [], 'uid'),
   ).toBeUndefined();
+});
+
+test.each([
+  ['was being cleared', 8, 'Closed', 'east'],
+  ['was withdrawn from', 10, 'Closing', 'east'],
+  ['was unfenced', 9, 'Open', undefined],
+  ['was completed by antipode recover', 10, 'Open', undefined],
+  ['was fenced by a later move', 12, 'Closed', undefined],
+] as const)('the fence shows whether a target that %s is abandoned', (_, epoch, state, expected) => {
+  const gates = [{ region: 'east', epoch, state }];
+
+  expect(abandonedTarget({ attemptedPlacement: attempted, gates })?.region).toBe(expected);
 });

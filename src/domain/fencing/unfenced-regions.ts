@@ -3,6 +3,7 @@
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { hasBegun } from '../execution/rollback.ts';
+import { placementEpoch } from './epochs.ts';
 import type { Executed } from './placement.ts';
 import { intendedPlacement, newestOf } from './placement.ts';
 
@@ -31,6 +32,22 @@ export const asPlacement = ({ fromStore: _fromStore, ...attempted }: AttemptedPl
   ...attempted,
   state: 'Whole',
 });
+
+/** The target of an interrupted move, if its fence shows that the move was clearing it or had withdrawn from it. */
+export function abandonedTarget({
+  attemptedPlacement: move,
+  gates = [],
+}: DRScenarioStatus): { readonly region: string; readonly warning: string } | undefined {
+  if (move?.left === undefined) return undefined;
+  const { region } = move.active;
+  const fence = gates.find((gate) => gate.region === region && gate.state !== 'Open');
+  if (fence?.epoch !== placementEpoch('before', move) && fence?.epoch !== placementEpoch('back', move))
+    return undefined;
+  return {
+    region,
+    warning: `The current data is in ${move.left.region}: the move to ${region} did not complete, and may have removed the PVCs in ${region}`,
+  };
+}
 
 /** Lists every side that a move has started or left and that was not fenced afterwards. */
 export function unfencedSides(

@@ -6,7 +6,7 @@ import { moves } from '../execution/move-kinds.ts';
 import { hasBegun } from '../execution/rollback.ts';
 import { nextEpoch } from '../fencing/epochs.ts';
 import { intendedPlacement, newestOf } from '../fencing/placement.ts';
-import { asPlacement } from '../fencing/unfenced-regions.ts';
+import { abandonedTarget, asPlacement } from '../fencing/unfenced-regions.ts';
 import type { ExecutionObject, ScenarioObject } from './facts.ts';
 
 export interface ActivationPreview {
@@ -70,7 +70,9 @@ export function activationConsequences(
 ): readonly string[] {
   const other = regions.filter((name) => name !== region).join(' and ');
   const closable = findCondition(status.conditions, 'Closable');
+  const abandoned = abandonedTarget(status);
   return [
+    ...(abandoned?.region === region ? [abandoned.warning] : []),
     closable?.status === 'False'
       ? `${other} may NOT be fenced, so stop the application there manually: ${closable.message}`
       : `${other} is fenced as soon as it is reachable, which terminates the application's Pods there`,

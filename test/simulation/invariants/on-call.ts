@@ -70,6 +70,10 @@ const edit = ({ world, scenario }: Case, spec: object): unknown =>
 /** The first pattern that the advice matches decides. */
 const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   [/next: approve (\S+)/, ({ world, row, value }) => dr(world, `approve ${value} -n ${row.namespace}`)],
+  [
+    /The current data is in (\w+).*kubectl dr open/,
+    ({ world, scenario, value }) => openRegion(world, scenario, value),
+  ],
   [/kubectl dr open/, (given) => openRegion(given.world, given.scenario, regionWithUsers(given))],
   [/Promote it in (\w+) manually/, ({ world, value }) => world.replicator.promoteManually(value)],
   [/make it a replica of (\w+) yourself/, ({ world, value }) => world.replicator.undoManualPromotion(value)],
