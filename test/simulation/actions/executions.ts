@@ -214,11 +214,14 @@ export const EXECUTION_ACTIONS: Actions = {
           const record = region.api.create({ kind: 'ConfigMap', metadata, data: { record: '{' } });
           world.lastEditAt = world.now;
           // No status reports it once its scenario has moved or was deleted.
-          world.scheduler.after(300_000, () => {
+          const removeOnceUnreported = (): void => {
             const left = region.api.get('ConfigMap', metadata.namespace, metadata.name);
             const isReported = scenarios(world).some(({ status }) => status?.unsettledRestore?.obstacle);
-            if (left?.metadata.uid === record.metadata.uid && !isReported) region.api.remove(left);
-          });
+            if (left?.metadata.uid !== record.metadata.uid) return;
+            if (isReported) world.scheduler.after(300_000, removeOnceUnreported);
+            else region.api.remove(left);
+          };
+          world.scheduler.after(300_000, removeOnceUnreported);
         })
       );
     }),
