@@ -39,6 +39,7 @@ import { finalizeScenario } from './fencing/finalize.ts';
 import { moveRecordRequestOf } from './fencing/move-recorder.ts';
 import { withRecordProblem } from './fencing/record-problem.ts';
 import { fencingRequestOf } from './fencing/request.ts';
+import { lacksAttemptFence } from './fencing/unfinished-failover.ts';
 import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
@@ -219,7 +220,8 @@ async function reconcileFencing(
   // The fence reconciler queues the scenario as soon as it has read them.
   if (mustLocate && !isChecked())
     return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
-  if (!hasFences(parsed.status)) return { kind: 'continue', view };
+  const mustLeaveFence = request !== undefined && lacksAttemptFence(parsed.status);
+  if (!hasFences(parsed.status) && !mustLeaveFence) return { kind: 'continue', view };
   // The status is written with the resourceVersion that this patch returns.
   const patched = await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view: { ...view, inputs: { ...view.inputs, object: patched } } };

@@ -14,6 +14,7 @@ import { after, done, type Next } from '../../../kube/reconciler.ts';
 import { setFinalizer } from '../../fencing-finalizer.ts';
 import { identityOf } from '../inputs.ts';
 import { isMoving } from './request.ts';
+import { lacksAttemptFence } from './unfinished-failover.ts';
 import { type FencingView, isFencedIn } from './view.ts';
 
 interface DeletionDeps {
@@ -37,7 +38,7 @@ export async function finalizeScenario(
     object,
     parsed: { status },
   } = inputs;
-  const isBusy = !isChecked || isChanging(fence);
+  const isBusy = !isChecked || isChanging(fence) || lacksAttemptFence(status);
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
   if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));

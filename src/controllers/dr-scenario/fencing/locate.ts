@@ -8,6 +8,7 @@ import { FENCE_READ_TIMEOUT, runsAfter } from '../../../fencing/fence.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { isOwnPlacement, newestPlacement, type ObservedFence } from './read-fences.ts';
 import type { FencingRequest, FencingResult, Whereabouts } from './request.ts';
+import { attemptInFences } from './unfinished-failover.ts';
 
 type Observations = ReadonlyMap<string, ObservedFence>;
 type Learned = Pick<Whereabouts, 'attempted' | 'inheritedEpoch'> & {
@@ -30,6 +31,11 @@ export async function locate(
     clock,
     signal,
   );
+  // The store comes first, because it also records how a move ended.
+  const isUnexplained = request.recorded !== undefined && (learned.attempted ?? hasUnchecked) === undefined;
+  const attempted = isUnexplained
+    ? await attemptInFences(request, placement, observations, clock, signal)
+    : undefined;
   // Only this operator moves the application, unless it was stopped or cut off.
   const wasCertain = before !== undefined && before.whereabouts?.doubt === undefined && observations.size > 0;
   const message = wasCertain ? undefined : whyUncertain(request, placement, observations);
@@ -41,7 +47,7 @@ export async function locate(
     (fromRfc3339(placement.startedAt) ?? 0) > (request.createdAt ?? Infinity);
   return {
     placement: isMissed ? { ...placement, dnsOutdated: true } : placement,
-    whereabouts: { ...learned, doubt },
+    whereabouts: { ...learned, ...(attempted && { attempted }), doubt },
   };
 }
 

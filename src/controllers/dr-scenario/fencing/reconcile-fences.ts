@@ -36,6 +36,7 @@ import { type FencingDeps, type ObservedFence, readFences, withMoveHistory } fro
 import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
 import { liftStandbyFence, withStandbyFence } from './standby-fence.ts';
+import { leaveAttemptFence } from './unfinished-failover.ts';
 
 type Facts = Omit<FencingFacts, 'observations'> & {
   readonly observations: ReadonlyMap<string, ObservedFence>;
@@ -87,6 +88,7 @@ export async function reconcileFences(
   )
     return toResult({ placement, state: undefined });
   try {
+    await leaveAttemptFence(request, observations, signal);
     if (placement !== undefined && (await liftStandbyFence(request, placement, observations, signal))) {
       const lifted = toResult({ placement: undefined, state: undefined });
       return {

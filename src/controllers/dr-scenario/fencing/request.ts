@@ -40,6 +40,8 @@ export interface FencingRequest {
   readonly placement: Placement | undefined;
   /** The target placement of the newest move, whatever its result. */
   readonly targetPlacement: Placement | undefined;
+  /** The unfinished failover of a scenario that is being deleted. */
+  readonly attemptToLeave?: AttemptedPlacement | undefined;
   /** The active region that an administrator set by annotation. */
   readonly requestedRegion: string | undefined;
   /** The executions that the status lists as having moved the application. */
@@ -143,6 +145,7 @@ export function fencingRequestOf(
       ...own.map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
+    attemptToLeave: metadata.deletionTimestamp === undefined ? undefined : attemptedPlacement,
     inheritsFences,
     movedBy: parsed.status.movedBy,
     keepsLeftovers: !mayRemoveCopies(parsed.status),

@@ -1,0 +1,32 @@
+import { assert, expect, test } from 'vitest';
+import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { reversedStatus } from '../../../../test/support/moves.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { readFence } from '../../../fencing/fence.ts';
+import { locate } from './locate.ts';
+import { fencingRequestOf } from './request.ts';
+import { leaveAttemptFence } from './unfinished-failover.ts';
+
+const { signal } = new AbortController();
+const { epoch, startedAt, active, left } = reversedStatus('eu-west', 'eu-north').placement;
+const attempt = { epoch, startedAt, active, left, execution: 'go' };
+
+test.each([
+  ['learns of a failover whose Pods still run', true, attempt],
+  ['ignores a failover whose Pods were removed', false, undefined],
+])('the successor of a deleted scenario %s', async (_, hasPods, expected) => {
+  const north = memoryCluster('eu-north', { '': ['Pod'] });
+  if (hasPods) north.put(anObject('Pod', 'shop/web'));
+  const request = fencingRequestOf(aScenarioInputs(), [], true);
+  assert(request);
+  const place = { cluster: north.cluster, scenario: request.scenario };
+  const observe = async () =>
+    new Map([['eu-north', { place, gate: await readFence(place, signal), denied: undefined }]]);
+
+  await leaveAttemptFence({ ...request, attemptToLeave: attempt }, await observe(), signal);
+  const { placement, whereabouts } = await locate(request, undefined, await observe(), manualClock(), signal);
+
+  expect([placement, whereabouts.attempted]).toEqual([undefined, expected]);
+});

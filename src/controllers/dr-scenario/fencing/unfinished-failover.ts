@@ -1,0 +1,59 @@
+/**
+ * Passes an unfinished failover from a deleted scenario to the next one. A first failover writes no fence, so the deleted
+ * scenario leaves an open one in the target. That stops nothing, and is inherited like any other.
+ */
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { AttemptedPlacement, Placement } from '../../../api/v1alpha1/placement.ts';
+import { isOpenIn } from '../../../domain/fencing/epochs.ts';
+import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
+import type { Clock } from '../../../domain/time.ts';
+import { FENCE_READ_TIMEOUT, writeFence } from '../../../fencing/fence.ts';
+import { livePods } from '../../../fencing/stop-pods.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { isOwnPlacement, type ObservedFence } from './read-fences.ts';
+import type { FencingRequest } from './request.ts';
+
+/** Whether the target of an unfinished failover can have a fence, but has none. */
+export const lacksAttemptFence = ({ attemptedPlacement: attempt, gates = [] }: DRScenarioStatus): boolean =>
+  attempt?.fromStore !== true &&
+  gates.some(
+    ({ region, closable, state }) =>
+      region === attempt?.active.region && closable === true && state === undefined,
+  );
+
+/** @param observations updated if the fence is written. @throws KubeError */
+export async function leaveAttemptFence(
+  { attemptToLeave: attempt }: FencingRequest,
+  observations: Map<string, ObservedFence>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (attempt === undefined || attempt.fromStore === true) return;
+  const observed = observations.get(attempt.active.region);
+  if (observed === undefined || (observed.gate ?? observed.denied) !== undefined) return;
+  const gate: Placement = { ...asPlacement(attempt), state: 'Moving' };
+  const unwritten = await writeFence(observed.place, gate, gate.active, signal);
+  if (unwritten?.kind !== 'failed') observations.set(gate.active.region, { ...observed, gate });
+}
+
+/** Finds a move that only the fence in its target records, unless its Pods are seen to be gone. */
+export async function attemptInFences(
+  request: FencingRequest,
+  placement: Placement | undefined,
+  observations: ReadonlyMap<string, ObservedFence>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<AttemptedPlacement | undefined> {
+  const known = Math.max(placement?.epoch ?? 0, request.targetPlacement?.epoch ?? 0);
+  const active = placement?.active.region ?? request.spec.source.region;
+  for (const [region, { gate, place }] of observations) {
+    if (region === active || gate?.state !== 'Moving' || gate.epoch <= known) continue;
+    if (!isOpenIn(gate, region) || !isOwnPlacement(request, gate)) continue;
+    const pods = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
+      livePods(place.cluster, gate.active, bounded),
+    );
+    const { epoch, execution, startedAt, left, earlier } = gate;
+    if (pods.kind !== 'answered' || pods.value.length > 0)
+      return { epoch, execution, startedAt, active: gate.active, left, earlier };
+  }
+  return undefined;
+}
