@@ -137,10 +137,11 @@ async function work(
     return restore(request, last, deps, signal);
   }
   const { clock } = deps;
-  if (
-    isTendingDue(request, last.setAside, last.attemptedAt, clock.tick()) &&
-    !(last.wasTended === true && last.point !== request.point)
-  )
+  const refresh = {
+    endedAt: last.attemptedAt,
+    isNext: last.wasTended === true && last.point !== request.point,
+  };
+  if (isTendingDue(request, last.setAside, refresh, clock.tick()))
     return { ...last, wasTended: true, setAside: await tendRegions(request, last.setAside, deps, signal) };
   const task = nextTask(request, last, { tick: clock.tick(), instant: clock.now() });
   if (task === 'Restore') return restore(request, last, deps, signal);

@@ -30,18 +30,22 @@ export interface SetAsideResult {
 
 const INTERVAL = minutes(1);
 
-const occasionOf = ({ guard, lastExecution }: SetAsideRequest): string =>
+type Occasion = Pick<SetAsideRequest, 'guard' | 'lastExecution'>;
+
+const occasionOf = ({ guard, lastExecution }: Occasion): string =>
   JSON.stringify([keptPoints(guard), lastExecution]);
 
 export function isTendingDue(
-  request: SetAsideRequest,
+  request: Occasion,
   last: SetAsideResult | undefined,
-  refreshedAt: Tick,
+  refresh: { readonly endedAt: Tick; readonly isNext: boolean },
   now: Tick,
 ): boolean {
+  // A loss is recorded here before a refresh sets a volume aside for it, or a quick confirmation would go unnoticed.
   if (last?.occasion !== occasionOf(request)) return true;
+  if (refresh.isNext) return false;
   if (last.isComplete && last.volumes.some(({ state }) => state === 'Uploading')) return true;
-  if (keptPoints(request.guard).length > 0 && refreshedAt > last.at) return true;
+  if (keptPoints(request.guard).length > 0 && refresh.endedAt > last.at) return true;
   return (!last.isComplete || last.volumes.length > 0) && between(last.at, now) >= INTERVAL;
 }
 
