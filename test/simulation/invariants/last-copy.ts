@@ -1,6 +1,6 @@
 /** Documents that were stored once always exist somewhere, until a user gives them up or destroys the last copy. */
 import { type StoredCopy, storedCopies } from '../data/repository.ts';
-import { documentSetOf } from '../world/content.ts';
+import { documentSetOf, mapFiles } from '../world/content.ts';
 import { keyOf, type Scenario, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
@@ -59,6 +59,10 @@ export const setsIn = ({ status }: Scenario, stored: readonly StoredCopy[]): str
       (status?.volumes?.some((volume) => volume.snapshot === snapshot) && documentSetOf(files)) || [],
   );
 
+/** A failover can undo a destruction with a silently altered pre-filled volume. Those are not the destroyed files. */
+const unaltered = ({ files }: StoredCopy): StoredCopy['files'] =>
+  mapFiles(files, ({ content }) => ({ content: content.replace(/^(altered )+/, '') }));
+
 /** A scenario that has copied a volume before and after its destruction is not green until a user has been told. */
 export function checkDestructions(world: World, stored: readonly StoredCopy[], stopwatch: Stopwatch): void {
   for (const [set, { destroyed }] of world.truth.wanted)
@@ -71,7 +75,7 @@ export function checkDestructions(world: World, stored: readonly StoredCopy[], s
       const isHidden =
         phase === 'Protected' &&
         copy !== undefined &&
-        documentSetOf(copy.files) !== set &&
+        documentSetOf(unaltered(copy)) !== set &&
         stopwatch.secondsOf(problem) > 0;
       world.judge('deletion-not-shown', isHidden && problem);
       if (isHidden) world.truth.wanted.delete(set);
