@@ -18,6 +18,8 @@ export function checkGroup(world: World, { metadata, spec, status }: Execution):
   if (spec?.kind !== 'Switchover' && spec?.kind !== 'Failback') return;
   const memberFor = (name: string) => members.find((member) => member.spec?.scenario === name)?.status;
   for (const { dependent, dependency } of DEPENDENCIES) {
+    // No application is configured to call one that was added during the run.
+    if (!world.setup.applications.includes(dependency)) continue;
     const moved = memberFor(dependency);
     const step = status?.steps?.find(({ id }) => id?.endsWith(`/${dependent}`));
     if (moved?.phase !== 'Succeeded' || step === undefined || step.phase === 'Succeeded') continue;
