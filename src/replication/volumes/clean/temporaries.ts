@@ -19,7 +19,7 @@ import { removeClaim } from '../mover/remove.ts';
 import { ALIAS_LABEL } from '../mover/source-volumes.ts';
 import { recordUnattendedFill } from '../mover/unattended-fill.ts';
 import type { LateContents } from './late-contents.ts';
-import { GROUPED, removeObjects, SINGLE } from './remove-snapshots.ts';
+import { contentNameOf, GROUPED, removeContent, removeObjects, SINGLE } from './remove-snapshots.ts';
 
 export interface FoundTemporary extends Omit<Temporary, 'owner'> {
   readonly object: KubeObject;
@@ -38,7 +38,7 @@ const PLACES: readonly (readonly [KindName, Parameters<typeof listOf>[2]])[] = [
     [MOVER_NAMESPACE, CHECK_NAMESPACE].map((namespace) => [kind, { namespace, labelSelector }] as const),
   ),
   ...[VOLUME, CONTENT, GROUP_CONTENT].map((kind) => [kind, { labelSelector }] as const),
-  ...[GROUP, SNAPSHOT].map(
+  ...[GROUP, SNAPSHOT, CONTENT].map(
     (kind) => [kind, { labelSelector: `${PURPOSE_LABEL}=point,${MOVER_INPUT_LABEL}=true` }] as const,
   ),
 ];
@@ -55,7 +55,12 @@ const workOf = (object: KubeObject): string =>
 const isDelivered = (object: KubeObject): boolean =>
   object.kind === VOLUME.kind && handOverStage(object, undefined).kind === 'Delivered';
 
+/** The content of a snapshot for the mover. It is retained, so it outlives the application's namespace. */
+const isInputContent = (object: KubeObject): boolean =>
+  object.kind === CONTENT.kind && labelOf(object, PURPOSE_LABEL) === 'point';
+
 function roleOf(object: KubeObject): Temporary['role'] {
+  if (isInputContent(object)) return 'run';
   const purpose = labelOf(object, PURPOSE_LABEL);
   const isAlias =
     labelOf(object, ALIAS_LABEL) !== '' ||
@@ -89,13 +94,25 @@ export async function findTemporaries(
   for (const pod of objects.filter(({ kind }) => kind === POD.kind))
     if (pods.get(workOf(pod)) !== 'running' && !(await lacksTask(pod, region, signal)))
       pods.set(workOf(pod), podState(pod).kind);
-  return objects.map((object) => ({
-    object,
-    purpose: labelOf(object, PURPOSE_LABEL),
-    scenario: labelOf(object, SCENARIO_LABEL),
-    role: roleOf(object),
-    pod: pods.get(workOf(object)) ?? 'none',
-  }));
+  const bound = new Set(
+    lists.flat().flatMap((one) => (one.kind === SNAPSHOT.kind ? contentNameOf(one, SINGLE) : [])),
+  );
+  const copying = new Set(
+    objects.flatMap((one) => (labelOf(one, PURPOSE_LABEL) === 'backup' ? labelOf(one, SCENARIO_LABEL) : [])),
+  );
+  // A content goes with its snapshot if it has one, and a copy in progress may still clone it.
+  const isUsedContent = (object: KubeObject): boolean =>
+    isInputContent(object) &&
+    (bound.has(object.metadata.name) || copying.has(labelOf(object, SCENARIO_LABEL)));
+  return objects
+    .filter((object) => !isUsedContent(object))
+    .map((object) => ({
+      object,
+      purpose: labelOf(object, PURPOSE_LABEL),
+      scenario: labelOf(object, SCENARIO_LABEL),
+      role: roleOf(object),
+      pod: pods.get(workOf(object)) ?? 'none',
+    }));
 }
 
 /** A Pod's Secret is deleted with it. @throws KubeError */
@@ -104,6 +121,7 @@ export async function removeTemporary(
   { region, late, now }: { readonly region: Cluster; readonly late: LateContents; readonly now: Instant },
   signal: AbortSignal,
 ): Promise<void> {
+  if (isInputContent(object)) return removeContent(object, SINGLE, region, signal);
   if (purpose === 'point')
     return removeObjects([object], object.kind === GROUP.kind ? GROUPED : SINGLE, region, late, signal);
   if (object.kind === PVC.kind) return removeClaim(object, region, signal);

@@ -14,8 +14,8 @@ import { keyText } from '../../../kube/reconciler.ts';
 import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
 import {
   CONTENT,
+  MOVER_INPUT_LABEL,
   modeOf,
-  ownerMetadataFor,
   type PointOwner,
   SNAPSHOT,
   SNAPSHOT_API,
@@ -46,6 +46,7 @@ export interface TakenSnapshot {
   readonly content: string;
   readonly handle: string;
   readonly cutAt: Instant;
+  readonly isMoverInput?: true;
   readonly restoreSize: string | undefined;
   /** Name of the VolumeGroupSnapshot, in the same namespace. */
   readonly group?: string;
@@ -156,6 +157,7 @@ export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject
     handle,
     cutAt: instant(Math.floor(nanos / 1e6)),
     restoreSize: textAt(snapshot, 'status', 'restoreSize'),
+    ...(snapshot.metadata.labels?.[MOVER_INPUT_LABEL] === 'true' && { isMoverInput: true }),
     ...(group === undefined ? {} : { group }),
     ...(groupHandle === undefined ? {} : { groupHandle }),
   };
@@ -176,10 +178,15 @@ export async function retainContents(
 ): Promise<void> {
   const type = await typeOf(cluster, CONTENT, signal);
   if (type === undefined) return;
-  const patch = { metadata: ownerMetadataFor(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
-  await inParallel(taken, CONCURRENCY, ({ content }) =>
-    cluster.mergePatch(type, { name: content }, patch, signal),
-  );
+  await inParallel(taken, CONCURRENCY, ({ content, isMoverInput }) => {
+    const metadata = snapshotMetadata(maker, point, isMoverInput);
+    return cluster.mergePatch(
+      type,
+      { name: content },
+      { metadata, spec: { deletionPolicy: 'Retain' } },
+      signal,
+    );
+  });
 }
 
 /**
