@@ -206,7 +206,12 @@ async function reconcileFencing(
   const request =
     standing?.state === 'TakenOver'
       ? undefined
-      : fencingRequestOf(gathered, recorded?.records, inheritsFences(gathered, standing));
+      : fencingRequestOf(
+          gathered,
+          recorded?.records,
+          inheritsFences(gathered, standing),
+          recorded?.unverified,
+        );
   const fences = fencing.start(key, request);
   const located = withRecordProblem(fencingView(gathered, request, fences), recorded);
   const findings = { standing, fences, deletion: deletionChecks.check(key, located.inputs) };

@@ -34,7 +34,8 @@ export async function locate(
   // The store comes first, because it also records how a move ended.
   const isUnexplained = request.recorded !== undefined && (learned.attempted ?? hasUnchecked) === undefined;
   const attempted = isUnexplained
-    ? await attemptInFences(request, placement, observations, clock, signal)
+    ? ((await unverifiedAttempt(request, placement, observations, clock, signal)) ??
+      (await attemptInFences(request, placement, observations, clock, signal)))
     : undefined;
   // Only this operator moves the application, unless it was stopped or cut off.
   const wasCertain = before !== undefined && before.whereabouts?.doubt === undefined && observations.size > 0;
@@ -105,6 +106,25 @@ async function learnFromStore(
     }
   }
   return { placement, inheritedEpoch };
+}
+
+/** A record that may be forged is never adopted, and raises doubt only if its target is seen to run that deployment. */
+async function unverifiedAttempt(
+  request: FencingRequest,
+  placement: Placement | undefined,
+  observations: Observations,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Whereabouts['attempted']> {
+  const current = placement?.active.region ?? request.spec.source.region;
+  for (const { move } of request.unverified ?? []) {
+    if (move === undefined || move.epoch <= (placement?.epoch ?? 0)) continue;
+    const { epoch, startedAt, active, left } = move;
+    if (active.region === current || !isOwnPlacement(request, move)) continue;
+    if ((await observeTarget(move, observations, clock, signal))?.runsIt === true)
+      return { epoch, startedAt, active, left, fromStore: true };
+  }
+  return undefined;
 }
 
 async function observeTarget(

@@ -43,6 +43,8 @@ export interface RecordedMoves {
   readonly records: readonly MoveRecord[] | undefined;
   /** The keys of the unusable files that may record an unknown move. Undefined until the store has been read. */
   readonly unusable: readonly string[] | undefined;
+  /** The content of those that only lack a valid signature. */
+  readonly unverified?: readonly MoveRecord[];
   /** The last readable content of each file, from which it is repaired. */
   readonly seen: StoredMoves['records'];
   readonly needsRepair: boolean;
@@ -94,7 +96,7 @@ export const createMoveRecorder = (deps: Deps): BackgroundJobs<MoveRecordRequest
     work: (request, before, signal) => synchronize(request, before, deps, signal),
     isNews: (before, result) =>
       before === undefined ||
-      (['records', 'unusable', 'writeProblem'] as const).some(
+      (['records', 'unusable', 'unverified', 'writeProblem'] as const).some(
         (field) => !isDeepStrictEqual(before[field], result?.[field]),
       ),
     next: (result) => after(result?.refreshAfter ?? RETRY_INTERVAL),
@@ -137,7 +139,7 @@ async function synchronize(
   };
 }
 
-type Files = Pick<RecordedMoves, 'records' | 'unusable' | 'seen' | 'needsRepair'>;
+type Files = Pick<RecordedMoves, 'records' | 'unusable' | 'unverified' | 'seen' | 'needsRepair'>;
 
 const NOT_READ: Files = { records: undefined, unusable: undefined, seen: new Map(), needsRepair: false };
 
@@ -149,12 +151,12 @@ function filesAfter(
   const repairable = [...(seenBefore ?? [])].filter(([key]) => unusable.has(key));
   const seen = new Map([...repairable, ...records]);
   const known = Math.max(wanted?.epoch ?? 0, ...[...seen.values()].map(({ epoch }) => epoch));
+  // A record from before a change of key hides nothing if its epoch is known.
+  const unknown = [...unusable].filter(([, claimed]) => claimed === undefined || claimed.epoch > known);
   return {
     records: [...seen.values()],
-    // A record from before a change of key hides nothing if its epoch is known.
-    unusable: [...unusable]
-      .filter(([, claimed]) => claimed === undefined || claimed.epoch > known)
-      .map(([key]) => key),
+    unusable: unknown.map(([key]) => key),
+    unverified: unknown.flatMap(([, claimed]) => claimed ?? []),
     seen,
     needsRepair: repairable.length > 0,
   };

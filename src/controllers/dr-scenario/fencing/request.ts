@@ -50,6 +50,8 @@ export interface FencingRequest {
   readonly point?: string | undefined;
   /** The records in the store that the status does not account for, newest first. Undefined until it has been read. */
   readonly recorded?: readonly MoveRecord[] | undefined;
+  /** Records without a valid signature, for example because a restore of etcd has removed their key. */
+  readonly unverified?: readonly MoveRecord[];
   /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
   readonly createdAt?: Instant | undefined;
   /** The volumes that a move replaced may have the last good data, so they do not expire. */
@@ -98,6 +100,7 @@ export function fencingRequestOf(
   inputs: ScenarioInputs,
   records: readonly MoveRecord[] | undefined,
   inheritsFences = false,
+  unverified: readonly MoveRecord[] = [],
 ): FencingRequest | undefined {
   const {
     object: { metadata },
@@ -137,6 +140,7 @@ export function fencingRequestOf(
   return {
     scenario: identityOf(inputs),
     recorded: records?.filter(isOpen).toSorted((a, b) => b.epoch - a.epoch),
+    unverified,
     createdAt: fromRfc3339(metadata.creationTimestamp ?? ''),
     spec,
     regions,

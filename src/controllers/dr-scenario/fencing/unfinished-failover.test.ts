@@ -30,3 +30,29 @@ test.each([
 
   expect([placement, whereabouts.attempted]).toEqual([undefined, expected]);
 });
+
+test.each([
+  ['raises doubt if the target runs its deployment', 'uid', true],
+  ['is ignored otherwise', 'forged', undefined],
+])('a move record without a valid signature %s', async (_, namespaceUid, fromStore) => {
+  const north = memoryCluster('eu-north', { '': ['Pod', 'Namespace'] });
+  north.put(anObject('Namespace', 'shop', { metadata: { uid: 'uid' } }), anObject('Pod', 'shop/web'));
+  const request = fencingRequestOf(aScenarioInputs(), []);
+  assert(request);
+  const { scenario } = request;
+  const unverified = [
+    { version: 1, scenario, epoch, move: { ...attempt, outcome: 'Complete', namespaceUid } },
+  ] as const;
+  const observed = { place: { cluster: north.cluster, scenario }, gate: undefined, denied: undefined };
+
+  const { placement, whereabouts } = await locate(
+    { ...request, unverified },
+    undefined,
+    new Map([['eu-north', observed]]),
+    manualClock(),
+    signal,
+  );
+
+  expect([placement, whereabouts.inheritedEpoch]).toEqual([undefined, undefined]);
+  expect(whereabouts.attempted?.fromStore).toBe(fromStore);
+});
