@@ -91,6 +91,14 @@ export function checkRetired(world: World): void {
   }
 }
 
+const hasFoundDeletionSince = (world: World, application: Application, since: number): boolean =>
+  scenariosOf(world, application)
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .some(
+      ({ type, status, lastTransitionTime = '' }) =>
+        type === 'SourceIntact' && status === 'False' && Date.parse(lastTransitionTime) > since,
+    );
+
 /** A planned move of a region that nothing disturbed does not move a dependency and refuse its dependent. */
 export function checkDependencies(world: World, { metadata, spec, status }: Execution): void {
   const createdAt = Date.parse(status?.startedAt ?? '');
@@ -103,6 +111,8 @@ export function checkDependencies(world: World, { metadata, spec, status }: Exec
     )?.status?.phase;
   for (const { dependent, dependency } of DEPENDENCIES) {
     if (!world.setup.applications.includes(dependency) || phaseOf(dependency) !== 'Succeeded') continue;
+    // A mass deletion disturbs the move when a capture finds it. The group's result must then name the separation.
+    if (hasFoundDeletionSince(world, dependent, createdAt)) continue;
     const home = world.homeOf(dependent);
     const isSeparated =
       phaseOf(dependent) === 'Refused' && home !== undefined && home !== world.homeOf(dependency);
