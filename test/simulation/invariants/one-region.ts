@@ -103,7 +103,7 @@ const hasFoundDeletionSince = (world: World, application: Application, since: nu
 export function checkDependencies(world: World, { metadata, spec, status }: Execution): void {
   const createdAt = Date.parse(status?.startedAt ?? '');
   const isUndisturbed =
-    world.lastActionAt <= createdAt + 1000 && world.faults.quietSeconds() * 1000 > world.now - createdAt;
+    world.lastActionStartedAt <= createdAt && world.faults.quietSeconds() * 1000 > world.now - createdAt;
   if ((spec?.kind !== 'Switchover' && spec?.kind !== 'Failback') || !isUndisturbed) return;
   const phaseOf = (name: string): string | undefined =>
     executions(world).find(

@@ -61,6 +61,7 @@ async function perform(world: World, step: string): Promise<(() => boolean) | un
   }
   if (chosen === undefined) return undefined;
   let outcome: Outcome;
+  world.lastActionStartedAt = world.now;
   try {
     outcome = await chosen.run();
   } catch (error) {

@@ -63,6 +63,8 @@ export class World {
   readonly cutovers = new Map<string, string | undefined>();
   /** When a user last did anything. */
   lastActionAt = 0;
+  /** When that action began. A command can return after its execution has started. */
+  lastActionStartedAt = 0;
   /** When a user last changed an application. */
   lastEditAt = 0;
   /** `recover` is running, and its preview has not been read yet. */
