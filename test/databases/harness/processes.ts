@@ -23,6 +23,10 @@ const isActive = (pid: number): boolean =>
     ),
   );
 
+/** `nsenter` stops itself when its child stops. A signal on top of that could stop it a second time, for good. */
+const stopsWithChild = (pid: number): boolean =>
+  ifAccessible(() => readFileSync(`/proc/${pid}/comm`, 'utf8')) === 'nsenter\n';
+
 /** A parent in `vfork` cannot stop before its suspended child continues, so the wait is bounded. */
 const MAX_ROUNDS = 100;
 
@@ -39,14 +43,14 @@ export async function whileSuspended<T>(init: number, work: () => Promise<T>): P
         .toSorted((a, b) => a - b);
       if (active.length === 0) break;
       for (const pid of active) {
-        signalProcess(pid, 'SIGSTOP');
+        if (!stopsWithChild(pid)) signalProcess(pid, 'SIGSTOP');
         suspended.add(pid);
       }
       await sleep(10);
     }
     return await work();
   } finally {
-    // Children continue first, because `nsenter` stops itself if it sees a stopped child.
+    // Children continue first, so that no `nsenter` stops again.
     for (const pid of [...suspended].toReversed()) signalProcess(pid, 'SIGCONT');
   }
 }
