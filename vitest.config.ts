@@ -75,7 +75,8 @@ export default defineConfig({
           chaiConfig,
           name: 'databases',
           include: ['test/databases/**/*.test.ts'],
-          maxWorkers: 1,
+          // Each site has its own network, and most of the time is spent waiting for locks to expire.
+          maxWorkers: 4,
           testTimeout: 600_000,
           hookTimeout: 600_000,
         },
