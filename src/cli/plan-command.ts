@@ -30,7 +30,7 @@ import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { compareGraphs } from './plan-graphs.ts';
 import { type Plan, planJson, planText } from './plan-text.ts';
 import { directionNotes, readScenario, type Scenario, type ScenarioKey } from './read-scenario.ts';
-import type { ScenarioFile } from './scenario-file.ts';
+import type { PolicyFile, ScenarioFile } from './scenario-file.ts';
 import { REGIONS, type SourceDeps } from './source-graph.ts';
 
 export const PLAN_FORMATS = ['text', 'json'] as const;
@@ -135,7 +135,7 @@ function readJournals({ namespace, name }: ScenarioKey, { objective }: PlanDeps,
 }
 
 /** Returns `read()`, or `without(message)` if it is forbidden. @throws KubeError for other failures */
-async function ifPermitted<T>(read: () => Promise<T>, without: (message: string) => T): Promise<T> {
+export async function ifPermitted<T>(read: () => Promise<T>, without: (message: string) => T): Promise<T> {
   try {
     return await read();
   } catch (error) {
@@ -158,8 +158,8 @@ type Validation =
   | { readonly kind: 'refused'; readonly message: string };
 
 /** Has the API server check the file as `kubectl apply --dry-run=server` does. @throws KubeError */
-async function validate(
-  { object }: Extract<ScenarioFile, { kind: 'scenario' }>,
+export async function validate(
+  { object, kind }: Extract<ScenarioFile, { kind: 'scenario' }> | PolicyFile,
   { objective }: PlanDeps,
   signal: AbortSignal,
 ): Promise<Validation> {
@@ -177,7 +177,7 @@ async function validate(
         ],
       };
     if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
-      return { kind: 'refused', message: `the API server rejected this scenario: ${error.message}` };
+      return { kind: 'refused', message: `the API server rejected this ${kind}: ${error.message}` };
     // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
     if (error.code === 'NotFound')
       return {

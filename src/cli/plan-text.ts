@@ -68,7 +68,7 @@ export function planText(plan: Plan, style: Style): string {
 const findingText = ({ object, message, remedy }: Finding): string =>
   `A failover could not start: ${object}: ${message} (${remedy}).`;
 
-function specSection(changes: readonly SpecChange[], style: Style): readonly string[] {
+export function specSection(changes: readonly SpecChange[], style: Style): readonly string[] {
   if (changes.length === 0) return ['Spec: no change'];
   const rows = changes.flatMap((change): readonly (readonly string[])[] =>
     change.kind === 'value'

@@ -27,6 +27,7 @@ import { addNotifyCommand } from './notify-command.ts';
 import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
+import { planPolicy } from './plan-policy.ts';
 import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
 import { addPointsCommand } from './points-command.ts';
 import { addRecoverCommand } from './recover-command.ts';
@@ -36,7 +37,7 @@ import { addResticCommand } from './restic-command.ts';
 import { addRestoreCommands } from './restore-commands.ts';
 import { restrictedClient } from './restricted-client.ts';
 import { addScanCommand } from './scan-command.ts';
-import { readScenarioFile } from './scenario-file.ts';
+import { readPlannedFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
 import { addExportCommand, addUndeleteCommand } from './store-commands.ts';
 import {
@@ -152,8 +153,10 @@ function addPlanCommand(program: Command, run: (options: PlanOptions) => Promise
   withCommonOptions(
     program
       .command('plan')
-      .description('Preview which objects a changed scenario would add, drop or reorder; changes nothing')
-      .requiredOption('-f, --filename <file>', 'YAML with the DRScenario; - for stdin'),
+      .description(
+        'Preview a change to a scenario (its objects and order) or a policy (its scenarios); changes nothing',
+      )
+      .requiredOption('-f, --filename <file>', 'YAML with the DRScenario or DRPolicy; - for stdin'),
   )
     .addOption(format.choices(PLAN_FORMATS).default('text'))
     .addOption(operatorNamespaceOption())
@@ -175,11 +178,11 @@ async function runPlan(options: PlanOptions, cli: CliContext): Promise<Outcome> 
   const text = await cli.read(filename);
   if (text === undefined) return problem(`${filename} does not exist or cannot be read: pass -f FILE`);
   return withObjective(options, cli, async (objective, fallback) => {
-    const file = readScenarioFile(text, { name: filename, namespace, fallback });
+    const file = readPlannedFile(text, { name: filename, namespace, fallback });
     if (file.kind === 'invalid') return problem(file.message);
     const connect = (connection: Connection, name: string) => restrictedClient(cli.connect(connection, name));
     const { clock, signal } = cli;
     const deps = { objective, operatorNamespace, connect, clock, style: styleOf(cli) };
-    return plan(file, output, deps, signal);
+    return file.kind === 'policy' ? planPolicy(file, output, deps, signal) : plan(file, output, deps, signal);
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Reads the single DRScenario in a YAML file. Every error
+ * Reads the single DRScenario or DRPolicy in a YAML file. Every error
  * names the invalid field.
  */
 
@@ -7,6 +7,7 @@ import { loadAll, YAMLException } from 'js-yaml';
 import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
+import { type DRPolicySpec, drPolicyKind, drPolicySpec, drPolicyStatus } from '../api/v1alpha1/dr-policy.ts';
 import {
   type DRScenarioSpec,
   drScenarioKind,
@@ -24,30 +25,66 @@ export type ScenarioFile =
       /** With defaults filled in. */
       readonly spec: DRScenarioSpec;
     }
-  | { readonly kind: 'invalid'; readonly message: string };
+  | Invalid;
 
-const invalid = (message: string): ScenarioFile => ({ kind: 'invalid', message });
+interface Invalid {
+  readonly kind: 'invalid';
+  readonly message: string;
+}
 
-/**
- * @param name of the file, for messages
- * @param namespace of the command line; must agree with the file's when both are given
- * @param fallback namespace when neither says one
- */
-export function readScenarioFile(
+const invalid = (message: string): Invalid => ({ kind: 'invalid', message });
+
+export interface PolicyFile {
+  readonly kind: 'policy';
+  readonly object: KubeObject;
+  readonly spec: DRPolicySpec;
+}
+
+interface FileOptions {
+  /** Of the file, for messages. */
+  readonly name: string;
+  /** Of the command line; must agree with the file's when both are given. */
+  readonly namespace: string | undefined;
+  /** The namespace if neither has one. */
+  readonly fallback: string;
+}
+
+export function readScenarioFile(text: string, options: FileOptions): ScenarioFile {
+  const read = readObject(text, drScenarioKind.kind, options);
+  if (read.kind === 'invalid') return read;
+  const parsed = parseResource(read.object, { spec: drScenarioSpec, status: drScenarioStatus });
+  return parsed.kind === 'invalid'
+    ? invalid(`${options.name}: ${parsed.message}`)
+    : { kind: 'scenario', object: read.object, spec: parsed.spec };
+}
+
+/** A file with both kinds is planned as its scenario. */
+export function readPlannedFile(text: string, options: FileOptions): ScenarioFile | PolicyFile {
+  const documents = parseDocuments(text);
+  if (typeof documents === 'string' || documents.some((one) => one['kind'] === drScenarioKind.kind))
+    return readScenarioFile(text, options);
+  if (!documents.some((one) => one['kind'] === drPolicyKind.kind))
+    return invalid(`${options.name} has no DRScenario or DRPolicy: nothing to plan`);
+  const read = readObject(text, drPolicyKind.kind, options);
+  if (read.kind === 'invalid') return read;
+  const parsed = parseResource(read.object, { spec: drPolicySpec, status: drPolicyStatus });
+  return parsed.kind === 'invalid'
+    ? invalid(`${options.name}: ${parsed.message}`)
+    : { kind: 'policy', object: read.object, spec: parsed.spec };
+}
+
+function readObject(
   text: string,
-  {
-    name,
-    namespace,
-    fallback,
-  }: { readonly name: string; readonly namespace: string | undefined; readonly fallback: string },
-): ScenarioFile {
+  kind: string,
+  { name, namespace, fallback }: FileOptions,
+): { readonly kind: 'object'; readonly object: KubeObject } | Invalid {
   const documents = parseDocuments(text);
   if (typeof documents === 'string') return invalid(`${name}: ${documents}`);
-  const [document, ...more] = documents.filter((one) => textAt(one, 'kind') === drScenarioKind.kind);
-  if (document === undefined) return invalid(`${name} has no DRScenario: nothing to plan`);
+  const [document, ...more] = documents.filter((one) => textAt(one, 'kind') === kind);
+  if (document === undefined) return invalid(`${name} has no ${kind}: nothing to plan`);
   if (more.length > 0)
     return invalid(
-      `${name} has ${more.length + 1} DRScenarios: plan them one at a time, each in its own file`,
+      `${name} has ${more.length + 1} ${kind.replace(/y$/, 'ie')}s: plan them one at a time, each in its own file`,
     );
   const apiVersion = textAt(document, 'apiVersion');
   if (apiVersion !== API_VERSION)
@@ -63,11 +100,7 @@ export function readScenarioFile(
     // A file made by `kubectl get -o yaml` has an old resourceVersion and more, which the server would refuse.
     ...pick(fieldsAt(document, 'metadata'), ['labels', 'annotations']),
   };
-  const object = { apiVersion, kind: drScenarioKind.kind, metadata, spec: document['spec'] };
-  const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
-  return parsed.kind === 'invalid'
-    ? invalid(`${name}: ${parsed.message}`)
-    : { kind: 'scenario', object, spec: parsed.spec };
+  return { kind: 'object', object: { apiVersion, kind, metadata, spec: document['spec'] } };
 }
 
 /** Reads a file that must hold the named scenario. The namespace defaults to the file's, and then to `default`. */

@@ -78,7 +78,7 @@ export async function sourceGraph(
 }
 
 /** @throws KubeError */
-async function connectionOf(
+export async function connectionOf(
   name: string,
   { objective, operatorNamespace, clock }: SourceDeps,
   signal: AbortSignal,

@@ -99,6 +99,13 @@ const coverage = z.object({
 });
 export type RegionCoverage = z.infer<typeof coverage>;
 
+const following = z.object({
+  since: timestamp.describe('When the applications began to leave the source region.'),
+  until: timestamp.optional().describe('When they were seen to have returned.'),
+  cluster: z.string().max(64).optional().describe('Internal: the UID of the cluster that they moved to.'),
+});
+export type Following = z.infer<typeof following>;
+
 export const drPolicyStatus = z.object({
   observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
   sourceCluster: z
@@ -109,6 +116,14 @@ export const drPolicyStatus = z.object({
   coverage: coverage
     .optional()
     .describe('The source region when it was last read, as far as the access rules show it.'),
+  following: following
+    .optional()
+    .describe('Namespaces that are created in the recovery region during this period get a scenario.'),
+  recoveryCoverage: coverage
+    .optional()
+    .describe(
+      'The recovery region when it was last read: the applications that run there, and its new namespaces.',
+    ),
   conditions: conditions.optional(),
 });
 export type DRPolicyStatus = z.infer<typeof drPolicyStatus>;

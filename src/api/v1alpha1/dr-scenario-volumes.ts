@@ -29,9 +29,9 @@ const pathInVolume = textMatching(
   { max: 255 },
 );
 
-const pvcPatterns = (meaning: string) =>
+const pvcPatterns = (meaning: string, pattern = pvcPattern) =>
   z
-    .array(pvcPattern)
+    .array(pattern)
     .max(128)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
@@ -45,7 +45,12 @@ const mover = z.object({
       'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
     ),
   allowLiveCopy: pvcPatterns(
-    'that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.',
+    'that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.',
+    textMatching(
+      /^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$/,
+      'must name PVCs as namespace/name, e.g. shop/uploads, shop/* or */*',
+      { max: 317 },
+    ),
   ),
   blocks: pvcPatterns(
     'whose file system is copied as blocks, which suits large databases. They need CSI block storage with snapshots, and the same fsType in both regions. PVCs with volumeMode Block are always copied so.',

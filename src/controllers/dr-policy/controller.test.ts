@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { reversedStatus } from '../../../test/support/moves.ts';
@@ -72,7 +72,7 @@ function setup(...objects: KubeObject[]) {
       retention: findCondition(status?.conditions, 'RetentionValid')?.reason,
     };
   }
-  return { objective, source, target, pass };
+  return { objective, source, target, pass, status: () => status };
 }
 
 it('joins the namespaces of an application in its best tier, and skips empty ones', async () => {
@@ -191,4 +191,116 @@ it('reports a contradictory maxAge until it is corrected, and still protects', a
 
   expect(await withMaxAge('1m')).toMatchObject({ names: ['shop'], retention: 'MaxAgeTooShort' });
   expect((await withMaxAge('720h')).retention).toBeUndefined();
+});
+
+it.each([
+  ['Accepted', 'ScenarioRejected'],
+  ['Feasible', 'Generated'],
+])('reports a scenario whose condition %s is False', async (type, reason) => {
+  const { pass, objective, status } = setup(...application('shop'));
+  await pass();
+  expect(findCondition(status()?.conditions, 'ScenariosHealthy')?.status).toBe('Unknown');
+  const condition = {
+    type,
+    status: 'False',
+    reason: 'Any',
+    message: 'the cause',
+    lastTransitionTime: '2026-01-01T00:00:00Z',
+  };
+
+  objective.setStatus('DRScenario.antipode.dev/dr/shop', { ...protectedStatus, conditions: [condition] });
+
+  expect((await pass()).reason).toBe(reason);
+  expect(findCondition(status()?.conditions, 'ScenariosHealthy')).toMatchObject({
+    status: 'False',
+    message: expect.stringContaining('shop: the cause'),
+  });
+});
+
+const minutesAgo = (age: number): string => new Date(manualClock().now() - age * 60_000).toISOString();
+const created = (name: string, age: number, labels = {}) => [
+  anObject('Namespace', name, { metadata: { labels, creationTimestamp: minutesAgo(age) } }),
+  aWorkload('Deployment', `${name}/web`),
+];
+
+describe('ten minutes after a failover', () => {
+  const { region } = handwritten.recovery;
+  async function failedOver(closable = true, staying: readonly string[] = []) {
+    const world = setup(...['shop', ...staying].flatMap((name) => application(name)));
+    await world.pass();
+    const placement = { ...reversedStatus('west', region).placement, startedAt: minutesAgo(10) };
+    const runIn = (activeRegion: string) =>
+      world.objective.setStatus('DRScenario.antipode.dev/dr/shop', {
+        activeRegion,
+        placement,
+        gates: [{ region, closable }],
+      });
+    runIn(region);
+    world.target.put(...created('shop', 9), ...created('local', 11), ...created('new', 5));
+    return { ...world, runIn };
+  }
+
+  it('protects new namespaces in both regions, and leaves older ones to the recovery region', async () => {
+    const { pass, source, objective, status } = await failedOver();
+    source.put(...application('wiki'));
+
+    expect(await pass()).toMatchObject({ names: ['shop', 'wiki', 'new'], reason: 'Generated' });
+    expect(
+      objective
+        .all({ group: 'antipode.dev', kind: 'DRScenario' })
+        .map(({ metadata }) => metadata.labels?.['antipode.dev/starts-in-recovery']),
+    ).toEqual([undefined, undefined, 'true']);
+    expect(status()?.recoveryCoverage?.entries.map(({ name }) => name)).toEqual(['shop', 'new']);
+  });
+
+  it('does not follow a minority that has left a healthy region', async () => {
+    const { pass } = await failedOver(true, ['wiki']);
+
+    expect((await pass()).names).toEqual(['shop', 'wiki']);
+  });
+
+  it('reports a new namespace if replication cannot be reversed', async () => {
+    const { pass } = await failedOver(false);
+
+    expect(await pass()).toMatchObject({ names: ['shop'], reason: 'SourceLeft' });
+  });
+
+  it('takes neither a namespace that both regions have, nor a restored one', async () => {
+    const { pass, source, target } = await failedOver();
+    source.put(...application('new'));
+    target.put(...created('restored', 5, { 'antipode.dev/scenario': 'dr.lost' }));
+
+    expect(await pass()).toMatchObject({ names: ['shop'], reason: 'SourceLeft' });
+  });
+
+  it('leaves a namespace to a policy of the recovery region', async () => {
+    const { pass, objective } = await failedOver();
+    const spec = {
+      source: { region },
+      recovery: { region: 'west' },
+      tiers: [{ name: 'all', objectives: handwritten.objectives }],
+    };
+    objective.put(own('DRPolicy', { ...key, name: 'north' }, { spec }));
+
+    expect(await pass()).toMatchObject({ names: ['shop'], reason: 'Generated' });
+  });
+
+  it('suspends the scenario of a new namespace that is then ignored', async () => {
+    const { pass, target } = await failedOver();
+    await pass();
+
+    target.put(...created('new', 5, { 'antipode.dev/ignore': 'true' }));
+
+    expect((await pass()).specs[1]).toHaveProperty('suspend', true);
+  });
+
+  it('still takes a namespace from just before the failback, but no later one', async () => {
+    const { pass, target, runIn } = await failedOver();
+    await pass();
+
+    runIn('west');
+    target.put(...created('late', 1), ...created('after', -1));
+
+    expect((await pass()).names).toEqual(['shop', 'new', 'late']);
+  });
 });

@@ -1,6 +1,6 @@
-/** Reads the namespaces and PVCs of a policy's source region, as far as its access rules allow. */
+/** Reads the namespaces and PVCs of one of a policy's regions, as far as its access rules allow. */
 import type { KubeObject } from '../../api/object.ts';
-import { COPY_LABEL, FENCE_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { COPY_LABEL, FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { allows, toUse } from '../../domain/access/grant.ts';
 import { isOpenIn } from '../../domain/fencing/epochs.ts';
@@ -8,7 +8,7 @@ import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { areStarting, type SourceNamespace, scenarioNameOf } from '../../domain/policy/generate.ts';
 import type { PolicyObject } from '../../domain/region/plan.ts';
-import type { Instant } from '../../domain/time.ts';
+import { fromRfc3339, type Instant } from '../../domain/time.ts';
 import { placementIn } from '../../fencing/policy.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
@@ -44,7 +44,7 @@ const CONTENT = [PODS, PVCS, CRON_JOBS, SERVICES, CONFIG_MAPS, SECRETS];
  */
 export async function readPolicySource(
   cluster: Cluster,
-  isKnown: (namespace: Pick<SourceNamespace, 'name' | 'labels'>) => boolean,
+  isKnown: (namespace: Pick<SourceNamespace, 'name' | 'labels' | 'createdAt'>) => boolean,
   now: Instant,
   signal: AbortSignal,
 ): Promise<PolicySource> {
@@ -60,21 +60,27 @@ export async function readPolicySource(
     cluster.list(PVCS, {}, signal),
     sharedClient(cluster).list(ADMISSION_POLICIES, { labelSelector: FENCE_LABEL }, signal),
   ]);
+  const placements = fences.items.flatMap((fence) => placementIn(fence) ?? []);
+  const moved = new Set(
+    placements.flatMap(({ left, active }) => (left === undefined ? [] : active.namespaces)),
+  );
   const fenced = new Set(
-    fences.items
-      .flatMap((fence) => placementIn(fence) ?? [])
+    placements
       .filter((placement) => !isOpenIn(placement, cluster.name))
       .flatMap(({ left, active }) => (left ?? active).namespaces),
   );
   const namespaces = await inParallel(
     all.items.filter(keep),
     8,
-    async ({ metadata: { name, labels = {} } }) => ({
-      name,
-      labels,
-      isFenced: fenced.has(name),
-      ...(isKnown({ name, labels }) ? { isEmpty: false } : await contentOf(name, cluster, now, signal)),
-    }),
+    async ({ metadata: { name, labels = {}, creationTimestamp = '' } }) => {
+      const namespace = { name, labels, createdAt: fromRfc3339(creationTimestamp) };
+      return {
+        ...namespace,
+        isFenced: fenced.has(name),
+        hasMoved: moved.has(name) || labels[SCENARIO_LABEL] !== undefined,
+        ...(isKnown(namespace) ? { isEmpty: false } : await contentOf(name, cluster, now, signal)),
+      };
+    },
   );
   // Read last, so that no namespace of a new cluster is attributed to the old one.
   return {

@@ -9,6 +9,7 @@ import {
 } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../conditions.ts';
+import { isInitial } from './initial-placement.ts';
 import { abandonedTarget } from './unfenced-regions.ts';
 
 export interface FencingState {
@@ -67,7 +68,13 @@ export const FORMER_REGION_ADVICE =
   'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
 
 /** The state once the fences match the placement. */
-export function stateAtRest(scenario: Named, { active, left, state, settled }: Placement): FencingState {
+export function stateAtRest(scenario: Named, placement: Placement): FencingState {
+  const { active, left, state, settled } = placement;
+  if (isInitial(placement))
+    return {
+      kind: 'Fenced',
+      message: `the application was first deployed in ${active.region}, so there is no region to fence`,
+    };
   if (left === undefined && state === 'Partial')
     return undecided(
       scenario,

@@ -11,6 +11,7 @@ import { type DRPolicySpec, drPolicySpec } from '../../api/v1alpha1/dr-policy.ts
 import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../api/v1alpha1/dr-scenario.ts';
 import { covers } from '../access/grant.ts';
 import { DR_TEST_LABEL } from '../dr-test/network-policies.ts';
+import { STARTS_IN_RECOVERY_LABEL } from '../fencing/initial-placement.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { type Labels, matches, selectorAt } from '../graph/labels.ts';
 import { replicasOf } from '../graph/readiness/replicas.ts';
@@ -23,6 +24,7 @@ import { scenarioKeyOf } from '../region/order.ts';
 import type { PolicyObject } from '../region/plan.ts';
 import { type Instant, minutes } from '../time.ts';
 
+export const POLICY_FIELD_MANAGER = 'antipode-policy';
 const TIER_LABEL = 'antipode.dev/tier';
 /** On namespaces. */
 const APPLICATION_LABEL = 'antipode.dev/application';
@@ -46,6 +48,9 @@ export interface SourceNamespace {
   readonly isEmpty: boolean;
   readonly isFenced: boolean;
   readonly isStarting?: boolean;
+  readonly createdAt?: Instant | undefined;
+  /** A scenario has restored it, or has moved an application into it. */
+  readonly hasMoved?: boolean;
 }
 
 const START_TIME = minutes(5);
@@ -118,19 +123,28 @@ export const hasScenario = (naming: readonly ScenarioObject[]): boolean =>
       scenario.labels?.[SUSPENDED_LABEL] !== 'deselected' && !selectsOnlySettings(specOf(scenario).resources),
   );
 
+/** Its application was first deployed in the recovery region, and has not moved since. A rollback is no move. */
+export const hasStartedInRecovery = ({ labels, spec, status }: ScenarioObject): boolean =>
+  labels?.[STARTS_IN_RECOVERY_LABEL] === 'true' && status.activeRegion !== spec.source.region;
+
 interface Application {
   readonly name: string;
   readonly namespaces: readonly string[];
   readonly tier: Pick<DRScenarioSpec, 'objectives' | 'priority'> & { readonly name: string | undefined };
   readonly suspendedBecause: string | undefined;
+  readonly startsInRecovery?: boolean;
 }
 
-/** @param source the namespaces that are known. The scenarios of others only follow changes to the policy. */
+/**
+ * @param source the namespaces that are known. The scenarios of others only follow changes to the policy.
+ * @param recovery the namespaces of the recovery region that have a scenario of this policy, or may get one
+ */
 export function generateScenarios(
   policy: PolicyObject,
   source: readonly SourceNamespace[] | undefined,
   scenarios: readonly ScenarioObject[],
   queued?: ReadonlySet<string>,
+  recovery: readonly SourceNamespace[] = [],
 ): readonly KubeObject[] {
   const { spec } = policy;
   const naming = scenariosByNamespace(spec.source.region, scenarios);
@@ -143,20 +157,17 @@ export function generateScenarios(
       .map(({ name }) => name),
   );
   const usable = new Map(source?.filter(({ isFenced }) => !isFenced).map((one) => [one.name, one]));
-  const added = groupBy(
-    [...usable.values()].filter(
-      (one) =>
-        !one.isEmpty &&
-        one.isStarting !== true &&
-        !written.has(one.name) &&
-        !hasScenario(naming(one.name)) &&
-        tierIndexOf(one, spec) >= 0,
-    ),
-    (one) => {
-      const name = scenarioNameOf(one);
-      return taken.has(name) ? distinctName(name, [policy.name], MAX_SCENARIO_NAME) : name;
-    },
-  );
+  const inRecovery = new Map(recovery.map((one) => [one.name, one]));
+  const needsScenario = (one: SourceNamespace): boolean =>
+    !one.isEmpty &&
+    one.isStarting !== true &&
+    !written.has(one.name) &&
+    !hasScenario(naming(one.name)) &&
+    tierIndexOf(one, spec) >= 0;
+  const added = groupBy([...usable.values()].filter(needsScenario), (one) => {
+    const name = scenarioNameOf(one);
+    return taken.has(name) ? distinctName(name, [policy.name], MAX_SCENARIO_NAME) : name;
+  });
   const tierOf = (namespaces: readonly SourceNamespace[]) =>
     spec.tiers[Math.min(...namespaces.map((one) => tierIndexOf(one, spec)).filter((index) => index >= 0))];
   const existing = own.map((scenario): Application => {
@@ -171,8 +182,12 @@ export function generateScenarios(
       priority,
     };
     const kept = owners.namespacesOf(scenario);
-    const isHome = activeRegionOf(scenario) === spec.source.region && scenario.status.phase !== 'FailingOver';
-    const seen = isHome ? [...kept.flatMap((one) => usable.get(one) ?? []), ...(added.get(name) ?? [])] : [];
+    const startsInRecovery = hasStartedInRecovery(scenario);
+    const isHome = startsInRecovery || activeRegionOf(scenario) === spec.source.region;
+    const atHome = startsInRecovery
+      ? kept.flatMap((one) => inRecovery.get(one) ?? [])
+      : [...kept.flatMap((one) => usable.get(one) ?? []), ...(added.get(name) ?? [])];
+    const seen = isHome && scenario.status.phase !== 'FailingOver' ? atHome : [];
     const current = tierOf(seen);
     const isDeselected = seen.length === 0 ? labels[SUSPENDED_LABEL] === 'deselected' : current === undefined;
     const { state, owner } = owners.standings.get(scenarioKeyOf(scenario)) ?? {};
@@ -181,17 +196,27 @@ export function generateScenarios(
       name,
       namespaces: [...new Set([...kept, ...seen.map((one) => one.name)])],
       tier: current ?? tier,
+      startsInRecovery,
       suspendedBecause: isDeselected ? 'deselected' : isHandwritten ? 'handwritten' : undefined,
     };
   });
   const known = new Set([...taken, ...own.map(({ name }) => name)]);
-  const created = [...added].flatMap(([name, namespaces]): readonly Application[] => {
-    const tier = tierOf(namespaces);
-    return tier === undefined || known.has(name)
-      ? []
-      : [{ name, namespaces: namespaces.map((one) => one.name), tier, suspendedBecause: undefined }];
+  const applicationsOf = (groups: typeof added) =>
+    [...groups].flatMap(([name, namespaces]): readonly Application[] => {
+      const tier = tierOf(namespaces);
+      return tier === undefined || known.has(name)
+        ? []
+        : [{ name, namespaces: namespaces.map((one) => one.name), tier, suspendedBecause: undefined }];
+    });
+  const created = applicationsOf(added);
+  for (const { name } of created) known.add(name);
+  // A scenario that has moved cannot take another namespace, because its fences list them.
+  const newcomers = groupBy(recovery.filter(needsScenario), (one) => {
+    const name = scenarioNameOf(one);
+    return known.has(name) ? distinctName(name, [policy.name, one.name], MAX_SCENARIO_NAME) : name;
   });
-  return [...existing, ...created].map((application) => manifestOf(application, policy));
+  const followed = applicationsOf(newcomers).map((one) => ({ ...one, startsInRecovery: true }));
+  return [...existing, ...created, ...followed].map((application) => manifestOf(application, policy));
 }
 
 export const applicationOf = ({ name, labels }: NamedAndLabelled): string =>
@@ -202,12 +227,13 @@ export const scenarioNameOf = (namespace: NamedAndLabelled): string =>
 
 /** It has no owner reference, so that deleting the policy leaves it. Users can add the fields that it lacks, such as `dns`. */
 function manifestOf(
-  { name, namespaces, tier, suspendedBecause }: Application,
+  { name, namespaces, tier, suspendedBecause, startsInRecovery }: Application,
   policy: PolicyObject,
 ): KubeObject {
   const { source, recovery, template } = policy.spec;
   const labels = {
     [POLICY_LABEL]: policy.name,
+    ...(startsInRecovery === true && { [STARTS_IN_RECOVERY_LABEL]: 'true' }),
     ...(tier.name !== undefined && { [TIER_LABEL]: tier.name }),
     ...(suspendedBecause !== undefined && { [SUSPENDED_LABEL]: suspendedBecause }),
   };

@@ -115,7 +115,7 @@ export function planRegion(
       ],
     };
   });
-  const isWhole = (group.only ?? group.matchLabels) === undefined && kind !== 'Failback';
+  const isWhole = (group.only ?? group.matchLabels) === undefined;
   const unprotected = isWhole ? withoutScenario(request, facts.scenarios, policies) : [];
   const returning = scenarios.filter(({ blocker }) => blocker === undefined);
   const totalMillis = millis(Math.max(0, ...returning.map(({ readyMillis }) => readyMillis)));
@@ -215,14 +215,21 @@ function warningFinder(
   };
 }
 
+const reportsOn = (region: string, policies: readonly PolicyObject[]) =>
+  policies.flatMap((policy) => {
+    const { spec, status } = policy;
+    if (spec.source.region === region) return { ...policy, coverage: status.coverage };
+    return spec.recovery.region === region && status.following
+      ? { ...policy, coverage: status.recoveryCoverage }
+      : [];
+  });
+
 /** Lists each namespace and PVC once, although several policies may report on a region. */
 export function coverageEntries(
   region: string,
   policies: readonly PolicyObject[],
 ): RegionCoverage['entries'] {
-  const entries = policies
-    .filter(({ spec }) => spec.source.region === region)
-    .flatMap(({ status }) => status.coverage?.entries ?? []);
+  const entries = reportsOn(region, policies).flatMap(({ coverage }) => coverage?.entries ?? []);
   return [...groupBy(entries, ({ name }) => name).values()].flatMap(
     (same) => same.find(({ state }) => state === 'Unprotected') ?? same.slice(0, 1),
   );
@@ -237,10 +244,19 @@ function withoutScenario(
   const covered = new Set(
     scenarios
       .filter((scenario) => !isRejected(scenario) && standsForNamespace(scenario))
-      .map(specOf)
-      .filter(({ suspend, source }) => !suspend && source.region === region)
-      .flatMap(({ resources }) => resources.namespaces),
+      .flatMap((scenario) => {
+        const { suspend, source, resources } = specOf(scenario);
+        if (suspend) return [];
+        if (isDueFor(request, scenario)) return currentNamespaces(scenario);
+        return source.region === region ? resources.namespaces : [];
+      }),
   );
+  const isLost = ({ name, state }: { readonly name: string; readonly state: string }): boolean =>
+    state === 'Unprotected' && !name.includes('/') && !covered.has(name);
+  if (request.kind === 'Failback')
+    return policies
+      .filter(({ spec }) => [spec.source.region, spec.recovery.region].includes(region))
+      .flatMap(({ status }) => status.recoveryCoverage?.entries.filter(isLost) ?? []);
   const suspended = scenarios
     .filter(isInScope(request))
     .filter(
@@ -259,9 +275,7 @@ function withoutScenario(
   const entries = new Map(
     [...suspended, ...coverageEntries(region, policies)].map((entry) => [entry.name, entry]),
   );
-  return [...entries.values()].filter(
-    ({ name, state }) => state === 'Unprotected' && !name.includes('/') && !covered.has(name),
-  );
+  return [...entries.values()].filter(isLost);
 }
 
 /**
@@ -351,18 +365,16 @@ export function describeCoverageOf(
 ): readonly string[] {
   const counts = (of: RegionCoverage['pvcs'], what: string): string =>
     `${counted(of.protected, what)} protected, ${of.unprotected} not, ${of.ignored} ignored`;
-  const sentences = policies
-    .filter(({ spec }) => spec.source.region === region)
-    .map(({ namespace, name, status: { coverage, conditions } }) => {
-      const covered = findCondition(conditions, 'Covered');
-      if (coverage !== undefined && covered?.status !== 'Unknown' && isOutdated(coverage, now))
-        return `DRPolicy ${namespace}/${name}: unknown (not updated since ${coverage.observedAt}: run kubectl dr doctor)`;
-      const stale =
-        covered?.status === 'Unknown'
-          ? ` (not read since ${covered.lastTransitionTime}: ${covered.message})`
-          : '';
-      return `DRPolicy ${namespace}/${name}: ${coverage === undefined ? 'unknown' : `${counts(coverage.namespaces, 'namespace')}; ${counts(coverage.pvcs, 'PVC')}`}${stale}`;
-    });
+  const sentences = reportsOn(region, policies).map(({ namespace, name, coverage, spec, status }) => {
+    const covered = spec.source.region === region ? findCondition(status.conditions, 'Covered') : undefined;
+    if (coverage !== undefined && covered?.status !== 'Unknown' && isOutdated(coverage, now))
+      return `DRPolicy ${namespace}/${name}: unknown (not updated since ${coverage.observedAt}: run kubectl dr doctor)`;
+    const stale =
+      covered?.status === 'Unknown'
+        ? ` (not read since ${covered.lastTransitionTime}: ${covered.message})`
+        : '';
+    return `DRPolicy ${namespace}/${name}: ${coverage === undefined ? 'unknown' : `${counts(coverage.namespaces, 'namespace')}; ${counts(coverage.pvcs, 'PVC')}`}${stale}`;
+  });
   return sentences.length === 0
     ? [`No DRPolicy reports on ${region}, so namespaces without a scenario are not known`]
     : sentences;

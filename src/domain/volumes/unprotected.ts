@@ -27,9 +27,18 @@ type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>;
 /** `namespace/name`, from `PersistentVolumeClaim/namespace/name`. */
 export const pvcNameFromKey = (key: string): string => key.slice(key.indexOf('/') + 1);
 
-/** @param claim `namespace/name` */
-export const isLiveCopyAllowed = (claim: string, { volumes }: Spec['replication']): boolean =>
-  (volumes.mover?.allowLiveCopy ?? []).some((pattern) => matchesWildcard(pattern, claim));
+/**
+ * The author of a pattern for many namespaces does not know their databases, so it accepts no risk for those.
+ * @param claim `namespace/name`
+ */
+export const isLiveCopyAllowed = (
+  claim: string,
+  { volumes }: Spec['replication'],
+  content: 'Files' | 'Database',
+): boolean =>
+  (volumes.mover?.allowLiveCopy ?? []).some(
+    (pattern) => matchesWildcard(pattern, claim) && (content === 'Files' || !/\*.*\//.test(pattern)),
+  );
 
 /** Most urgent first. */
 export const unprotectedOf = (volumes: readonly VolumeStatus[], spec: Spec): readonly Unprotected[] =>
@@ -50,12 +59,15 @@ export function whyUnprotected(
   if (problem !== undefined) return { claim, ...problem };
   if (volume.database?.unflushed === true && replication.databases?.enabled === true)
     return { claim, reason: 'DatabaseNotFlushed', message: volume.database.warning ?? '' };
-  if (consistency === 'None' && !isLiveCopyAllowed(claim, replication))
+  if (
+    consistency === 'None' &&
+    !isLiveCopyAllowed(claim, replication, volume.database ? 'Database' : 'Files')
+  )
     return {
       claim,
       reason: 'LiveCopyNotAllowed',
       message:
-        'it is copied while in use, so a database on it may not recover. Use a database profile (spec.replication.databases), a held hook or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it in spec.replication.volumes.mover.allowLiveCopy',
+        'it is copied while in use, so a database on it may not recover. Use a database profile (spec.replication.databases), a held hook or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it by namespace and name in spec.replication.volumes.mover.allowLiveCopy',
     };
   if (restored?.region === recovery.region) return undefined;
   const next = traits.isMaintained

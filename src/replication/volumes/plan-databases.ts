@@ -33,7 +33,7 @@ export async function planDatabases(
     const needsNoLock =
       replication.databases?.enabled !== true ||
       surveyed.isQuiesced ||
-      (!isAtomic && isLiveCopyAllowed(pvcNameFromKey(claim), replication));
+      (!isAtomic && isLiveCopyAllowed(pvcNameFromKey(claim), replication, 'Database'));
     copies.set(claim, {
       stage,
       isAtomic,

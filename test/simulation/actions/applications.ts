@@ -16,10 +16,10 @@ import { type Action, type Actions, type Choice, choice, forEachApplication } fr
 
 const EXTRA_VOLUME = 'archive';
 
-export function deployApplication(world: World, application: Application): void {
-  const { truth, regions, setup } = world;
-  deploy(regions[0], application, setup.applications.includes('login'));
-  if (setup.database === 'cluster' && application === 'login') deployDatabase(regions[0]);
+export function deployApplication(world: World, application: Application, region = world.regions[0]): void {
+  const { truth, setup } = world;
+  deploy(region, application, setup.applications.includes('login'));
+  if (setup.database === 'cluster' && application === 'login') deployDatabase(region);
   truth.retired.delete(application);
   truth.deployedAt.set(application, world.now);
   for (const volume of VOLUMES_OF[application]) truth.newVolumes.add(`${application}/${volume}`);
@@ -68,6 +68,13 @@ export const APPLICATION_ACTIONS: Actions = {
           (region) => !region.isDown && region.api.get('Namespace', '', name) === undefined,
         ),
       ).flatMap((name) => choice(name, () => deployApplication(world, name))),
+  },
+  'create-namespace-after-move': {
+    weight: 0,
+    choices: (world) =>
+      APPLICATIONS.filter((name) => !world.truth.deployedAt.has(name)).flatMap((name) =>
+        choice(name, () => deployApplication(world, name, world.regions[1])),
+      ),
   },
   'delete-namespace': {
     choices: forEachApplication((world, application, home) => {

@@ -1002,12 +1002,12 @@ spec:
                                   description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
                                   type: boolean
                                 allowLiveCopy:
-                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.
                                   type: array
                                   items:
                                     x-kubernetes-validations:
-                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
-                                        message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                      - rule: self.matches(r'^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                        message: must name PVCs as namespace/name, e.g. shop/uploads, shop/* or */*
                                     type: string
                                     minLength: 1
                                     maxLength: 317
@@ -2542,6 +2542,105 @@ spec:
                   maxLength: 64
                 coverage:
                   description: The source region when it was last read, as far as the access rules show it.
+                  type: object
+                  properties:
+                    observedAt:
+                      description: When the region was last read, to the minute.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    namespaces:
+                      description: Numbers of namespaces.
+                      type: object
+                      properties:
+                        protected:
+                          description: Protected now.
+                          type: integer
+                          format: int64
+                        ignored:
+                          description: Unprotected on purpose, or empty.
+                          type: integer
+                          format: int64
+                        unprotected:
+                          description: Neither.
+                          type: integer
+                          format: int64
+                      required:
+                        - protected
+                        - ignored
+                        - unprotected
+                    pvcs:
+                      description: Numbers of PVCs.
+                      type: object
+                      properties:
+                        protected:
+                          description: Protected now.
+                          type: integer
+                          format: int64
+                        ignored:
+                          description: Unprotected on purpose, or empty.
+                          type: integer
+                          format: int64
+                        unprotected:
+                          description: Neither.
+                          type: integer
+                          format: int64
+                      required:
+                        - protected
+                        - ignored
+                        - unprotected
+                    entries:
+                      description: What is not protected, with the ignored ones last.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: A namespace, or a PVC as `namespace/name`.
+                            type: string
+                            maxLength: 317
+                          state:
+                            description: Its state.
+                            type: string
+                            enum:
+                              - Unprotected
+                              - Ignored
+                          message:
+                            description: The cause.
+                            type: string
+                            maxLength: 400
+                        required:
+                          - name
+                          - state
+                          - message
+                      maxItems: 1000
+                      x-kubernetes-list-type: atomic
+                  required:
+                    - namespaces
+                    - pvcs
+                    - entries
+                following:
+                  description: Namespaces that are created in the recovery region during this period get a scenario.
+                  type: object
+                  properties:
+                    since:
+                      description: When the applications began to leave the source region.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    until:
+                      description: When they were seen to have returned.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    cluster:
+                      description: 'Internal: the UID of the cluster that they moved to.'
+                      type: string
+                      maxLength: 64
+                  required:
+                    - since
+                recoveryCoverage:
+                  description: 'The recovery region when it was last read: the applications that run there, and its new namespaces.'
                   type: object
                   properties:
                     observedAt:

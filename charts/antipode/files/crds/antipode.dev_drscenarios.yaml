@@ -1016,12 +1016,12 @@ spec:
                               description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
                               type: boolean
                             allowLiveCopy:
-                              description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                              description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.
                               type: array
                               items:
                                 x-kubernetes-validations:
-                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
-                                    message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                  - rule: self.matches(r'^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                    message: must name PVCs as namespace/name, e.g. shop/uploads, shop/* or */*
                                 type: string
                                 minLength: 1
                                 maxLength: 317
@@ -4461,13 +4461,13 @@ spec:
                                   description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
                                   type: boolean
                                 allowLiveCopy:
-                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.
                                   type: array
                                   items:
                                     type: string
                                     minLength: 1
                                     maxLength: 317
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
+                                    pattern: ^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
                                   maxItems: 128
                                   x-kubernetes-list-type: atomic
                                 blocks:

@@ -3,15 +3,22 @@ export const drPolicyReasons = {
   // Ready
   Generated: 'Every selected application has a scenario with the settings of this policy.',
   InvalidSpec: 'The spec cannot be read. The existing scenarios are unchanged.',
-  ScenarioRejected: 'The API server rejected a generated scenario. The message has the cause.',
+  ScenarioRejected:
+    'The API server or the operator rejected a generated scenario. The message has the cause.',
   SourceUnavailable:
-    'The source region cannot be read. New namespaces get no scenario, and the coverage is the last known one.',
+    'The source region cannot be read. New namespaces there get no scenario, and its coverage is the last known one.',
   SourceLeft:
-    'Most applications have left the source region. New namespaces get no scenario until they return.',
+    'Applications have left the source region, and the policy cannot protect some new namespaces. The message has the remedy.',
   SourceRebuilt: 'The source cluster was replaced. No scenario is added until you confirm the new one.',
   // Covered
   Covered: 'Every namespace and PVC is protected, or ignored on purpose.',
-  NotCovered: 'Some namespaces or PVCs are not protected. See status.coverage.entries.',
+  NotCovered: 'Some namespaces or PVCs are not protected. See status.coverage and status.recoveryCoverage.',
+  // ScenariosHealthy
+  NoScenarioProblems:
+    'Every generated scenario is protected and reports no problem, or is suspended or retired.',
+  ScenarioProblems:
+    'Generated scenarios report a problem. The message names them, with an example of each condition.',
+  ScenariosPending: 'Some generated scenarios are new, changing or moving, or their status is outdated.',
   // RetentionValid
   MaxAgeTooShort:
     "The template's `retention.maxAge` is shorter than a tier's RPO or than one configured period, so it is ignored. Raise or remove it.",

@@ -1,9 +1,10 @@
 /** Determines where the application runs from the status, the fences and the store, and whether that is certain. */
 import type { RecordedMove } from '../../../api/move-record.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { initialPlacement } from '../../../domain/fencing/initial-placement.ts';
 import { newestOf } from '../../../domain/fencing/placement.ts';
 import { judgeMove, type MoveEvidence } from '../../../domain/fencing/recorded-moves.ts';
-import { type Clock, fromRfc3339 } from '../../../domain/time.ts';
+import { type Clock, fromRfc3339, toRfc3339 } from '../../../domain/time.ts';
 import { FENCE_READ_TIMEOUT, runsAfter } from '../../../fencing/fence.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { isOwnPlacement, newestPlacement, type ObservedFence } from './read-fences.ts';
@@ -24,13 +25,14 @@ export async function locate(
   signal: AbortSignal,
 ): Promise<{ readonly placement: Placement | undefined; readonly whereabouts: Whereabouts }> {
   const fromFences = newestPlacement(request, before?.placement, observations);
-  const { placement, hasUnchecked, ...learned } = await learnFromStore(
-    request,
-    fromFences,
-    observations,
-    clock,
-    signal,
-  );
+  const {
+    placement: recorded,
+    hasUnchecked,
+    ...learned
+  } = await learnFromStore(request, fromFences, observations, clock, signal);
+  const placement =
+    recorded ??
+    (request.startsInRecovery === true ? initialPlacement(request.spec, toRfc3339(clock.now())) : undefined);
   // The store comes first, because it also records how a move ended.
   const isUnexplained = request.recorded !== undefined && (learned.attempted ?? hasUnchecked) === undefined;
   const attempted = isUnexplained

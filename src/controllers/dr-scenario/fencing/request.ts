@@ -9,6 +9,7 @@ import {
 } from '../../../api/v1alpha1/placement.ts';
 import { fenceAccessProblem } from '../../../domain/access/spec.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
+import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/fencing/initial-placement.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { type Doubt, knownEpoch } from '../../../domain/fencing/recorded-moves.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
@@ -44,6 +45,8 @@ export interface FencingRequest {
   readonly attemptToLeave?: AttemptedPlacement | undefined;
   /** The active region that an administrator set by annotation. */
   readonly requestedRegion: string | undefined;
+  /** The scenario is new, and its application was first deployed in the recovery region. */
+  readonly startsInRecovery?: boolean;
   /** The executions that the status lists as having moved the application. */
   readonly movedBy?: readonly string[] | undefined;
   /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
@@ -155,6 +158,7 @@ export function fencingRequestOf(
     keepsLeftovers: !mayRemoveCopies(parsed.status),
     inheritedEpoch: parsed.status.inheritedEpoch,
     point: isReplicated && needsObjects ? recoveryPoint?.name : undefined,
+    startsInRecovery: activeRegion === undefined && metadata.labels?.[STARTS_IN_RECOVERY_LABEL] === 'true',
     requestedRegion: metadata.annotations?.[RUNS_IN_ANNOTATION],
   };
 }

@@ -2,6 +2,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { hasBegun } from '../../../domain/execution/rollback.ts';
+import { isInitial } from '../../../domain/fencing/initial-placement.ts';
 import { ownershipDenial } from '../../../domain/ownership/states.ts';
 import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import type { Standby, Subject } from '../../../replicators/replicator.ts';
@@ -42,7 +43,8 @@ export function replicatorRequestsOf(
     scenario: identityOf(inputs),
     spec,
     epoch,
-    isActivatedManually: placement !== undefined && placement.execution === undefined,
+    isActivatedManually:
+      placement !== undefined && placement.execution === undefined && !isInitial(placement),
     standby: standbyOf(inputs, spec, epoch),
   };
   return replicatorsOf(spec).map(({ name }) => ({ ...common, name }));

@@ -1,0 +1,283 @@
+/** Finds the namespaces that a policy may generate scenarios from, in both regions. It only reads, so `plan` uses it too. */
+import { type ObjectMeta } from '../../api/object.ts';
+import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
+import { type DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
+import { allows, toUse } from '../../domain/access/grant.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
+import { activeRegionOf, type ScenarioObject, specOf } from '../../domain/overview/facts.ts';
+import {
+  followingOf,
+  isCreatedDuring,
+  newcomersAmong,
+  runsInRecovery,
+  scenariosOfPolicy,
+} from '../../domain/policy/follow.ts';
+import {
+  hasScenario,
+  type SourceNamespace,
+  scenariosByNamespace,
+  tierIndexOf,
+  whyIgnored,
+} from '../../domain/policy/generate.ts';
+import { type PolicyObject, parsedPolicies } from '../../domain/region/plan.ts';
+import { type Clock } from '../../domain/time.ts';
+import { FENCE_READ_TIMEOUT } from '../../fencing/fence.ts';
+import { type Cluster, type ScenarioClusters } from '../../kube/cluster.ts';
+import { grantOf } from '../../kube/confined-cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { regionFacts } from '../dr-execution/gather.ts';
+import { answerWithin } from '../optional-read.ts';
+import { resourceOf } from '../resources.ts';
+import { type PolicySource, readMoved, readPolicySource } from './read-source.ts';
+
+export interface GatherDeps {
+  readonly cachedObjective: Cluster;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
+  readonly clock: Clock;
+}
+
+/** On the policy: the UID of a new source cluster that the user accepts. */
+const SOURCE_CLUSTER_ANNOTATION = 'antipode.dev/source-cluster';
+
+export interface Cause {
+  readonly reason: DRPolicyReason;
+  readonly message: string;
+}
+
+export interface PolicyInputs {
+  readonly policy: PolicyObject;
+  readonly annotations: ObjectMeta['annotations'];
+  readonly scenarios: readonly ScenarioObject[];
+  /** By region, the namespaces that had content at the last read. Each read updates it. */
+  readonly inUse: Map<string, ReadonlySet<string>>;
+}
+
+export interface Gathered {
+  /** Undefined if it was not read, or is not trusted. */
+  readonly source: PolicySource | undefined;
+  /** Only the namespaces that concern the policy. Undefined if it was not read. */
+  readonly recovery: PolicySource | undefined;
+  readonly following: Following | undefined;
+  /** The namespaces to generate scenarios from. */
+  readonly inSource: readonly SourceNamespace[] | undefined;
+  readonly inRecovery: readonly SourceNamespace[];
+  readonly problems: readonly Cause[];
+}
+
+/** @throws KubeError if the objective cluster cannot be read */
+export async function gatherPolicy(
+  inputs: PolicyInputs,
+  deps: GatherDeps,
+  signal: AbortSignal,
+): Promise<Gathered> {
+  const { policy, scenarios } = inputs;
+  const { region } = policy.spec.source;
+  const read = await trustedSource(inputs, deps, signal);
+  const source = 'reason' in read ? undefined : read;
+  const isSourceDown = (await downVerdict(region, deps, signal)) !== undefined;
+  const period = followingOf(
+    policy.status.following,
+    scenariosOfPolicy(policy, scenarios),
+    isSourceDown,
+    deps.clock.now(),
+  );
+  const { used, ...followed } = await follow(period, source?.namespaces ?? [], inputs, deps, signal);
+  const hasLeft = period !== undefined && period.until === undefined;
+  const naming = scenariosByNamespace(region, scenarios);
+  // A namespace in both regions may be the outdated copy of an application that has moved and lost its scenario.
+  const isDoubtful = (one: SourceNamespace): boolean =>
+    hasLeft &&
+    used?.has(one.name) !== false &&
+    !one.isEmpty &&
+    tierIndexOf(one, policy.spec) >= 0 &&
+    !hasScenario(naming(one.name));
+  const doubtful = source?.namespaces.filter(isDoubtful).map(({ name }) => name) ?? [];
+  const certain = source?.namespaces.filter((one) => !isDoubtful(one));
+  const problems = [...followed.problems, ...('reason' in read ? [read] : [])];
+  if (doubtful.length > 0)
+    problems.push(
+      sourceLeft(
+        `no scenario for ${firstFew(doubtful, 10)} in ${region}, which may run in both regions: write one or, if it has moved, get it from the store with kubectl dr export`,
+      ),
+    );
+  const inSource = hasLeft
+    ? [...(certain ?? []), ...((await withMoved(undefined, policy, scenarios, deps, signal)) ?? [])]
+    : await withMoved(certain, policy, scenarios, deps, signal);
+  return { ...followed, source, inSource, problems };
+}
+
+const sourceLeft = (message: string): Cause => ({ reason: 'SourceLeft', message });
+
+interface Followed extends Omit<Gathered, 'source' | 'inSource'> {
+  /** The namespaces of the recovery region that are not known to be empty. */
+  readonly used?: ReadonlySet<string>;
+}
+
+const NOT_FOLLOWING: Followed = { following: undefined, recovery: undefined, inRecovery: [], problems: [] };
+
+async function follow(
+  following: Following | undefined,
+  inSource: readonly SourceNamespace[],
+  inputs: PolicyInputs,
+  deps: GatherDeps,
+  signal: AbortSignal,
+): Promise<Followed> {
+  if (following === undefined) return NOT_FOLLOWING;
+  const { policy, scenarios } = inputs;
+  const { region } = policy.spec.recovery;
+  const own = new Set(scenariosOfPolicy(policy, scenarios));
+  const isOver = following.until !== undefined && ![...own].some(runsInRecovery);
+  const unread = (why: string): Followed => ({
+    ...NOT_FOLLOWING,
+    following,
+    problems: [sourceLeft(`new namespaces in ${region} are not protected: ${why}`)],
+  });
+  const read = await readRegion(region, (one) => isCreatedDuring(following, one), inputs, deps, signal);
+  if ('reason' in read) return unread(read.message);
+  if (read.clusterUid !== (following.cluster ?? read.clusterUid))
+    return following.until === undefined
+      ? unread(`it is a new cluster. Fail the applications over to ${policy.spec.source.region}`)
+      : NOT_FOLLOWING;
+  const naming = scenariosByNamespace(region, scenarios);
+  const isClaimed = await claimsIn(region, deps, signal);
+  const created = read.namespaces.filter(
+    (one) =>
+      isCreatedDuring(following, one) &&
+      !isClaimed(one) &&
+      !hasScenario(naming(one.name).filter((scenario) => !own.has(scenario))),
+  );
+  const newcomers = newcomersAmong(created, inSource, policy, scenarios);
+  const adopted = newcomers.flatMap(({ namespace, obstacle }) => (obstacle === undefined ? namespace : []));
+  // A namespace from just before the failback may still be starting.
+  if (isOver && adopted.length === 0) return NOT_FOLLOWING;
+  const arrived = read.namespaces.filter(({ name }) =>
+    naming(name).some((one) => own.has(one) && runsInRecovery(one)),
+  );
+  const blocked = groupBy(
+    newcomers.flatMap(({ namespace: { name }, obstacle }) =>
+      obstacle === undefined ? [] : { name, obstacle },
+    ),
+    ({ obstacle }) => obstacle,
+  );
+  return {
+    following: { ...following, cluster: read.clusterUid },
+    recovery: { ...read, namespaces: [...new Set([...arrived, ...created])] },
+    inRecovery: [...new Set([...arrived.filter(({ hasMoved }) => hasMoved !== true), ...adopted])],
+    used: new Set(read.namespaces.flatMap(({ name, isEmpty }) => (isEmpty ? [] : name))),
+    problems: [...blocked].map(([obstacle, all]) => {
+      const names = all.map(({ name }) => name);
+      return sourceLeft(`no scenario for ${firstFew(names, 10)} in ${region}: ${obstacle}`);
+    }),
+  };
+}
+
+/** A policy with this region as its source has the first claim to the namespaces that it selects and may read. */
+async function claimsIn(
+  region: string,
+  { cachedObjective, clusters }: GatherDeps,
+  signal: AbortSignal,
+): Promise<(namespace: SourceNamespace) => boolean> {
+  const { items } = await cachedObjective.list(resourceOf(drPolicyKind), {}, signal);
+  const local = parsedPolicies(items)
+    .filter(({ spec }) => spec.source.region === region)
+    .map(({ namespace, name, spec }) => ({ spec, access: clusters.region(region, { namespace, name }) }));
+  return (one) =>
+    local.some(
+      ({ spec, access }) =>
+        access.kind === 'available' &&
+        allows(grantOf(access.cluster), toUse(one.name, 'namespaces')) &&
+        tierIndexOf(one, spec) >= 0,
+    );
+}
+
+async function trustedSource(
+  inputs: PolicyInputs,
+  deps: GatherDeps,
+  signal: AbortSignal,
+): Promise<PolicySource | Cause> {
+  const { namespace, name, spec, status } = inputs.policy;
+  const { region } = spec.source;
+  const source = await readRegion(region, () => true, inputs, deps, signal);
+  if ('reason' in source) return source;
+  const { clusterUid } = source;
+  return clusterUid === (status.sourceCluster ?? clusterUid) ||
+    clusterUid === inputs.annotations?.[SOURCE_CLUSTER_ANNOTATION]
+    ? source
+    : {
+        reason: 'SourceRebuilt',
+        message: `${region} is a new cluster, so new namespaces there are not protected. Once its applications are recovered, run: kubectl -n ${namespace} annotate --overwrite drp ${name} ${SOURCE_CLUSTER_ANNOTATION}=${clusterUid}`,
+      };
+}
+
+/** Adds the applications that have lost their scenario after a move. @param inSource undefined if it is not trusted */
+async function withMoved(
+  inSource: readonly SourceNamespace[] | undefined,
+  policy: PolicyObject,
+  scenarios: readonly ScenarioObject[],
+  { clusters, clock }: GatherDeps,
+  signal: AbortSignal,
+): Promise<readonly SourceNamespace[] | undefined> {
+  const { namespace, name, spec, status } = policy;
+  const access = clusters.region(spec.recovery.region, { namespace, name });
+  // A policy that has never read its region may be in a new objective cluster, whose scenarios are yet to be applied.
+  if (status.sourceCluster === undefined || access.kind === 'unavailable') return inSource;
+  const naming = scenariosByNamespace(spec.source.region, scenarios);
+  const fenced =
+    inSource &&
+    new Set(inSource.flatMap((one) => (one.isFenced && tierIndexOf(one, spec) >= 0 ? one.name : [])));
+  const isWanted = (one: string): boolean => fenced?.has(one) !== false && !hasScenario(naming(one));
+  if (fenced !== undefined && ![...fenced].some(isWanted)) return inSource;
+  // The RegionHealth reports why a region does not answer.
+  const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
+    readMoved(access.cluster, policy, isWanted, bounded),
+  );
+  return answer.kind === 'answered' ? [...(inSource ?? []), ...answer.value] : inSource;
+}
+
+async function downVerdict(
+  region: string,
+  { cachedObjective }: GatherDeps,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { verdict } = await regionFacts(region, cachedObjective, signal);
+  return verdict === 'Failed' || verdict === 'Unreachable' ? verdict : undefined;
+}
+
+type NamespaceFilter = Parameters<typeof readPolicySource>[1];
+
+async function readRegion(
+  region: string,
+  matters: NamespaceFilter,
+  { policy: { namespace, name, spec }, scenarios, inUse }: PolicyInputs,
+  deps: GatherDeps,
+  signal: AbortSignal,
+): Promise<PolicySource | Cause> {
+  const access = deps.clusters.region(region, { namespace, name });
+  if (access.kind === 'unavailable') return { reason: 'SourceUnavailable', message: access.message };
+  const verdict = await downVerdict(region, deps, signal);
+  if (verdict !== undefined) return { reason: 'SourceUnavailable', message: `${region} is ${verdict}` };
+  if (grantOf(access.cluster)?.rules.length === 0)
+    return {
+      reason: 'SourceUnavailable',
+      message: `RegionHealth ${region} has no access rule for scenarios in ${namespace}: the region's owner can add one to its spec.access`,
+    };
+  const owners = scenariosByNamespace(region, scenarios);
+  const isLocal = (one: ScenarioObject): boolean =>
+    [specOf(one).source.region, activeRegionOf(one)].includes(region);
+  const isKnown: NamespaceFilter = (one) =>
+    !matters(one) ||
+    hasScenario(owners(one.name).filter(isLocal)) ||
+    whyIgnored(one, spec.namespaces?.ignore) !== undefined ||
+    ((tierIndexOf(one, spec) < 0 || hasScenario(owners(one.name))) &&
+      inUse.get(region)?.has(one.name) === true);
+  let source: PolicySource;
+  try {
+    source = await readPolicySource(access.cluster, isKnown, deps.clock.now(), signal);
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    return { reason: 'SourceUnavailable', message: error.message };
+  }
+  inUse.set(region, new Set(source.namespaces.filter(({ isEmpty }) => !isEmpty).map((one) => one.name)));
+  return source;
+}
