@@ -158,6 +158,10 @@ spec:
                   description: Digest of the manifest, `sha256:<hex>`.
                   type: string
                   maxLength: 80
+                objectsDigest:
+                  description: Equal for points with the same objects.
+                  type: string
+                  maxLength: 16
                 claimsWithData:
                   description: Number of PVCs whose data is included.
                   type: integer

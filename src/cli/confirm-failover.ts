@@ -9,6 +9,7 @@ import {
   failoverWarnings,
   previewFailover,
 } from '../domain/overview/failover-preview.ts';
+import { describePrediction, predict } from '../domain/overview/prediction.ts';
 import { dependencyWarnings } from '../domain/region/order.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
@@ -28,8 +29,11 @@ export async function confirmFailover(
   const { from, to, source } = preview;
   const refusal = expectedRefusal(facts, { ...options, kind: 'Failover', recoveryPoint });
   if (refusal?.rule === 'MuchVanished') return problem(`${name} cannot fail over: ${refusal.message}`);
+  const prediction = predict(facts, { ...options, kind: 'Failover', recoveryPoint });
+  const isPredicted = refusal === undefined && preview.point !== undefined;
   const lines = [
     ...describeLoss(preview),
+    ...(isPredicted ? [`prediction: ${describePrediction(prediction)}`] : []),
     ...failoverWarnings(facts, preview).map((warning) => `warning: ${warning}`),
     `source: ${preview.closes === true && source !== 'Left' ? describeFencing(preview) : SOURCE_STATES[source](from)}`,
     ...dependencyWarnings(facts.scenario),

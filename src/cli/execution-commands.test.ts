@@ -136,11 +136,12 @@ describe('antipode failover', () => {
 
     expect(code).toBe(0);
     expect(stderr).toBe('Type shop to fail over: ');
-    expect(stdout.split('\n').slice(0, 6)).toEqual([
+    expect(stdout.split('\n').slice(0, 7)).toEqual([
       'Failover of shop from eu-west to eu-north',
       `  recovery point: ${point.name}`,
       '  data loss: 41s',
       '  restored empty: 1 PVC: shop/db',
+      '  prediction: uncertain: the preflight checks have not run yet',
       '  source: eu-west is down',
       'Started Failover shop-0301120200 of shop',
     ]);

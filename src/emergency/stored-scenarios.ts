@@ -10,6 +10,7 @@ import type { LeftOutScenario } from '../domain/ownership/states.ts';
 import { storedRetirement, storedWarnings } from '../domain/ownership/stored.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import { callsOfPoint } from '../domain/region/calls.ts';
+import { describeTooNew } from '../domain/region/earlier-time.ts';
 import { isNamedBy, namedExactly } from '../domain/region/group.ts';
 import { currentNamespaces, scenarioKeyOf } from '../domain/region/order.ts';
 import type { Instant } from '../domain/time.ts';
@@ -115,7 +116,10 @@ async function readCandidate(
   const points = history.filter(({ capturedAt }) => at === undefined || Date.parse(capturedAt) <= at);
   const record = await readOwnerRecord(store, newest.scenario, signal);
   const known: Partial<OwnerRecord> = typeof record === 'object' ? record : {};
-  const retirement = storedRetirement(known, newest.capturedAt, at);
+  const first = points.length === 0 ? history.find(({ sequence }) => sequence === 1) : undefined;
+  const retirement =
+    storedRetirement(known, newest.capturedAt, at) ??
+    (first && { message: describeTooNew(first.capturedAt), isDeleted: false });
   const isWanted =
     namedExactly(only)(newest.scenario) || (includeDeleted === true && retirement?.isDeleted === true);
   const file = await readManifest(store, (points[0] ?? newest).name, signal);

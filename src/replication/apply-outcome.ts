@@ -61,6 +61,8 @@ export interface DryRunProgress {
   /** Number of objects that could not be checked, by reason. */
   readonly unchecked: ReadonlyMap<string, number>;
   readonly findings: readonly Finding[];
+  /** The first object that was denied in the stand-in for its missing namespace. */
+  readonly doubt?: string;
   /** Non-blocking differences from the source, one sentence each. */
   readonly notes?: readonly string[];
   /** Objects that do not exist in the target yet and would be accepted. */

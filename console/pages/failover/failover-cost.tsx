@@ -8,11 +8,13 @@ import {
   previewFailover,
 } from '../../../src/domain/overview/failover-preview.ts';
 import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
+import { predict } from '../../../src/domain/overview/prediction.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
+import { PredictionState } from '../../parts/prediction.tsx';
 import { exact } from '../../parts/timestamp.ts';
 
 interface Props {
@@ -26,6 +28,7 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
   const { status } = facts.scenario;
   const preview = previewFailover(facts, point);
   const warnings = failoverWarnings(facts, preview);
+  const prediction = predict(facts, { kind: 'Failover', recoveryPoint: point });
   const denied = findCondition(status.conditions ?? [], 'AutomaticFailover');
   return (
     <>
@@ -50,13 +53,16 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
           ))}
         </select>
       </label>
-      {warnings.map((warning) => (
-        <Notice key={warning} mark="warn">
-          <p>
-            <bdi>{formatMessage(warning)}</bdi>
-          </p>
-        </Notice>
-      ))}
+      {preview.point !== undefined && <PredictionState {...prediction} />}
+      {warnings
+        .filter((text) => text !== prediction.basis)
+        .map((warning) => (
+          <Notice key={warning} mark="warn">
+            <p>
+              <bdi>{formatMessage(warning)}</bdi>
+            </p>
+          </Notice>
+        ))}
       {(warnings.length === 0 || preview.emptyClaims > 0) && (
         <EmptyPvcs preview={preview} scenario={facts.scenario} />
       )}

@@ -4,6 +4,7 @@ import type { LeftOutScenario } from '../../../src/domain/ownership/states.ts';
 import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
+import { PredictionState } from '../../parts/prediction.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 
@@ -30,7 +31,7 @@ export const PlanTable = ({ scenarios, selection }: Props) => (
     head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
   >
     <Body>
-      {scenarios.map(({ key, readyMillis, lossMillis, after, blocker, warnings }) => (
+      {scenarios.map(({ key, readyMillis, lossMillis, after, blocker, warnings, outcome, basis, data }) => (
         <Row key={key}>
           <RowName>
             {selection === undefined ? (
@@ -49,14 +50,18 @@ export const PlanTable = ({ scenarios, selection }: Props) => (
           <Cell label="Ready in">{blocker === undefined ? span(readyMillis) : '–'}</Cell>
           <Cell label="Data loss">{lossMillis === undefined ? '–' : span(lossMillis)}</Cell>
           <Cell class="wide">
+            <PredictionState outcome={outcome} basis={basis} />
+            {blocker === undefined && data !== 'None' && <p>Its data is {data.toLowerCase()}.</p>}
             {after.length > 0 && <p>After {firstFew(after, 3)}.</p>}
-            {[...(blocker === undefined ? [] : [blocker]), ...warnings].map((text) => (
-              <p key={text}>
-                <State mark={text === blocker ? 'fail' : 'warn'}>
-                  <bdi>{formatMessage(text)}</bdi>
-                </State>
-              </p>
-            ))}
+            {warnings
+              .filter((text) => text !== basis)
+              .map((text) => (
+                <p key={text}>
+                  <State mark="warn">
+                    <bdi>{formatMessage(text)}</bdi>
+                  </State>
+                </p>
+              ))}
           </Cell>
         </Row>
       ))}

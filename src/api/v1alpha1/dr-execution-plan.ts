@@ -7,7 +7,7 @@ import { plannedReplicators } from './dr-scenario-replicators.ts';
 import { readinessRule, resources } from './dr-scenario-selection.ts';
 import { store } from './dr-scenario-store.ts';
 import { frozenTransforms } from './dr-scenario-transforms.ts';
-import { frozenVerification } from './dr-scenario-verification.ts';
+import { frozenVerification, testScope } from './dr-scenario-verification.ts';
 import { hooks } from './dr-scenario-volumes.ts';
 import { move } from './placement.ts';
 
@@ -147,6 +147,7 @@ export const plan = z.object({
           'The init containers that hold each Pod back until it is isolated, and set its host names.',
         ),
       data: testedData.optional().describe('The data that the test covers.'),
+      ...testScope.shape,
       lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })
     .optional()

@@ -43,7 +43,7 @@ export const feasibilityStatus = z.object({
     .int()
     .optional()
     .describe(
-      'Number of objects that could not be dry-run, e.g. because their namespace does not exist there yet.',
+      'Number of objects that could not be dry-run, e.g. because their CRD does not exist there yet.',
     ),
   dryRunAt: timestamp
     .optional()

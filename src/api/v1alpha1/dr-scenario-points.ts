@@ -56,6 +56,7 @@ export const pointStatus = z.object({
   objects: z.int().describe('Number of objects.'),
   bytes: z.int().describe('Size in the store, in bytes.'),
   digest: z.string().max(80).describe('Digest of the manifest, `sha256:<hex>`.'),
+  objectsDigest: z.string().max(16).optional().describe('Equal for points with the same objects.'),
   claimsWithData: z.int().optional().describe('Number of PVCs whose data is included.'),
   claims: z.int().optional().describe('Number of PVCs, not counting those excluded on purpose.'),
   unmetNeeds: messageText

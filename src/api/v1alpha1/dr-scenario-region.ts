@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { dnsLabel, timestamp } from './common.ts';
 
 export const MAX_CALLS = 64;
+export const MAX_CALL_CHANGES = 16;
 export const MAX_BREACHES = 32;
 
 export const callsStatus = z
@@ -13,6 +14,20 @@ export const callsStatus = z
     }),
   )
   .max(MAX_CALLS)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
+
+export const callHistory = z
+  .array(
+    z.object({
+      since: timestamp.describe('The first such point.'),
+      namespaces: z
+        .array(z.string().max(63))
+        .max(MAX_CALLS)
+        .meta({ 'x-kubernetes-list-type': 'atomic' })
+        .describe('What it calls.'),
+    }),
+  )
+  .max(MAX_CALL_CHANGES)
   .meta({ 'x-kubernetes-list-type': 'atomic' });
 
 export const rpoHistory = z.object({

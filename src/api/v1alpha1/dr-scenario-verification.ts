@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
 import { allowEgress } from './dr-scenario-egress.ts';
+import { pointStatus } from './dr-scenario-points.ts';
 import { celText, durationText, textMatching } from './text.ts';
 
 /** A proxy may resolve `.` and `..` segments, so the request could reach another Service or the Kubernetes API. */
@@ -141,6 +142,12 @@ const checks = z
 const customResources = z.array(z.string().min(1).max(317)).max(64).meta({ 'x-kubernetes-list-type': 'set' });
 
 const metadataKeys = z.array(z.string().min(1).max(317)).max(32).meta({ 'x-kubernetes-list-type': 'set' });
+
+export const testScope = z.object({
+  objectsDigest: pointStatus.shape.objectsDigest,
+  omitted: z.string().max(512).optional().describe('The kinds that the test left out.'),
+});
+export type TestScope = z.infer<typeof testScope>;
 
 /** The settings as stored in a Test's plan. Later edits to the scenario do not affect the running test. */
 export const frozenVerification = z.object({

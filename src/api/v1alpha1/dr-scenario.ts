@@ -10,14 +10,14 @@ import { gitOps } from './dr-scenario-gitops.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { ownershipStatus } from './dr-scenario-ownership.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
-import { callsStatus, rpoHistory } from './dr-scenario-region.ts';
+import { callHistory, callsStatus, rpoHistory } from './dr-scenario-region.ts';
 import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
 import { replicatorsStatus } from './dr-scenario-replicators.ts';
 import { dependencies, resources } from './dr-scenario-selection.ts';
 import { setAsideStatus } from './dr-scenario-set-aside.ts';
 import { standbyStatus } from './dr-scenario-standby.ts';
-import { verification } from './dr-scenario-verification.ts';
+import { testScope, verification } from './dr-scenario-verification.ts';
 import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
 import type { KindDefinition } from './kind-definition.ts';
 import { attemptedPlacement, fencingState, movedBy, placement } from './placement.ts';
@@ -142,6 +142,7 @@ export const drScenarioStatus = z.object({
   calls: callsStatus
     .optional()
     .describe('Other namespaces that the application calls. Their scenarios are recovered first.'),
+  callHistory: callHistory.optional().describe('Internal: the calls of earlier points.'),
   neededBy: z
     .string()
     .max(512)
@@ -196,6 +197,7 @@ export const drScenarioStatus = z.object({
       recoveryPoint: objectName.describe('The recovery point that was tested.'),
       region: objectName.optional().describe('The region that it was restored in.'),
       covers: messageText.optional().describe('What the test observed, and which data it did not read.'),
+      ...testScope.shape,
     })
     .optional()
     .describe('The last successful DR test.'),

@@ -79,18 +79,20 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
       'status',
       'Show what would return if the region failed now, in which order, and what is not protected',
     ),
-  ).action(async (region: string, options: RegionOptions) =>
-    ended(
-      await withRegion('Failover', region, options, cli, async ({ request, facts, policies }) => {
-        const plan = planRegion(request, facts, policies);
-        const text =
-          options.output === 'json'
-            ? json({ ...plan, coverage: coverageEntries(region, policies) })
-            : `${planText(plan)}${coverageText(region, policies, cli.clock.now())}`;
-        return { kind: 'done', text, notes: [] };
-      }),
-    ),
-  );
+  )
+    .addOption(atOption(cli))
+    .action(async (region: string, options: RegionOptions) =>
+      ended(
+        await withRegion('Failover', region, options, cli, async ({ request, facts, policies }) => {
+          const plan = planRegion(request, facts, policies);
+          const text =
+            options.output === 'json'
+              ? json({ ...plan, coverage: coverageEntries(region, policies) })
+              : `${planText(plan)}${coverageText(region, policies, cli.clock.now())}`;
+          return { kind: 'done', text, notes: [] };
+        }),
+      ),
+    );
   add(
     'audit',
     'Print a report for auditors: scope, gaps, the RPO over a period, and the last test of each application',
@@ -188,6 +190,7 @@ function withRegion(
         group: parsed.data,
         skipPreflight,
         includeDeleted: options.includeDeleted,
+        recoveryPoint: options.at === undefined ? undefined : toRfc3339(options.at),
       };
       if (
         ![...facts.scenarios.map(specOf), ...policies.value.map(({ spec }) => spec)].some(
@@ -244,11 +247,7 @@ async function operate(
     return problem(`no selected scenario of ${region} needs a ${kind}: see ${cli.name} status -A`);
   }
   const point =
-    at === undefined
-      ? []
-      : [
-          `each scenario restores its last recovery point up to ${toRfc3339(at)}, and loses more than is shown`,
-        ];
+    at === undefined ? [] : [`each scenario restores its last recovery point up to ${toRfc3339(at)}`];
   progressPrinter(
     options.output,
     cli,

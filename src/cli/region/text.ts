@@ -1,6 +1,7 @@
 /** Renders the plan, the coverage and the audit of a region. Pure. */
 import { firstFew } from '../../domain/first-few.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
+import { OUTCOMES, type Prediction } from '../../domain/overview/prediction.ts';
 import type { LeftOutScenario } from '../../domain/ownership/states.ts';
 import type { Audit } from '../../domain/region/audit.ts';
 import {
@@ -19,8 +20,10 @@ import { line } from '../terminal-escape.ts';
 export function planText({ summary, scenarios, leftOut, unprotected }: RegionPlan): string {
   const returning = scenarios
     .filter(({ blocker }) => blocker === undefined)
-    .map(({ key, readyMillis, lossMillis, after }) => [
+    .map(({ key, readyMillis, lossMillis, after, outcome, data }) => [
       key,
+      OUTCOMES[outcome],
+      data === 'None' ? '-' : data.toLowerCase(),
       span(readyMillis),
       lossMillis === undefined ? '-' : span(lossMillis),
       firstFew(after, 3),
@@ -32,15 +35,26 @@ export function planText({ summary, scenarios, leftOut, unprotected }: RegionPla
         20,
       )}: ${text}`,
     ]);
+  const basesOf = (wanted: Prediction['outcome']) =>
+    byText(scenarios.filter(({ outcome }) => outcome === wanted).map(({ key, basis }) => [key, basis]));
   return [
     section(
       'Order',
-      returning.length === 0 ? [] : [['SCENARIO', 'READY IN (P50)', 'DATA LOSS', 'AFTER'], ...returning],
+      returning.length === 0
+        ? []
+        : [['SCENARIO', 'PREDICTION', 'DATA', 'READY IN (P50)', 'DATA LOSS', 'AFTER'], ...returning],
     ),
+    section('Expected, but not fully tested', basesOf('Expected')),
     section(
       'Warnings',
-      byText(scenarios.flatMap(({ key, warnings }) => warnings.map((text) => [key, text] as const))),
+      byText(
+        scenarios.flatMap(({ key, warnings, basis }) =>
+          warnings.filter((text) => text !== basis).map((text) => [key, text] as const),
+        ),
+      ),
     ),
+    section('Uncertain', basesOf('Uncertain')),
+    section('Needs a person', basesOf('NeedsAction')),
     section(
       'Not expected to succeed',
       byText([

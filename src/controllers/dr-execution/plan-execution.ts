@@ -13,6 +13,7 @@ import { API_SERVICE } from '../../domain/dr-test/allowed-egress.ts';
 import { needsHelper } from '../../domain/dr-test/isolation-helper.ts';
 import { drTestId } from '../../domain/dr-test/namespace-names.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
+import { testScopeOf } from '../../domain/dr-test/test-scope.ts';
 import { type Admission, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import { describeUnverifiedPoint } from '../../domain/execution/choose-point.ts';
 import { dnsDependenciesOf } from '../../domain/execution/dns-dependencies.ts';
@@ -34,7 +35,7 @@ import { afterReplicators, plannedReplicatorsOf, replicatorSteps } from '../../d
 import { namespacedName, replicatorsOf } from '../../domain/replicators/subjects.ts';
 import { toRfc3339 } from '../../domain/time.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
-import { namespacesIn } from '../../replication/points/dr-test-point.ts';
+import { isDrTestPoint, namespacesIn } from '../../replication/points/dr-test-point.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 import { recoveryNamespace } from '../../replication/points/transformed-point.ts';
 import { chosenPoint, keysNamed, renamedBy } from '../../replication/points/wanted-point.ts';
@@ -94,6 +95,7 @@ export function planExecution(
       ? ranBefore(unfinished, (key) => wanted.object(key))
       : undefined;
   const data = drTest && testedData(opened, wanted, drTest, spec);
+  const scope = isDrTestPoint(wanted) ? testScopeOf(opened, (key) => wanted.omitted.has(key)) : {};
   const checks = drTest && [...drTest.checks.map(({ name }) => name), ...(data?.checks ?? [])];
   const input = {
     name: `recovery point ${point.name}`,
@@ -119,7 +121,7 @@ export function planExecution(
     ...freezePlan(world, admitted, store),
     ...(replicators.length > 0 && { replicators }),
     ...(moved.length === 0 ? {} : { moved }),
-    ...(drTest && { drill: { ...drTest, ...(data && { data }) } }),
+    ...(drTest && { drill: { ...drTest, ...scope, ...(data && { data }) } }),
     ...(move && { move }),
     ...(damaged.length > 0 && { damagedPoints: [...damaged] }),
     ...(kind !== 'Restore' && !hasRunningWorkload(wanted) && { noWorkloads: true as const }),

@@ -312,6 +312,7 @@ function startJobs(
     feasibility: feasibilityView(inputs, decision, durations, feasibility, standing),
     calls: calls && standing && confirmedCalls(calls, standing.isProtected),
     neededBy: standing?.neededBy,
+    callsAsOf: feasibility?.footprint?.capturedAt,
     standby: standbyView(inputs, decision, standby),
     preview: previewResultFor(previewRequest, jobs.preview.start(key, previewRequest)),
     checkedRecords: jobs.dnsChecks.start(key, dnsCheckRequestOf(inputs, decision))?.names,

@@ -22,6 +22,7 @@ import { newestFirst } from '../../domain/protection/point-order.ts';
 import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
 import { isCaptureRequested } from '../../domain/protection/requested-capture.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
+import { recordCalls } from '../../domain/region/earlier-time.ts';
 import { pointExpiry, recordRpo } from '../../domain/region/rpo-history.ts';
 import { describeLagging } from '../../domain/replicators/lag.ts';
 import { replicatorStatuses, replicatorsCondition } from '../../domain/replicators/status.ts';
@@ -64,6 +65,8 @@ import { setAsideStatus } from './volumes/set-aside.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
 
 export interface JobResults extends DnsOutcome, Pick<DRScenarioStatus, 'calls' | 'neededBy'> {
+  /** The capture time of the point that `calls` describes. */
+  readonly callsAsOf?: string | undefined;
   readonly capture: CaptureOutcome | undefined;
   /** The preview of a suspended scenario. */
   readonly preview?: Preview['result'] | undefined;
@@ -169,6 +172,7 @@ export function statusFor(
     data: dataOf(claims),
     calls: outcome.calls?.length === 0 ? undefined : (outcome.calls ?? before.calls),
     neededBy: outcome.neededBy,
+    callHistory: recordCalls(before.callHistory, outcome.calls, outcome.callsAsOf),
     rpoHistory: recordRpo(before.rpoHistory, {
       expiry: pointExpiry(before),
       isMet: updates.some(({ type, status: value }) => type === 'Protected' && value === 'True'),

@@ -144,10 +144,14 @@ export function coverageGaps(
 }
 
 /** States only what a passed test has observed. */
-export function describeCoverage({ checks, data }: Pick<DrTest, 'checks' | 'data'>): string {
+export function describeCoverage({
+  checks,
+  data,
+  omitted,
+}: Pick<DrTest, 'checks' | 'data' | 'omitted'>): string {
   const { checks: databases = [], unreadPvcs = 0, emptyPvcs = 0 } = data ?? {};
   return [
-    `all objects became ready${checks.length === 0 ? '' : ` and ${counted(checks.length, 'check')} passed`}`,
+    `${omitted === undefined ? 'all' : 'the tested'} objects became ready${checks.length === 0 ? '' : ` and ${counted(checks.length, 'check')} passed`}`,
     ...(databases.length === 0
       ? []
       : [
@@ -155,5 +159,6 @@ export function describeCoverage({ checks, data }: Pick<DrTest, 'checks' | 'data
         ]),
     ...(unreadPvcs === 0 ? [] : [`no database profile read the data of ${counted(unreadPvcs, 'PVC')}`]),
     ...(emptyPvcs === 0 ? [] : [`${counted(emptyPvcs, 'PVC')} started empty`]),
+    ...(omitted === undefined ? [] : [`not tested: ${omitted}`]),
   ].join('; ');
 }

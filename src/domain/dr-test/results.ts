@@ -60,7 +60,11 @@ export function newestDrTestResult(
             execution: name,
             recoveryPoint: status.plan.recoveryPoint,
             region: status.plan.recoveryRegion,
-            ...(status.plan.drill && { covers: describeCoverage(status.plan.drill) }),
+            ...(status.plan.drill && {
+              covers: describeCoverage(status.plan.drill),
+              objectsDigest: status.plan.drill.objectsDigest,
+              omitted: status.plan.drill.omitted,
+            }),
           },
         ]
       : [],

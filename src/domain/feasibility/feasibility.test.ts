@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type Millis, millis, minutes, parseDuration, seconds } from '../time.ts';
-import { decideFeasibility, type FeasibilityFacts, rpoFindings, rtoFindings } from './feasibility.ts';
+import { decideFeasibility, type FeasibilityFacts, NO_CRD, rpoFindings, rtoFindings } from './feasibility.ts';
 import { classesOf, isDefaultStorageClass } from './feasibility-classes.ts';
 import type { Finding } from './feasibility-finding.ts';
 import type { Forecast } from './forecast.ts';
@@ -64,6 +64,19 @@ describe('feasibility', () => {
     const recovery = { ...dryRun(), accepted };
 
     expect(decideFeasibility(facts({ recovery, isTested }))).toMatchObject({ status, reason });
+  });
+
+  it('doubts an object that was denied in another namespace, until a test has included all objects', () => {
+    const tested = { recovery: { ...dryRun(), doubt: 'Ingress.networking.k8s.io/shop/web' }, isTested: true };
+
+    expect(decideFeasibility(facts(tested)).reason).toBe('AdmissionUnknown');
+    expect(decideFeasibility(facts({ ...tested, isWhollyTested: true })).status).toBe('True');
+  });
+
+  it('is True if most objects only lack the CRD that the point brings', () => {
+    const recovery = { ...dryRun(), notRehearsed: [{ why: NO_CRD, objects: 100 }] };
+
+    expect(decideFeasibility(facts({ recovery })).status).toBe('True');
   });
 
   it('stays True with missing dependencies, and reports them', () => {

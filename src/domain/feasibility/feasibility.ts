@@ -32,6 +32,8 @@ export type RecoveryDryRun =
       /** Other checks that could not be run, each with its reason. */
       readonly unchecked: readonly string[];
       readonly findings: readonly Finding[];
+      /** An object that was denied in the stand-in for its missing namespace. */
+      readonly doubt?: string;
       /** The cluster has no nodes, so its capacity depends on an autoscaler. */
       readonly hasNoNodes?: boolean;
       /** Its nodes, Pods or quotas may not be listed. */
@@ -53,6 +55,8 @@ export interface FeasibilityFacts {
   readonly recovery: RecoveryDryRun;
   /** A DR test has passed in the recovery region, which shows more than a dry run. */
   readonly isTested: boolean;
+  /** That test had all objects of the newest point. */
+  readonly isWhollyTested?: boolean;
   /** Problems with the location of the recovery points. */
   readonly store: readonly Finding[];
   /** Problems that arise only together with the other scenarios of the region. */
@@ -65,7 +69,13 @@ export interface FeasibilityFacts {
 
 export interface Feasibility {
   readonly status: 'True' | 'False' | 'Unknown';
-  readonly reason: 'Feasible' | 'NotRehearsed' | 'CapacityUnknown' | 'MostObjectsUnchecked' | FindingReason;
+  readonly reason:
+    | 'Feasible'
+    | 'NotRehearsed'
+    | 'CapacityUnknown'
+    | 'MostObjectsUnchecked'
+    | 'AdmissionUnknown'
+    | FindingReason;
   readonly message: string;
   /** The most serious finding comes first. */
   readonly findings: readonly Finding[];
@@ -75,7 +85,10 @@ const NO_NODES =
   'the recovery cluster has no nodes, so a recovery depends on its autoscaler: run a DR test to check that nodes are added, and set spec.autoscaling in its RegionHealth';
 
 const MOSTLY_UNCHECKED =
-  'most objects could not be checked: run a DR test, or create the missing namespaces and CRDs in the recovery cluster';
+  'most objects could not be checked: run a DR test, or create the missing namespaces in the recovery cluster';
+
+/** The source has validated such an object against the same CRD, so skipping it raises no doubt. */
+export const NO_CRD = 'its CRD is part of the recovery';
 
 const severity = findingReason.options;
 /** The message includes this many findings. The rest are listed in the status. */
@@ -109,7 +122,12 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     const message = [NO_NODES, ...parts].join('; ');
     return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
   }
-  if (!facts.isTested && skippedCount(recovery) > recovery.accepted) {
+  if (recovery.doubt !== undefined && facts.isWhollyTested !== true) {
+    const message = `the recovery cluster may deny ${recovery.doubt}. Its namespace does not exist there, so it was tried in the namespace default: create its own to get a definite result`;
+    return { status: 'Unknown', reason: 'AdmissionUnknown', message, findings };
+  }
+  const notRehearsed = recovery.notRehearsed.filter(({ why }) => why !== NO_CRD);
+  if (!facts.isTested && skippedCount({ ...recovery, notRehearsed }) > recovery.accepted) {
     const message = [MOSTLY_UNCHECKED, ...parts].join('; ');
     return { status: 'Unknown', reason: 'MostObjectsUnchecked', message, findings };
   }

@@ -24,7 +24,7 @@ import { describeReturn } from './returned-region.ts';
 import { gapsOf } from './scenario-verdict.ts';
 
 const MAX_LISTED_POINTS = 5;
-const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
+export const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
 
 const CONFIRMATION_REQUIRED = {
   urgency: 'Act',

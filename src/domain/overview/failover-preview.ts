@@ -67,7 +67,7 @@ export function failoverWarnings(facts: ScenarioFacts, { point }: FailoverPrevie
   return [unmetNeeds ?? [], damage ?? [], gapWarnings(facts, ...OF_NEWEST_POINT), preflight].flat();
 }
 
-const OF_NEWEST_POINT = [
+export const OF_NEWEST_POINT = [
   'PreflightFailed',
   'UnmetNeeds',
   'DeletionUnconfirmed',

@@ -95,4 +95,6 @@ export interface LeftOutScenario {
   readonly message: string;
   /** A deletion may be part of the disaster, so the user is offered to recover the application anyway. */
   readonly isDeleted: boolean;
+  /** It was not yet protected at the time that the operation goes back to. */
+  readonly isTooNew?: true;
 }

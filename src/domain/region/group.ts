@@ -11,12 +11,15 @@ import { duplicatesAmong } from '../ownership/owners.ts';
 import { describeSince, type LeftOutScenario, type NotOwner, OWNERSHIP_STATES } from '../ownership/states.ts';
 import { type Instant, minutes, seconds } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
+import { asOf, whyTooNew } from './earlier-time.ts';
 import { lacksRoom, type Ordered, orderScenarios, scenarioKeyOf } from './order.ts';
 
 export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight'> {
   /** Of the execution. */
   readonly namespace: string;
   readonly group: GroupSpec;
+  /** A time, or by default `latest`. */
+  readonly recoveryPoint?: string | undefined;
   /** For a preview, whose confirmation then names these scenarios. */
   readonly includeDeleted?: boolean | undefined;
 }
@@ -67,6 +70,7 @@ export function selectOwners(
   scenarios: readonly ScenarioObject[],
 ): { readonly owners: readonly ScenarioObject[]; readonly leftOut: readonly LeftOutScenario[] } {
   const { only, except = [], matchLabels = {} } = request.group;
+  const { recoveryPoint = 'latest' } = request;
   const isNamed = namedExactly(only);
   const selected = scenarios
     .filter(isInScope(request))
@@ -78,25 +82,27 @@ export function selectOwners(
     );
   const retirementOf = (scenario: ScenarioObject): NotOwner | undefined => {
     const { ownership } = scenario.status;
+    const wasRunning = Date.parse(ownership?.since ?? '') > Date.parse(recoveryPoint);
     const isWanted =
-      isNamed(scenario) || (request.includeDeleted === true && ownership?.state === 'NamespaceDeleted');
+      isNamed(scenario) ||
+      ((request.includeDeleted === true || wasRunning) && ownership?.state === 'NamespaceDeleted');
     return isRetired(scenario) && !isWanted ? ownership : undefined;
   };
   const duplicates = duplicatesAmong(selected.filter((scenario) => retirementOf(scenario) === undefined));
-  const causeOf = (scenario: ScenarioObject) => retirementOf(scenario) ?? duplicates.get(scenario);
+  const causeOf = (scenario: ScenarioObject): LeftOutScenario | undefined => {
+    const cause = retirementOf(scenario) ?? duplicates.get(scenario);
+    const key = scenarioKeyOf(scenario);
+    if (cause !== undefined)
+      return { key, message: describeSince(cause), isDeleted: cause.state === 'NamespaceDeleted' };
+    const message = isNamed(scenario) ? undefined : whyTooNew(scenario, recoveryPoint);
+    return message === undefined ? undefined : { key, message, isDeleted: false, isTooNew: true };
+  };
   const due = selected.filter((scenario) => isDueFor(request, scenario));
   return {
-    owners: due.filter((scenario) => causeOf(scenario) === undefined),
-    leftOut: due.flatMap((scenario) => {
-      const cause = causeOf(scenario);
-      return cause === undefined
-        ? []
-        : {
-            key: scenarioKeyOf(scenario),
-            message: describeSince(cause),
-            isDeleted: cause.state === 'NamespaceDeleted',
-          };
-    }),
+    owners: due
+      .filter((scenario) => causeOf(scenario) === undefined)
+      .map((scenario) => asOf(scenario, recoveryPoint)),
+    leftOut: due.flatMap((scenario) => causeOf(scenario) ?? []),
   };
 }
 

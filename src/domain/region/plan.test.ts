@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest';
-import { NOW, regions } from '../../../test/support/overview/fixtures.ts';
+import { ago, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
 import { app } from '../../../test/support/overview/region.ts';
 import type { ScenarioObject } from '../overview/facts.ts';
+import { recordCalls } from './earlier-time.ts';
 import { confirmedGroup, planRegion } from './plan.ts';
 
-const plan = (scenarios: ScenarioObject[], group = {}) =>
+const plan = (scenarios: ScenarioObject[], group = {}, recoveryPoint = 'latest') =>
   planRegion(
-    { kind: 'Failover', namespace: 'dr', group: { region: 'west', ...group } },
+    { kind: 'Failover', namespace: 'dr', group: { region: 'west', ...group }, recoveryPoint },
     { now: NOW, regions: regions('west'), scenarios, executions: [] },
     [],
   );
@@ -75,4 +76,80 @@ it.each([
   );
 
   expect(scenarios.filter(({ blocker }) => blocker === undefined).map(({ key }) => key)).toEqual(expected);
+});
+
+it('does not count an application that needs a person, nor its dependent', () => {
+  const volumes = [
+    { claim: 'PersistentVolumeClaim/vault/data', strategy: 'Mover', database: { profile: 'vault' } },
+  ];
+  const status = { volumes } as ScenarioObject['status'];
+
+  const { summary, scenarios } = plan([app('vault', [], {}, status), app('shop', ['vault']), app('wiki')]);
+
+  expect(scenarios.map(({ outcome }) => outcome)).toEqual(['NeedsAction', 'NeedsAction', 'Expected']);
+  expect(summary).toContain('1 of 3 namespaces return (1 expected); 2 will need a person');
+});
+
+/** @param points the age and the calls of each, oldest first */
+function withHistory(
+  name: string,
+  points: Readonly<[number, string[]]>[],
+  status: ScenarioObject['status'] = {},
+) {
+  const recoveryPoints = points.map(([age]) => ({
+    ...point,
+    name: `p${age}`,
+    capturedAt: ago(age),
+    confirmedAt: ago(age),
+    verifiedAt: ago(age),
+    claims: 1,
+    claimsWithData: age > 600 ? 0 : 1,
+  }));
+  const callHistory = points.reduce<ScenarioObject['status']['callHistory']>(
+    (history, [age, calls]) =>
+      recordCalls(
+        history,
+        calls.map((namespace) => ({ namespace, evidence: 'env' })),
+        ago(age),
+      ),
+    undefined,
+  );
+  const rpoHistory = { since: recoveryPoints[0]?.capturedAt ?? '', breaches: [] };
+  return app(
+    name,
+    points.at(-1)?.[1],
+    {},
+    { recoveryPoints, recoveryPoint: recoveryPoints.at(-1), callHistory, rpoHistory, ...status },
+  );
+}
+
+it('takes the members, order, data and loss from the chosen time', () => {
+  const deleted = { ownership: { state: 'NamespaceDeleted', since: ago(300), message: 'deleted' } } as const;
+  const all = [
+    withHistory('shop', [
+      [900, ['solr']],
+      [200, ['search']],
+    ]),
+    withHistory('search', [[250, []]]),
+    withHistory('solr', [[900, []]], deleted),
+  ];
+
+  const { scenarios, leftOut, summary } = plan(all, {}, ago(600));
+
+  expect(leftOut).toMatchObject([{ key: 'dr/search', isTooNew: true }]);
+  expect(scenarios).toMatchObject([
+    { key: 'dr/solr' },
+    { key: 'dr/shop', after: ['dr/solr'], point: 'p900', data: 'Incomplete', outcome: 'Expected' },
+  ]);
+  expect(scenarios[1]?.lossMillis).toBeGreaterThan(700_000);
+  expect(summary).toContain('with missing data');
+  expect(plan(all).scenarios.map(({ after }) => after)).toEqual([[], ['dr/search']]);
+});
+
+it('counts a scenario as lost if its points from the chosen time were pruned', () => {
+  const pruned = withHistory('login', [[200, []]], { rpoHistory: { since: ago(9000), breaches: [] } });
+
+  const { scenarios } = plan([pruned, withHistory('shop', [[900, ['login']]])], {}, ago(600));
+
+  expect(scenarios.map(({ outcome }) => outcome)).toEqual(['WillNotReturn', 'WillNotReturn']);
 });

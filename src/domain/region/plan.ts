@@ -9,16 +9,13 @@ import {
   drPolicyStatus,
   type RegionCoverage,
 } from '../../api/v1alpha1/dr-policy.ts';
-import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
 import { predictDowntime } from '../execution/move-downtime.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
-import { describeFinding, failsRecovery } from '../feasibility/feasibility-finding.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { expectedRefusal } from '../overview/admission-preview.ts';
 import {
   activeRegionOf,
   gatherScenarioFacts,
@@ -27,15 +24,25 @@ import {
   type ScenarioObject,
   specOf,
 } from '../overview/facts.ts';
-import { previewFailover } from '../overview/failover-preview.ts';
+import { OF_NEWEST_POINT, previewFailover } from '../overview/failover-preview.ts';
+import {
+  type DataPrediction,
+  emptyPvcWarnings,
+  OUTCOMES,
+  type Prediction,
+  plannedPoint,
+  predict,
+  predictData,
+} from '../overview/prediction.ts';
 import { isDown } from '../overview/returned-region.ts';
 import { gapWarnings } from '../overview/scenario-verdict.ts';
 import { isRejected, standsForNamespace } from '../ownership/owners.ts';
 import type { LeftOutScenario } from '../ownership/states.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
 import { isOutdated } from '../policy/coverage-age.ts';
-import { formatDuration, type Instant, type Millis, millis, seconds } from '../time.ts';
+import { type Instant, type Millis, millis } from '../time.ts';
 import { heldByRefusals } from './connected.ts';
+import { whyTooNew } from './earlier-time.ts';
 import {
   DEFAULT_AT_ONCE,
   type GroupRequest,
@@ -45,6 +52,7 @@ import {
   slotTimeOf,
 } from './group.ts';
 import { currentNamespaces, type Dependency, type Ordered, orderScenarios, scenarioKeyOf } from './order.ts';
+import { summarizePlan } from './summary.ts';
 import { uncopiedPvcFinder } from './uncopied-pvcs.ts';
 
 export interface PolicyObject {
@@ -54,7 +62,7 @@ export interface PolicyObject {
   readonly status: DRPolicyStatus;
 }
 
-export interface PlannedScenario {
+export interface PlannedScenario extends Prediction {
   readonly key: string;
   readonly namespaces: readonly string[];
   readonly after: readonly string[];
@@ -62,6 +70,9 @@ export interface PlannedScenario {
   /** Since the start of the operation. */
   readonly readyMillis: Millis;
   readonly lossMillis: Millis | undefined;
+  /** The recovery point. A planned move captures a newer one. */
+  readonly point: string | undefined;
+  readonly data: DataPrediction;
   /** Why it is not expected to succeed. The operator decides on its own checks. */
   readonly blocker: string | undefined;
   readonly warnings: readonly string[];
@@ -75,9 +86,6 @@ export interface RegionPlan {
   /** Namespaces without a scenario. Empty for a selection. */
   readonly unprotected: readonly { readonly name: string; readonly message: string }[];
 }
-
-/** These matter only while the source region is down. */
-const OUTAGE_FINDINGS: readonly FindingReason[] = ['StoreInSourceRegion', 'DependsOnSourceRegion'];
 
 export function planRegion(
   request: GroupRequest,
@@ -93,59 +101,91 @@ export function planRegion(
     ? heldByRefusals(members, refusedMoves(members, facts, request))
     : undefined;
   const uncopiedPvcs = uncopiedPvcFinder(coverageEntries(group.region, policies), facts.scenarios);
-  const blocked = new Set<string>();
+  const predictions = new Map(
+    members.map(({ key, scenario }) => [
+      key,
+      predict(gatherScenarioFacts(scenario, facts), memberRequest(request)),
+    ]),
+  );
   const scenarios = members.map(({ key, scenario, after, dependencies }): PlannedScenario => {
-    const known = gatherScenarioFacts(scenario, facts);
-    const lacking = after.find((other) => blocked.has(other));
-    const blocker = blockerOf(known, request) ?? held?.get(key) ?? (lacking && `it depends on ${lacking}`);
-    if (blocker !== undefined) blocked.add(key);
-    const lossMillis = kind === 'Failover' ? previewFailover(known, 'latest').lossMillis : undefined;
+    const stays = held?.get(key);
+    const prediction = worstOf([
+      predictions.get(key),
+      stays === undefined ? undefined : { outcome: 'WillNotReturn', basis: stays },
+      ...[...after, ...dependencies.map((one) => one.key)].map((other) =>
+        inherited(other, predictions.get(other), after.includes(other)),
+      ),
+    ]);
+    predictions.set(key, prediction);
+    const blocker = prediction.outcome === 'WillNotReturn' ? prediction.basis : undefined;
+    const { warnings, ...ofPoint } = planPoint(
+      gatherScenarioFacts(scenario, facts),
+      request,
+      uncopiedPvcs(scenario),
+    );
     return {
       key,
       namespaces: currentNamespaces(scenario),
       after,
       dependencies,
       readyMillis: millis(ready.get(key) ?? 0),
-      lossMillis,
+      ...prediction,
+      ...ofPoint,
       blocker,
-      warnings: [
-        ...gapWarnings(known, 'PreflightFailed').filter((text) => text !== blocker),
-        ...uncopiedPvcs(scenario),
-        ...warningsOf(scenario),
-      ],
+      warnings: [...warnings.filter((text) => text !== blocker), ...warningsOf(scenario)],
     };
   });
   const isWhole = (group.only ?? group.matchLabels) === undefined;
   const unprotected = isWhole ? withoutScenario(request, facts.scenarios, policies) : [];
   const returning = scenarios.filter(({ blocker }) => blocker === undefined);
   const totalMillis = millis(Math.max(0, ...returning.map(({ readyMillis }) => readyMillis)));
-  const lost = [
-    ...scenarios.filter(({ key }) => blocked.has(key)).flatMap(({ namespaces }) => namespaces),
-    ...unprotected.map(({ name }) => name),
-  ];
-  const total = new Set([...scenarios.flatMap(({ namespaces }) => namespaces), ...lost]).size;
-  const share = `${total - new Set(lost).size} of ${counted(total, 'namespace')}`;
   const untested = members.filter(
     ({ scenario }) => (scenario.status.rto?.basis ?? 'prior') === 'prior',
   ).length;
-  const time =
-    returning.length === 0
-      ? ''
-      : ` in about ${formatDuration(seconds(Math.round(totalMillis / 1000)))}${untested === 0 ? '' : ` (estimated for ${counted(untested, 'untested scenario')})`}`;
-  const summary =
-    kind === 'Failover'
-      ? `If ${group.region} fails over now, ${share} return${time}`
-      : `${share} ${kind === 'Test' ? 'can be tested' : 'move'}${time}`;
-  const warned = new Set(
-    returning.flatMap(({ warnings, namespaces }) => (warnings.length > 0 ? namespaces : [])),
-  ).size;
-  return {
-    summary: warned === 0 ? summary : `${summary}, ${warned} with warnings`,
-    totalMillis,
-    scenarios,
-    leftOut,
-    unprotected,
+  const plan = { totalMillis, scenarios, leftOut, unprotected };
+  return { summary: summarizePlan(request, plan, untested), ...plan };
+}
+
+const memberRequest = ({ kind, skipPreflight, recoveryPoint = 'latest' }: GroupRequest) => ({
+  kind,
+  skipPreflight,
+  recoveryPoint,
+});
+
+const rankOf = ({ outcome }: Prediction): number => Object.keys(OUTCOMES).indexOf(outcome);
+
+const worstOf = (predictions: readonly (Prediction | undefined)[]): Prediction =>
+  predictions
+    .filter((one) => one !== undefined)
+    .reduce((worst, one) => (rankOf(one) > rankOf(worst) ? one : worst));
+
+/** No application is more certain than its dependencies. Within a cycle, it starts without them, and may not work. */
+const inherited = (
+  key: string,
+  prediction: Prediction | undefined,
+  isAwaited: boolean,
+): Prediction | undefined =>
+  prediction && {
+    outcome: !isAwaited && prediction.outcome === 'WillNotReturn' ? 'Uncertain' : prediction.outcome,
+    basis: `it depends on ${key}`,
   };
+
+/** @param uncopied warnings about the PVCs that no capture has seen */
+function planPoint(
+  facts: ScenarioFacts,
+  request: GroupRequest,
+  uncopied: readonly string[],
+): Pick<PlannedScenario, 'point' | 'lossMillis' | 'data' | 'warnings'> {
+  const wanted = { ...memberRequest(request), from: activeRegionOf(facts.scenario) };
+  const point = plannedPoint(facts, wanted);
+  const lossMillis =
+    request.kind === 'Failover' ? previewFailover(facts, wanted.recoveryPoint).lossMillis : undefined;
+  const warnings = [...gapWarnings(facts, 'PreflightFailed'), ...uncopied];
+  if (typeof point === 'string') return { point: undefined, lossMillis, data: 'Incomplete', warnings };
+  const known = { point: point.name, lossMillis, data: predictData(facts, point) };
+  return point.name === facts.scenario.status.recoveryPoint?.name
+    ? { ...known, ...(uncopied.length > 0 && { data: 'Incomplete' }), warnings }
+    : { ...known, warnings: [...emptyPvcWarnings(point), ...gapWarnings(facts, ...OF_NEWEST_POINT)] };
 }
 
 /** The keys of the scenarios that are not expected to pass the checks before a planned move. */
@@ -159,24 +199,9 @@ function refusedMoves(
       request.skipPreflight === true
         ? { ...scenario, status: { ...scenario.status, feasibility: undefined } }
         : scenario;
-    return blockerOf(gatherScenarioFacts(checked, facts), request) !== undefined;
+    return predict(gatherScenarioFacts(checked, facts), memberRequest(request)).outcome === 'WillNotReturn';
   };
   return new Set(members.filter(isRefused).map(({ key }) => key));
-}
-
-function blockerOf(facts: ScenarioFacts, { kind, skipPreflight }: GroupRequest): string | undefined {
-  const { scenario, recovery, now } = facts;
-  if (isDown(recovery, now)) return `its recovery region ${recovery?.name} is down`;
-  if (scenario.status.recoveryPoint === undefined) return 'it has no verified recovery point';
-  const refusal =
-    facts.running === undefined
-      ? expectedRefusal(facts, { kind, skipPreflight, from: activeRegionOf(scenario) })
-      : undefined;
-  const finding = scenario.status.feasibility?.findings.find(
-    ({ reason }) => failsRecovery({ reason }) && (kind === 'Failover' || !OUTAGE_FINDINGS.includes(reason)),
-  );
-  const unmet = skipPreflight === true ? undefined : scenario.status.recoveryPoint.unmetNeeds;
-  return refusal?.message ?? unmet ?? (finding && describeFinding(finding));
 }
 
 function warningFinder(
@@ -186,7 +211,9 @@ function warningFinder(
 ): (scenario: ScenarioObject) => readonly string[] {
   const chosen = new Set(members.map(({ key }) => key));
   const staying = orderScenarios(
-    all.filter((scenario) => isDueFor(request, scenario) && scenario.status.ownership === undefined),
+    all
+      .filter((scenario) => isDueFor(request, scenario) && scenario.status.ownership === undefined)
+      .filter((scenario) => whyTooNew(scenario, request.recoveryPoint) === undefined),
   ).filter(({ key }) => !chosen.has(key));
   const arrived = request.kind === 'Test' ? [] : all.filter((scenario) => !isDueFor(request, scenario));
   const present = new Set(

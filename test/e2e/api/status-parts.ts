@@ -70,6 +70,7 @@ export const point: Whole<PointStatus> = {
   sourceCluster: 'c1',
   bytes: 5_000_000_000,
   digest: `sha256:${'0'.repeat(64)}`,
+  objectsDigest: '0123456789abcdef',
   unmetNeeds: 'Deployment.apps/shop/web needs Secret/shop/token',
   claimsWithData: 2,
   claims: 3,

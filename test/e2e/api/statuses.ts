@@ -24,6 +24,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   phase: 'Protected',
   calls: [{ namespace: 'identity', evidence: 'Deployment.apps/shop/web: env' }],
   neededBy: 'blog',
+  callHistory: [{ since: time, namespaces: ['identity'] }],
   rpoHistory: {
     since: '2026-03-01T12:00:00Z',
     breaches: [{ from: '2026-03-01T13:00:00Z', to: '2026-03-01T14:00:00Z', metMillis: 1 }],
@@ -92,6 +93,8 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
     execution: 'audit',
     recoveryPoint: point.name,
     covers: 'all objects became ready',
+    objectsDigest: '0123456789abcdef',
+    omitted: 'Ingress',
     region: 'eu-north',
   },
   replication: {
@@ -337,6 +340,8 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       namespaces: ['shop'],
       data: { checks: ['redis has its data'], gaps: ['etcd was not read'], unreadPvcs: 1, emptyPvcs: 1 },
       peers: ['identity'],
+      objectsDigest: '0123456789abcdef',
+      omitted: 'Ingress',
       lastProven: point.name,
       guard: { image: 'antipode', pullSecret: 'registry', keepsNames: true },
       allowEgress: [{ service: 'vault/vault', host: 'vault.example.com', cidr: '192.0.2.0/24', port: 443 }],

@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => antipode?.remove());
 
 describe('a scenario is', () => {
-  it('not known to be feasible while the dry run skips most objects, and feasible once their namespace exists', async () => {
+  it('feasible although its namespace does not exist in the recovery cluster', async () => {
     const name = 'feasible';
     await apply(lab.source, [
       aNamespace(name),
@@ -39,12 +39,12 @@ describe('a scenario is', () => {
     // These objectives can be met even on a busy machine.
     await scenarios.declare(name, { objectives: { rpo: '2m', rto: '2m' } });
 
-    const status = await scenarios.untilReason(name, 'MostObjectsUnchecked');
+    const status = await scenarios.untilReason(name, 'Feasible');
 
     const message = conditionIn(status, 'Feasible')?.message;
-    expect(message).toContain('skipped: namespace does not exist yet');
+    expect(message).not.toContain('skipped: namespace does not exist yet');
     expect(message).toContain('predicted RTO');
-    expect(numberAt(status, 'feasibility', 'notRehearsed')).toBeGreaterThanOrEqual(2);
+    expect(numberAt(status, 'feasibility', 'accepted')).toBeGreaterThanOrEqual(2);
     expect(findingsOf(status)).toEqual([]);
     expect(at(status, 'rto', 'basis')).toBe('prior');
     expect(numberAt(status, 'rto', 'predictedP95Millis')).toBeGreaterThan(
@@ -52,10 +52,9 @@ describe('a scenario is', () => {
     );
     // The dry run created nothing.
     await expect(lab.recovery.kubectl(['get', 'namespace', name])).rejects.toThrow('NotFound');
-
-    await apply(lab.recovery, [aNamespace(name)]);
-    await scenarios.declare(name, { objectives: { rpo: '3m', rto: '2m' } });
-    await scenarios.untilReason(name, 'Feasible');
+    await expect(lab.recovery.kubectl(['-n', 'default', 'get', 'configmap', 'settings'])).rejects.toThrow(
+      'NotFound',
+    );
   });
 
   it('not feasible while a quota is exhausted, and feasible once it is raised', async () => {

@@ -2,6 +2,7 @@
 
 export const CHECKS = {
   'not-recovered': 'Green means recoverable',
+  'prediction-wrong': 'Green means recoverable',
   'need-not-shown': 'Green means recoverable',
   'loss-above-promise': 'Green means recoverable',
   'half-restored-point': 'Green means recoverable',

@@ -18,6 +18,13 @@ import type { World } from '../world/world.ts';
 import { toleranceMillis } from './moves.ts';
 import { attend, describeStatus } from './on-call.ts';
 import { readPreview } from './one-region.ts';
+import {
+  checkPredictions,
+  isPredictable,
+  isPromised,
+  type Predicted,
+  readPredictions,
+} from './prediction.ts';
 import { type Promised, readPromises } from './promises.ts';
 import { servingProblem } from './protection.ts';
 
@@ -47,6 +54,7 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   const [lostAt, target] = [world.now, world.otherRegion(region)];
   // After damage that status could not know yet, only the failover's own report is binding.
   const unharmed = promises.filter(({ application }) => world.recentHarms(application).length === 0);
+  const checksPreview = world.setup.failover === 'Manual' && !losesStore && isPredictable(world);
   world.faults.endAll();
   cutPower(world, region, Infinity);
   if (losesStore) failStore(world, 'isDown', Infinity);
@@ -58,8 +66,12 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   const binding = unharmed.filter(({ application }) =>
     scenariosOf(world, application).every(({ status }) => status?.vanished?.point === undefined),
   );
+  const predictions = checksPreview ? await readPredictions(world, region) : [];
   if (world.setup.failover === 'Manual' || promises.length === 0)
-    await failOverRegion(world, region, promises);
+    await failOverRegion(world, region, promises, predictions);
+  for (const { application, data, lossMillis } of predictions.filter(isPromised))
+    if (data === 'Complete' && lossMillis !== undefined)
+      checkLoss(world, { application, by: 'the preview', lossMillis }, region, lostAt);
   const isBack = ({ application }: Pick<Promised, 'application'>): boolean =>
     servingProblem(world, application, target) === undefined &&
     movesOf(world, application).every(({ spec }) => spec?.scenario === '*');
@@ -90,15 +102,23 @@ async function failOverRegion(
   world: World,
   region: ModelCluster,
   promises: readonly Promised[],
+  predictions: readonly Predicted[],
 ): Promise<void> {
   const { output } = await dr(world, `region failover ${region.name} -A --yes --no-wait`);
   readPreview(world, output);
-  const phase = (): string | undefined =>
+  const status = () =>
     executions(world).find(({ metadata, spec }) => spec?.scenario === '*' && output.includes(metadata.name))
-      ?.status?.phase;
+      ?.status;
+  const phase = (): string | undefined => status()?.phase;
   await world.until(30, () => phase() === 'Succeeded' || phase() === 'Failed');
-  if (phase() !== 'Succeeded') return;
   const target = world.otherRegion(region);
+  await checkPredictions(
+    world,
+    predictions,
+    target,
+    (key) => status()?.steps?.find(({ id }) => id?.endsWith(`/${key}`))?.phase,
+  );
+  if (phase() !== 'Succeeded') return;
   for (const { application, by } of promises) {
     const check = () =>
       movesOf(world, application).length === 0 && servingProblem(world, application, target);

@@ -2185,6 +2185,14 @@ spec:
                             - gaps
                             - unreadPvcs
                             - emptyPvcs
+                        objectsDigest:
+                          description: Equal for points with the same objects.
+                          type: string
+                          maxLength: 16
+                        omitted:
+                          description: The kinds that the test left out.
+                          type: string
+                          maxLength: 512
                         lastProven:
                           description: The recovery point of the last successful DR test.
                           type: string

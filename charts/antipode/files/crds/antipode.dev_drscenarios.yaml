@@ -6019,6 +6019,10 @@ spec:
                       description: Digest of the manifest, `sha256:<hex>`.
                       type: string
                       maxLength: 80
+                    objectsDigest:
+                      description: Equal for points with the same objects.
+                      type: string
+                      maxLength: 16
                     claimsWithData:
                       description: Number of PVCs whose data is included.
                       type: integer
@@ -6283,6 +6287,10 @@ spec:
                         description: Digest of the manifest, `sha256:<hex>`.
                         type: string
                         maxLength: 80
+                      objectsDigest:
+                        description: Equal for points with the same objects.
+                        type: string
+                        maxLength: 16
                       claimsWithData:
                         description: Number of PVCs whose data is included.
                         type: integer
@@ -6565,6 +6573,10 @@ spec:
                         description: Digest of the manifest, `sha256:<hex>`.
                         type: string
                         maxLength: 80
+                      objectsDigest:
+                        description: Equal for points with the same objects.
+                        type: string
+                        maxLength: 16
                       claimsWithData:
                         description: Number of PVCs whose data is included.
                         type: integer
@@ -7074,6 +7086,30 @@ spec:
                       - evidence
                   maxItems: 64
                   x-kubernetes-list-type: atomic
+                callHistory:
+                  description: 'Internal: the calls of earlier points.'
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      since:
+                        description: The first such point.
+                        type: string
+                        format: date-time
+                        maxLength: 40
+                      namespaces:
+                        description: What it calls.
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 63
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                    required:
+                      - since
+                      - namespaces
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
                 neededBy:
                   description: The scenarios that depend on this one. Those in other namespaces are only counted.
                   type: string
@@ -7503,7 +7539,7 @@ spec:
                       type: integer
                       format: int64
                     notRehearsed:
-                      description: Number of objects that could not be dry-run, e.g. because their namespace does not exist there yet.
+                      description: Number of objects that could not be dry-run, e.g. because their CRD does not exist there yet.
                       type: integer
                       format: int64
                     dryRunAt:
@@ -7638,6 +7674,14 @@ spec:
                       description: What the test observed, and which data it did not read.
                       type: string
                       maxLength: 4096
+                    objectsDigest:
+                      description: Equal for points with the same objects.
+                      type: string
+                      maxLength: 16
+                    omitted:
+                      description: The kinds that the test left out.
+                      type: string
+                      maxLength: 512
                   required:
                     - at
                     - execution

@@ -106,8 +106,10 @@ export const conditionReasons = {
       'After transforms, an object still uses a registry, certificate, key, subnet, address or zone of the source region. The message gives the transform that fixes it.',
     CapacityUnknown:
       'The dry run passed, but the nodes, Pods or quotas of the recovery cluster may not be listed, or it has no nodes and its RegionHealth has no spec.autoscaling. Only a DR test shows whether its autoscaler adds enough.',
+    AdmissionUnknown:
+      'A namespace does not exist in the recovery cluster, and one of its objects was denied in the namespace `default`. Create the namespace to see whether the policy applies there too.',
     MostObjectsUnchecked:
-      'The dry run found no problem but skipped most objects, usually because their namespaces do not exist in the recovery cluster. No DR test has passed there.',
+      'The dry run found no problem but skipped most objects, and no DR test has passed. The message gives the causes.',
     NotRehearsed:
       'The dry run in the recovery cluster has not run yet or cannot run. The message gives the cause.',
   },

@@ -21,6 +21,7 @@ import { isCommitted } from '../../../domain/execution/rollback.ts';
 import { servingOf } from '../../../domain/execution/serving.ts';
 import { pendingStep, subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { type ScenarioObject } from '../../../domain/overview/facts.ts';
+import { asOf } from '../../../domain/region/earlier-time.ts';
 import { DEFAULT_AT_ONCE, isDueFor, SLOT_TIME } from '../../../domain/region/group.ts';
 import { knownNamespaces } from '../../../domain/region/known-namespaces.ts';
 import { currentNamespaces, type Ordered } from '../../../domain/region/order.ts';
@@ -172,7 +173,8 @@ export function memberOf(step: StepStatus, pass: GroupPass): Execution {
     namespace,
     name,
     uid: object.metadata.uid ?? '',
-    ...(kind === 'Test' && own && { testNamespaces: knownNamespaces(own, scenariosIn(pass)) }),
+    ...(kind === 'Test' &&
+      own && { testNamespaces: knownNamespaces(asOf(own, recoveryPoint), scenariosIn(pass)) }),
   };
   const from = kind === 'Failover' || kind === 'Switchover' ? group.region : undefined;
   const spec = {

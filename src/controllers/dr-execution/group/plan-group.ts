@@ -42,7 +42,7 @@ export async function planGroup(
   if (execution.spec.control?.cancelled === true) return CANCELLED_BEFORE_START;
   const {
     namespace,
-    spec: { kind },
+    spec: { kind, recoveryPoint },
   } = execution;
   const { watched, operatorNamespace } = deps.region;
   if (group.allNamespaces === true && namespace !== operatorNamespace)
@@ -50,12 +50,22 @@ export async function planGroup(
       'AccessDenied',
       `group.allNamespaces is allowed only in the namespace ${operatorNamespace}`,
     );
-  const [request, scenarios] = [{ kind, namespace, group }, parsedScenarios(watched.scenarios())];
+  const [request, scenarios] = [
+    { kind, namespace, group, recoveryPoint },
+    parsedScenarios(watched.scenarios()),
+  ];
   const members = groupMembers(request, scenarios);
   // A group that is applied as a manifest has had no preview.
-  const deleted = selectOwners(request, scenarios).leftOut.flatMap(({ key, isDeleted }) =>
-    isDeleted ? key : [],
-  );
+  const { leftOut } = selectOwners(request, scenarios);
+  const deleted = leftOut.flatMap(({ key, isDeleted }) => (isDeleted ? key : []));
+  const tooNew = leftOut.flatMap(({ key, isTooNew }) => (isTooNew === true ? key : []));
+  if (tooNew.length > 0)
+    deps.events.record(
+      execution.object,
+      'Warning',
+      'NoVerifiedRecoveryPoint' satisfies DRExecutionReason,
+      `left out, because they were first protected after ${recoveryPoint}: ${firstFew(tooNew, 10)}. Select them in another DRExecution`,
+    );
   if (deleted.length > 0)
     deps.events.record(
       execution.object,

@@ -53,7 +53,11 @@ export interface FeasibilityCache {
   readonly lacks: readonly MissingDependency[];
   /** For the plan of the region. They need only the point, so a failed dry run does not withhold them. */
   readonly footprint?:
-    | { readonly calls: readonly OutsideCall[]; readonly demands: readonly Demand[] }
+    | {
+        readonly calls: readonly OutsideCall[];
+        readonly demands: readonly Demand[];
+        readonly capturedAt: string;
+      }
     | undefined;
   /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: RecoveryDryRun;
@@ -115,6 +119,7 @@ export async function checkFeasibility(
 
 const footprintOf = (opened: OpenedPoint, { spec }: FeasibilityRequest): FeasibilityCache['footprint'] => ({
   calls: callsOfPoint(opened.stored, spec.resources.namespaces),
+  capturedAt: opened.stored.manifest.capturedAt,
   // The rest of each Pod spec would stay in memory.
   demands: demandsOfPoint(withoutFailures(opened)).map((demand) => ({
     ...demand,
@@ -240,6 +245,7 @@ async function runPass(
   const rehearsed = {
     kind: 'rehearsed' as const,
     accepted: rehearsal.accepted,
+    ...(rehearsal.doubt !== undefined && { doubt: rehearsal.doubt }),
     ...(capacity.unchecked.length > 0 && { isCapacityUnchecked: true }),
     ...(capacity.hasNoNodes && { hasNoNodes: true }),
     ...(capacity.scaleUp && { needsNewNodes: true }),

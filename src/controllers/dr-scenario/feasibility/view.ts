@@ -1,6 +1,5 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
 import { parseRefKey } from '../../../api/object.ts';
-
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
@@ -18,6 +17,7 @@ import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
 import { route53Notes } from '../../../domain/feasibility/source-region/route-53.ts';
 import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
 import { volumeRpos } from '../../../domain/feasibility/volume-rpo.ts';
+import { whyNotCovered } from '../../../domain/overview/prediction.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { type Instant, type Millis, millis, parseDuration } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
@@ -72,7 +72,8 @@ export function feasibilityView(
         ...(cache?.lacks ?? []).filter(isMissing),
       ];
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
-  const { volumes, conditions = [] } = inputs.parsed.status;
+  const { volumes, conditions = [], proven, recoveryPoint } = inputs.parsed.status;
+  const isTested = findCondition(conditions, 'Proven')?.status === 'True';
   const verdict = decideFeasibility({
     rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
@@ -81,7 +82,8 @@ export function feasibilityView(
     snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,
     recovery,
-    isTested: findCondition(conditions, 'Proven')?.status === 'True',
+    isTested,
+    isWhollyTested: isTested && whyNotCovered(proven, recoveryPoint) === undefined,
     plan:
       graph === undefined
         ? []

@@ -11,6 +11,7 @@ import {
   type PointStatus,
 } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import { objectsDigestOf } from '../../../domain/dr-test/test-scope.ts';
 import { awaitsConfirmation } from '../../../domain/protection/last-good-data.ts';
 import { currentAsOf, isAhead } from '../../../domain/protection/point-age.ts';
 import { asHistory, isVerified } from '../../../domain/protection/point-data.ts';
@@ -156,6 +157,7 @@ function withVerification(listed: PointStatus, capture: CaptureOutcome, now: Ins
   const { verifiedAt, sourceCluster } = capture;
   return {
     ...intact,
+    objectsDigest: objectsDigestOf(capture.point.manifest),
     verifiedAt: toRfc3339(verifiedAt),
     confirmedAt,
     ...(sourceCluster !== undefined && { sourceCluster }),

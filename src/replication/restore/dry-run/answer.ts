@@ -14,7 +14,8 @@ export interface ObjectDryRunResult {
   readonly verdict: /** `newAs` is the plural resource name, set if the object does not exist in the target yet. */
     | { readonly kind: 'accepted'; readonly newAs: string | undefined }
     | { readonly kind: 'refused' }
-    | { readonly kind: 'not-rehearsed'; readonly why: string };
+    /** `doubt` describes a denial in another namespace. */
+    | { readonly kind: 'not-rehearsed'; readonly why: string; readonly doubt?: string };
   readonly findings: readonly Finding[];
   /** The notes that a restore would report, one sentence each. */
   readonly notes: readonly string[];
@@ -32,7 +33,6 @@ export type DryRunAnswer =
     };
 
 export const NO_NAMESPACE = 'namespace does not exist yet';
-export const NO_CRD = 'its CRD is part of the recovery';
 const NO_ROLE = 'the role it binds is part of the recovery';
 const NO_DRY_RUN = 'an admission webhook does not support dry-run';
 export const NOT_IN_POINT = 'it is not in the recovery point';

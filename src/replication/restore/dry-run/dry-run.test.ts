@@ -33,7 +33,7 @@ const CLUSTER_WIDE = /^(Namespace|.*Class|ClusterRole|CustomResourceDefinition)$
 
 interface Attempt {
   readonly object: KubeObject;
-  readonly options: ApplyOptions;
+  readonly options: Partial<ApplyOptions> | undefined;
 }
 
 /** A cluster with these objects that rejects any write for which `refuse` returns an error. */
@@ -61,6 +61,12 @@ function target(
       items: present.filter((object) => object.kind === kind),
       resourceVersion: '1',
     }),
+    create: async (object, _, options) => {
+      attempts.push({ object, options });
+      const error = refuse(object);
+      if (error !== undefined) throw error;
+      return object;
+    },
     apply: async (object, options) => {
       attempts.push({ object, options });
       const error = refuse(object);
@@ -96,17 +102,49 @@ describe('a dry run', () => {
     expect(result.added).toEqual([{ key: 'ConfigMap/shop/a', resource: 'configmaps' }]);
   });
 
-  it('counts objects in a namespace that does not exist yet as unchecked, never as accepted', async () => {
+  it('tries the objects of a missing namespace in default, without the values of Secrets', async () => {
     const { cluster, attempts } = target([]);
 
     const result = await ask(
-      pointOf(namespace('shop'), anObject('ConfigMap', 'shop/a'), anObject('Secret', 'shop/b')),
+      pointOf(namespace('shop'), anObject('Secret', 'shop/b', { data: { key: 'c2VjcmV0' } })),
       cluster,
     );
 
-    expect(result.accepted).toBe(1);
-    expect([...result.unchecked]).toEqual([['namespace does not exist yet', 2]]);
-    expect(attempts.map(({ object }) => object.kind)).toEqual(['Namespace']);
+    expect(result).toMatchObject({ accepted: 2, findings: [] });
+    expect(attempts.find(({ object }) => object.kind === 'Secret')).toMatchObject({
+      object: { metadata: { namespace: 'default' }, data: { key: 'e30=' } },
+      options: { dryRun: true },
+    });
+  });
+
+  it.each([
+    ['Deployment', refusal('Invalid', 'spec.x: required'), 'finding'],
+    ['Deployment', refusal('Forbidden', 'cannot create', 'rbac'), 'finding'],
+    ['Deployment', refusal('Forbidden', 'admission webhook denied', 'admission'), 'doubt'],
+    ['Deployment', refusal('Invalid', "ValidatingAdmissionPolicy 'no-default' denied request"), 'doubt'],
+    ['Deployment', refusal('AlreadyExists', 'exists'), 'accepted'],
+    ['Deployment', refusal('NotFound', 'no namespace default'), 'skipped'],
+    ['Pod', refusal('Forbidden', 'exceeded quota', 'quota'), 'accepted'],
+    ['Pod', refusal('Invalid', 'must be less than or equal to cpu limit'), 'doubt'],
+    ['Pod', refusal('Forbidden', 'violates PodSecurity "baseline:latest"', 'admission'), 'skipped'],
+  ])('in place of a missing namespace, a %s with %s counts as: %s', async (kind, error, expected) => {
+    const { cluster } = target([], (object) => (object.kind === kind ? error : undefined));
+    const own = {
+      ...namespace('shop'),
+      metadata: { name: 'shop', labels: { 'pod-security.kubernetes.io/enforce': 'privileged' } },
+    };
+    const web = {
+      ...anObject('ConfigMap', 'shop/web'),
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      spec: { template: { spec: { containers: [{ name: 'web' }] } } },
+    };
+
+    const { findings, doubt, accepted } = await ask(pointOf(own, web), cluster);
+
+    expect([findings.length > 0, doubt !== undefined, accepted === 2]).toEqual(
+      ['finding', 'doubt', 'accepted'].map((one) => one === expected),
+    );
   });
 
   it('reports once a namespace that is missing from both the target and the point', async () => {
@@ -191,7 +229,7 @@ describe('a dry run', () => {
     expect([...result.unchecked.values()]).toEqual([1]);
   });
 
-  it('reports classes missing from both the target and the point, even where no dry run is possible', async () => {
+  it('reports classes missing from both the target and the point, also in a missing namespace', async () => {
     const claim = (name: string, storageClassName?: string): KubeObject =>
       anObject('PersistentVolumeClaim', `new/${name}`, {
         spec: storageClassName === undefined ? {} : { storageClassName },
@@ -215,7 +253,7 @@ describe('a dry run', () => {
       'PersistentVolumeClaim/new/c spec.storageClassName names StorageClass gone, which eu-north does not have',
       expect.stringMatching(/^PersistentVolumeClaim\/new\/d .*no default StorageClass/),
     ]);
-    expect(result.unchecked.get('namespace does not exist yet')).toBe(2);
+    expect(result.unchecked.size).toBe(0);
   });
 
   it('dry-runs one Pod per workload, because Pod policies do not check workloads', async () => {
@@ -230,7 +268,7 @@ describe('a dry run', () => {
 
     expect(result.findings).toMatchObject([{ object: 'Deployment.apps/shop/web', message: denied.message }]);
     const pod = attempts.find(({ object }) => object.kind === 'Pod');
-    expect(pod?.options.dryRun).toBe(true);
+    expect(pod?.options?.dryRun).toBe(true);
     expect(pod?.object).toMatchObject({
       metadata: { name: 'web-rehearsal', namespace: 'shop', labels: { app: 'web' } },
       spec: { serviceAccountName: 'default', priorityClassName: 'high' },

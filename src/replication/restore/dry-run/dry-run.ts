@@ -55,7 +55,9 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
   const unchecked = new Map(before.unchecked);
   for (const { verdict } of answers)
     if (verdict.kind === 'not-rehearsed') unchecked.set(verdict.why, (unchecked.get(verdict.why) ?? 0) + 1);
+  const [doubt] = answers.flatMap(({ verdict }) => (verdict.kind === 'not-rehearsed' && verdict.doubt) || []);
   return {
+    ...(doubt !== undefined && { doubt }),
     ...before,
     done: before.done + answers.length,
     accepted: before.accepted + answers.filter(({ verdict }) => verdict.kind === 'accepted').length,

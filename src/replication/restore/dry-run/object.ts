@@ -1,15 +1,16 @@
 /**
  * Runs a server-side dry run of what a restore would write for one object. If the object cannot be checked because its
- * namespace or CRD is part of the recovery, that is reported separately and never counts as accepted.
+ * CRD is part of the recovery, that is reported separately and never counts as accepted.
  */
 
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
+import { NO_CRD } from '../../../domain/feasibility/feasibility.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { ACTIVATION_FIELDS } from '../../../domain/gitops/adoption.ts';
-import type { Cluster } from '../../../kube/cluster.ts';
+import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { withSecondAttempt } from '../../../request-outcome.ts';
 import type { OpenPoint } from '../../engine.ts';
@@ -27,17 +28,10 @@ import { nodePortNote, withFreePorts } from '../node-ports.ts';
 import { prepare } from '../prepare.ts';
 import { checkPrunedFields } from '../pruned-fields.ts';
 import { type Served, Target } from '../target.ts';
-import {
-  type DryRunAnswer,
-  explain,
-  NO_CRD,
-  NO_NAMESPACE,
-  NOT_IN_POINT,
-  notChecked,
-  type ObjectDryRunResult,
-} from './answer.ts';
+import { type DryRunAnswer, explain, NOT_IN_POINT, notChecked, type ObjectDryRunResult } from './answer.ts';
 import { ClassesOfTarget } from './classes.ts';
 import { podOf } from './pod.ts';
+import { dryRunInStandIn, inStandIn } from './stand-in.ts';
 import { NodesOfTarget } from './topology.ts';
 
 /** Runs the dry runs of one call. Lookups that many objects share are cached. */
@@ -50,7 +44,7 @@ export class ObjectDryRunner {
   readonly #nodes: NodesOfTarget;
   readonly #volumes: VolumePreflight;
   readonly #served = new Map<string, Promise<Served>>();
-  readonly #namespaces = new Map<string, Promise<DryRunAnswer | undefined>>();
+  readonly #namespaces = new Map<string, Promise<DryRunAnswer | 'restored' | undefined>>();
 
   constructor(point: OpenPoint, scenario: ScenarioIdentity, cluster: Cluster) {
     this.#point = point;
@@ -103,6 +97,8 @@ export class ObjectDryRunner {
     if (served.kind === 'obstacle') return this.#target.defines(captured) ? notChecked(NO_CRD) : served;
     const { namespace } = captured.metadata;
     const blocker = namespace === undefined ? undefined : await this.#namespace(namespace, signal);
+    if (blocker === 'restored')
+      return this.#withoutNamespace(key, { ...captured, apiVersion: served.apiVersion }, served.type, signal);
     if (blocker !== undefined) return blocker;
     const existing = await this.#cluster.get(served.type, captured.metadata, signal);
     const { captured: adjusted, note } = await avoidSecondDefault(
@@ -119,6 +115,31 @@ export class ObjectDryRunner {
     return pods.kind === 'accepted' ? { ...written, note: written.note ?? note } : pods;
   }
 
+  /** @throws KubeError */
+  async #withoutNamespace(
+    key: string,
+    captured: KubeObject,
+    type: ResourceType,
+    signal: AbortSignal,
+  ): Promise<DryRunAnswer> {
+    const pruned = await checkPrunedFields(
+      this.#target,
+      { key, captured: inStandIn(captured), type },
+      signal,
+    );
+    if (pruned !== undefined) return { kind: 'obstacle', obstacle: pruned };
+    const context = { cluster: this.#cluster, point: this.#point };
+    const { object } = prepare(captured, [], this.#scenario, this.#point.manifest);
+    const pod = await podOf(captured, (ref) => this.#classes.has(ref, signal));
+    return (
+      (await dryRunInStandIn(context, key, object, signal)) ??
+      (pod && (await dryRunInStandIn(context, key, pod, signal))) ?? {
+        kind: 'accepted',
+        newAs: type.resource,
+      }
+    );
+  }
+
   /** Cached per kind, because each unserved kind makes the client repeat API discovery. */
   #serves(key: string, captured: KubeObject, signal: AbortSignal): Promise<Served> {
     return once(this.#served, `${captured.apiVersion} ${captured.kind}`, () =>
@@ -126,12 +147,12 @@ export class ObjectDryRunner {
     );
   }
 
-  /** Returns undefined if a dry run is possible in the namespace. */
-  #namespace(namespace: string, signal: AbortSignal): Promise<DryRunAnswer | undefined> {
+  /** Returns undefined if a dry run is possible in the namespace, and `restored` if the recovery creates it. */
+  #namespace(namespace: string, signal: AbortSignal): Promise<DryRunAnswer | 'restored' | undefined> {
     return once(this.#namespaces, namespace, async () => {
       const isRestored = this.#point.object(`Namespace/${namespace}`) !== undefined;
       const found = await this.#target.namespace(namespace, signal);
-      if (found === undefined && isRestored) return notChecked(NO_NAMESPACE);
+      if (found === undefined && isRestored) return 'restored';
       const obstacle = this.#target.namespaceBlocker(`Namespace/${namespace}`, namespace, found);
       return obstacle && { kind: 'obstacle', obstacle };
     });

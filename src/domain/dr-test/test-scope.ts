@@ -1,0 +1,46 @@
+/** Records which objects a DR test stands for, so that its result is not taken for evidence about others. Pure. */
+import { createHash } from 'node:crypto';
+import { textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { TestScope } from '../../api/v1alpha1/dr-scenario-verification.ts';
+import { firstFew } from '../first-few.ts';
+import { kindOf } from '../graph/kinds.ts';
+import type { PointManifest } from '../protection/point.ts';
+
+type Objects = Pick<PointManifest, 'objects'>;
+
+export const objectsDigestOf = ({ objects }: Objects): string =>
+  createHash('sha256')
+    .update(
+      objects
+        .map(({ key, digest }) => `${key} ${digest}`)
+        .toSorted()
+        .join('\n'),
+    )
+    .digest('hex')
+    .slice(0, 16);
+
+/** A test has its own namespaces, and its PVCs get a volume only if their class works in the recovery region. */
+const EXERCISED = ['Namespace', 'StorageClass.storage.k8s.io'];
+
+export function testScopeOf(
+  {
+    manifest,
+    object,
+  }: { readonly manifest: Objects; readonly object: (key: string) => KubeObject | undefined },
+  isOmitted: (key: string) => boolean,
+): TestScope {
+  const kinds = manifest.objects.flatMap(({ key }) => {
+    const found = object(key);
+    if (found === undefined || EXERCISED.includes(kindOf(found))) return [];
+    if (isOmitted(key)) return found.kind;
+    // Its copy has no external address, which a failover waits for.
+    return kindOf(found) === 'Service' && textAt(found, 'spec', 'type') === 'LoadBalancer'
+      ? 'LoadBalancer'
+      : [];
+  });
+  return {
+    objectsDigest: objectsDigestOf(manifest),
+    ...(kinds.length > 0 && { omitted: firstFew([...new Set(kinds)].toSorted(), 7) }),
+  };
+}
