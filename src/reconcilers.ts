@@ -212,7 +212,7 @@ export function createReconcilers(
     executions: drExecutionReconciler({
       isForeign: foreign?.execution,
       mayMissMoves: true,
-      region: { order: regionOrder.order, watched, operatorNamespace: namespace },
+      region: { ...regionOrder, watched, operatorNamespace: namespace },
       inspection: { readSnapshot: outside.readSnapshot, downloads: deps.downloads, secrets },
       ...common,
       ...dns,

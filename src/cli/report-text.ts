@@ -29,7 +29,7 @@ export function summaryOf(report: ExecutionRecord): string {
   return `${line(headline(report))}\n${rendered.join('')}`;
 }
 
-/** The full report: summary, failed steps, checks, volume data, critical path and warnings. */
+/** The full report: summary, failed steps, checks, volume data, critical path, warnings and notes. */
 export function reportText(report: ExecutionRecord): string {
   const { checks, claims, replicators = [], criticalPath = [], steps, warnings } = report;
   const blocks: readonly (readonly [string, readonly (readonly string[])[]])[] = [
@@ -53,6 +53,7 @@ export function reportText(report: ExecutionRecord): string {
     ['Volume data', claims.map(({ claim, state, message }) => [state, line(claim), line(message ?? '')])],
     ['Critical path', criticalPath.map(({ id, took }) => [took, line(id)])],
     ['Warnings', warnings.map((text) => [line(text)])],
+    ['Notes', (report.notes ?? []).map((text) => [line(text)])],
   ];
   const rendered = blocks.flatMap(([title, rows]) =>
     rows.length === 0 ? [] : [`\n${title}\n${table(rows, '  ').join('\n')}\n`],

@@ -1,4 +1,5 @@
 /** Keeps what only all scenarios together determine: their order, their dependents, and who fits into each region. */
+
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
@@ -9,6 +10,10 @@ import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
 import type { Demand } from '../domain/feasibility/capacity-demand.ts';
 import { type NodeCapacity, nodeCapacities } from '../domain/feasibility/capacity-nodes.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
+import {
+  type Providers,
+  providerFinder,
+} from '../domain/feasibility/missing-dependencies/other-scenarios.ts';
 import { groupBy } from '../domain/graph/group-by.ts';
 import {
   activeRegionOf,
@@ -36,6 +41,7 @@ import type { Watched } from './notifications/audience.ts';
 
 export interface Standing {
   readonly isProtected: (namespace: string) => boolean;
+  readonly providersOf: Providers;
   readonly neededBy: string | undefined;
   /** Undefined until this process has compared the scenarios with the region. */
   readonly shortages: readonly Finding[] | undefined;
@@ -46,6 +52,8 @@ export interface RegionOrder {
   readonly order: () => ReadonlyMap<string, Ordered>;
   /** @param demands of the scenario's newest checked point, in the current direction */
   readonly standingOf: (scenario: Key, demands: readonly Demand[] | undefined) => Standing;
+  /** @param key `namespace/name` of the scenario that has the dependencies */
+  readonly providersFor: (key: string) => Providers;
   readonly isGroupBusy: (scenario: Key) => boolean;
   /** Its keys are recovery regions. */
   readonly reconcile: Reconcile;
@@ -83,13 +91,19 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
     return {
       at: clock.tick(),
       order: new Map(order.map((one) => [one.key, one])),
+      findProviders: providerFinder(order.map(({ scenario }) => scenario)),
       dependents: describeDependents(order),
       namespaces,
     };
   };
   let known = compute();
   const current = (maxAge: Millis) => (known = between(known.at, clock.tick()) < maxAge ? known : compute());
+  const providersFor = (key: string): Providers => {
+    const { order, findProviders } = current(seconds(5));
+    return findProviders(order.get(key)?.scenario);
+  };
   return {
+    providersFor,
     order: () => current(seconds(1)).order,
     isGroupBusy: (scenario) =>
       watched
@@ -112,6 +126,7 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
       }
       return {
         isProtected: (name) => namespaces.has(name),
+        providersOf: providersFor(key),
         neededBy: dependents.get(key),
         shortages: shortages.get(key),
       };

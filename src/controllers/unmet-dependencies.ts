@@ -1,7 +1,10 @@
 /** Checks a recovery point's missing dependencies against the recovery region, which may already provide them. */
+
 import { parseRefKey } from '../api/object.ts';
 import { missingHosts, type RegionNames } from '../domain/feasibility/missing-dependencies/hosts.ts';
 import type { MissingDependency } from '../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { missingControllerTargets } from '../domain/feasibility/missing-dependencies/unprotected-references.ts';
+import { resolveServiceName } from '../domain/graph/infer/host-names.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { OpenPoint } from '../replication/engine.ts';
@@ -17,19 +20,25 @@ export async function unmetDependencies(
   signal: AbortSignal,
 ): Promise<readonly MissingDependency[]> {
   const { lacks = [], objects } = point.manifest;
-  const missing: MissingDependency[] = [];
-  for (const dependency of lacks) if (!(await exists(dependency, cluster, signal))) missing.push(dependency);
   const restored = objects.flatMap(({ key }) => point.object(key) ?? []);
-  const known = new Set(missing.map(({ object }) => object));
-  return [...missing, ...missingHosts(restored, places).filter(({ object }) => !known.has(object))];
+  const known = new Set(lacks.map(({ object }) => object));
+  const others = [...missingControllerTargets(restored, places.recovery), ...missingHosts(restored, places)];
+  const missing: MissingDependency[] = [];
+  for (const dependency of [...lacks, ...others.filter(({ object }) => !known.has(object))])
+    if (!(await exists(dependency, cluster, signal))) missing.push(dependency);
+  return missing;
 }
 
 async function exists(
-  { object }: MissingDependency,
+  { object, providedBy }: MissingDependency,
   cluster: Cluster | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const ref = parseRefKey(object);
+  const ref =
+    parseRefKey(object) ??
+    (providedBy === undefined
+      ? undefined
+      : resolveServiceName(object, providedBy, { hasNamespace: () => true }));
   if (cluster === undefined || ref === undefined) return false;
   try {
     const type = await cluster.typeFor(ref, signal);

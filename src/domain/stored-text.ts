@@ -35,3 +35,9 @@ export const exclusionWarningsOf = ({
   warnings = [],
 }: Pick<PointManifest, 'exclusionWarnings' | 'warnings'>): readonly string[] =>
   exclusionWarnings ?? warnings.filter((warning) => warning.startsWith('spec.resources excludes'));
+
+const CUT_CYCLE = /is ignored because it would create a cycle: |more likely dependencies are ignored$/;
+
+/** Omits the cut cycles, which newer points have in `orderWarnings`. */
+export const recoveryWarningsOf = ({ warnings = [] }: Pick<PointManifest, 'warnings'>): readonly string[] =>
+  warnings.filter((warning) => !CUT_CYCLE.test(warning));

@@ -153,6 +153,7 @@ export const executionReport = z
       .optional()
       .describe('Measurements taken from the operator. The link between the regions is not measured.'),
     warnings: z.array(text).describe('Findings that need attention.'),
+    notes: z.array(text).optional().describe('Facts that need no action.'),
     plan: z
       .record(text, z.unknown())
       .optional()

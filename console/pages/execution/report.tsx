@@ -46,6 +46,11 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
         <Warnings warnings={report?.warnings ?? []} />
         <ReplicatorLosses results={report?.replicators ?? []} />
         <RestoredPvcs claims={report?.claims ?? []} />
+        {report?.notes?.map((text) => (
+          <p key={text}>
+            <bdi>{formatMessage(text)}</bdi>
+          </p>
+        ))}
       </div>
     </Section>
   );

@@ -101,6 +101,12 @@ export const report = z.object({
     .max(64)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Findings that need attention.'),
+  notes: z
+    .array(messageText)
+    .max(64)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('Facts that need no action, such as objects that were omitted on purpose.'),
   claims: pvcStatesStatus.optional().describe('Data state of each PVC. PVCs that need attention come first.'),
   replicators: replicatorResults.optional().describe('Data loss of each replicator.'),
   criticalPath: z

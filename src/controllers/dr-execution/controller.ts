@@ -279,11 +279,12 @@ async function conclude(
   if (cache.read.underWay === undefined) await openIfPrompt(world, cache, deps, signal);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = await regionFacts(plan.sourceRegion, deps.objective, signal);
-  const warnings = await (kindOf(plan) === 'Test'
-    ? drTestWarnings(world, steps, cache, deps, signal)
-    : handOverFields(world, cache, deps, signal));
+  const { warnings, ...rest } =
+    kindOf(plan) === 'Test'
+      ? await drTestWarnings(world, steps, cache, deps, signal)
+      : { warnings: await handOverFields(world, cache, deps, signal) };
   const { notes = [], network = [] } = findings;
-  return { dataNotes: [...notes, ...warnings], claims: pvcDataStates(findings), network, source };
+  return { ...rest, dataNotes: [...notes, ...warnings], claims: pvcDataStates(findings), network, source };
 }
 
 /** Keeps the journal in memory if its changes can wait for a later write. @returns false if it must be published */

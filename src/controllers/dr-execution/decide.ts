@@ -114,7 +114,7 @@ export function startedStatus(
   };
 }
 
-export type Observed = Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'source'>;
+export type Observed = Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'notes' | 'source'>;
 
 /**
  * @param manifest needed only at the end; undefined if the point can no longer be read

@@ -73,7 +73,7 @@ export interface ExecutionDeps {
     readonly readSnapshot: ReadSnapshot;
   };
   /** What executions know about the other scenarios. Absent outside the operator. */
-  readonly region?: Pick<RegionOrder, 'order'> & {
+  readonly region?: Pick<RegionOrder, 'order' | 'providersFor'> & {
     readonly watched: Watched;
     readonly operatorNamespace: string;
   };

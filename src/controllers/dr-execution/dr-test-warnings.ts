@@ -2,7 +2,7 @@
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { changesSince } from '../../domain/dr-test/changes-since-last-pass.ts';
-import { notTestedWarnings } from '../../domain/dr-test/untested-objects.ts';
+import { untestedFindings } from '../../domain/dr-test/untested-objects.ts';
 import { outcomeOf } from '../../domain/execution/reducer.ts';
 import { isDrTestPoint } from '../../replication/points/dr-test-point.ts';
 import { StoreError } from '../../store/store.ts';
@@ -16,15 +16,16 @@ export async function drTestWarnings(
   { point }: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
-): Promise<readonly string[]> {
-  if (point === undefined || !isDrTestPoint(point)) return [];
-  const findings = notTestedWarnings(point.omitted);
+): Promise<Record<'warnings' | 'notes', readonly string[]>> {
+  if (point === undefined || !isDrTestPoint(point)) return { warnings: [], notes: [] };
+  const hasFailed = outcomeOf(steps).kind === 'failed';
+  const findings = untestedFindings(point.omitted, point.original, hasFailed);
   const { lastProven } = world.plan.drill ?? {};
-  if (lastProven === undefined || outcomeOf(steps).kind !== 'failed') return findings;
+  if (lastProven === undefined || !hasFailed) return findings;
   try {
     const lastTested = await engineFor(world, deps).manifest(lastProven, signal);
     const changes = lastTested && changesSince(lastTested, point.captured);
-    return changes === undefined ? findings : [changes, ...findings];
+    return changes === undefined ? findings : { ...findings, warnings: [changes, ...findings.warnings] };
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     return findings;

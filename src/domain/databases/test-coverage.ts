@@ -52,7 +52,7 @@ const requestsStorage = (value: unknown): boolean =>
     : isFields(value) &&
       Object.entries(value).some(([key, inner]) => STORAGE_FIELD.test(key) || requestsStorage(inner));
 
-const isWorkloadWithData = (object: KubeObject): boolean =>
+export const isWorkloadWithData = (object: KubeObject): boolean =>
   object.metadata.namespace !== undefined &&
   keepsPodsRunning(object) &&
   (arrayAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||

@@ -1,21 +1,63 @@
-/** Builds the report warnings about objects that a DR test omitted, one sentence per reason. Pure. */
-import { parseRefKey } from '../../api/object.ts';
+/**
+ * Reports the objects that a DR test omitted, one sentence per reason. An omitted workload is a warning, because part
+ * of the application did not run. Routes, policies and the like are omitted from every test, so they are notes. Pure.
+ */
+import { numberAt } from '../../api/fields.ts';
+import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
+import { isWorkloadWithData } from '../databases/test-coverage.ts';
 import { firstFew } from '../first-few.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { kindOf } from '../graph/kinds.ts';
+import { podTemplatesOf } from '../graph/pod-template.ts';
+import { isolated } from './isolate-object.ts';
 
 const MAX_LISTED = 5;
 
-/** @param omitted the reason why each object was omitted, by source key */
-export function notTestedWarnings(omitted: ReadonlyMap<string, string>): readonly string[] {
-  const reasons = new Map<string, string[]>();
-  for (const [key, reason] of omitted) {
-    // The DR test creates its own namespaces under different names.
-    if (isNamespace(key)) continue;
-    reasons.set(reason, [...(reasons.get(reason) ?? []), key]);
-  }
-  return [...reasons].map(([reason, keys]) => `Not tested: ${firstFew(keys, MAX_LISTED)}; ${reason}.`);
+const ALLOW = 'Add the kinds that cannot affect production to spec.verification.customResources.';
+const CHECK = 'Check these workloads in a planned switchover.';
+
+/**
+ * @param omitted the reason why each object was omitted, by source key
+ * @param hasFailed any omitted custom resource can explain a failure, such as one that generates a Secret
+ */
+export function untestedFindings(
+  omitted: ReadonlyMap<string, string>,
+  point: { readonly object: (key: string) => KubeObject | undefined },
+  hasFailed: boolean,
+): Record<'warnings' | 'notes', readonly string[]> {
+  // The DR test creates its own namespaces under different names.
+  const entries = [...omitted]
+    .filter(([key]) => !key.startsWith('Namespace/'))
+    .map(([key, reason]) => ({ key, reason }));
+  const objects = entries
+    .flatMap(({ key }) => point.object(key) ?? [])
+    .filter(({ metadata }) => metadata.namespace !== undefined);
+  // An operator can need several kinds to start one workload, such as a Kafka and its node pools.
+  const operators = new Set(objects.filter(runsPods).map(({ apiVersion }) => groupOf(apiVersion)));
+  const remedyOf = (object: KubeObject): string | undefined => {
+    if (!canBeAllowed(object)) return runsPods(object) ? CHECK : undefined;
+    return hasFailed || operators.has(groupOf(object.apiVersion)) ? ALLOW : undefined;
+  };
+  const remedies = new Map(objects.map((object) => [objectKey(object), remedyOf(object)]));
+  const describe = (some: typeof entries): readonly string[] =>
+    [...groupBy(some, ({ key, reason }) => `${reason}. ${remedies.get(key) ?? ''}`.trimEnd())].map(
+      ([text, all]) =>
+        `Not tested: ${firstFew(
+          all.map(({ key }) => key),
+          MAX_LISTED,
+        )}; ${text}`,
+    );
+  return {
+    warnings: describe(entries.filter(({ key }) => remedies.get(key) !== undefined)),
+    notes: describe(entries.filter(({ key }) => remedies.get(key) === undefined)),
+  };
 }
 
-const isNamespace = (key: string): boolean => {
-  const ref = parseRefKey(key);
-  return ref?.kind === 'Namespace' && ref.group === '';
-};
+const runsPods = (object: KubeObject): boolean =>
+  podTemplatesOf(object).length > 0 ||
+  isWorkloadWithData(object) ||
+  ['replicas', 'instances'].some((field) => (numberAt(object, 'spec', field) ?? 0) > 0);
+
+const canBeAllowed = (object: KubeObject): boolean =>
+  isolated(object, new Set()).kind === 'left-out' &&
+  isolated(object, new Set([kindOf(object)])).kind === 'isolated';

@@ -166,6 +166,13 @@ describe('reportOf', () => {
     );
   });
 
+  test('omits cut cycles, also from a point of version 0.3.0', () => {
+    const cycle =
+      'a likely needs b (rule: field), but this dependency is ignored because it would create a cycle: a -> b -> a';
+    const manifest = manifestOf({ warnings: [cycle], orderWarnings: ['another cycle'] });
+    expect(reportOf({ ...facts, manifest })).toEqual(reportOf(facts));
+  });
+
   test('never reports a negative loss or time', () => {
     const later = { ...plan, pointCapturedAt: '2026-01-01T00:00:50Z', verdictAt: '2026-01-01T01:00:00Z' };
     const earlier = { ...later, lostAt: '2026-01-01T00:00:45Z' };
@@ -190,7 +197,7 @@ describe('reportOf', () => {
     expect(warning).toContain('active in eu-west and eu-north at once');
   });
 
-  test('names PVCs that were restored empty and objects that were omitted unexpectedly', () => {
+  test('warns about PVCs that were restored empty, and notes objects that were omitted on purpose', () => {
     const manifest = manifestOf({
       volumesWithoutData: ['PersistentVolumeClaim/shop/data-db-0'],
       leftOut: [
@@ -200,8 +207,10 @@ describe('reportOf', () => {
     });
     const warnings = reportOf({ ...facts, manifest }).warnings.join('\n');
     expect(warnings).toMatch(/NOT restored.*empty: PersistentVolumeClaim\/shop\/data-db-0/);
-    expect(warnings).toContain('Job.batch/shop/migrate');
-    expect(warnings).not.toContain('web-1');
+    expect(warnings).not.toMatch(/migrate|web-1/);
+    expect(reportOf({ ...facts, manifest }).notes).toEqual([
+      expect.stringContaining('Job.batch/shop/migrate'),
+    ]);
   });
 
   test('reports objects that were restored with differences', () => {

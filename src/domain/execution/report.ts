@@ -15,6 +15,7 @@ import type { PointManifest } from '../protection/point.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { baselineWarnings } from '../readiness-baseline/warnings.ts';
 import { replicatorResultsOf, replicatorWarnings } from '../replicators/report.ts';
+import { recoveryWarningsOf } from '../stored-text.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, instant, type Millis, millis } from '../time.ts';
 import { oldestDataOf } from '../volumes/carry-forward.ts';
 import type { PvcDataState } from '../volumes/pvc-data-state.ts';
@@ -42,6 +43,8 @@ export interface ReportFacts {
   readonly claims?: ReadonlyMap<string, PvcDataState>;
   /** Additional warnings about the restored objects, one sentence each. */
   readonly dataNotes?: readonly string[];
+  /** Additional facts that need no action, one sentence each. */
+  readonly notes?: readonly string[];
   /** The state of the source at the end. Default: its state when the plan was made. */
   readonly source?: RegionFacts | undefined;
   /** The scenario's volume settings. Deliberately excluded PVCs do not count as lost. */
@@ -120,6 +123,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     ],
     ...(claims.length === 0 ? {} : { claims }),
     ...(replicators.length === 0 ? {} : { replicators }),
+    ...notesOf(facts),
     ...measured(facts),
   };
 }
@@ -257,8 +261,6 @@ function untilReady(steps: readonly StepStatus[]): Millis {
   return first === undefined || last === undefined ? millis(0) : span(first, last);
 }
 
-/** The reasons for omitting an object that may surprise its owner. The cluster recreates the other omitted objects. */
-const UNEXPECTED = new Set(['Completed', 'BeingDeleted', 'ExcludedByUser']);
 const MAX_LISTED = 20;
 
 function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
@@ -279,22 +281,29 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
     return [...warnings, message];
   }
   warnings.push(...baselineWarnings(manifest));
-  const pointWarnings = manifest.warnings ?? [];
+  const pointWarnings = recoveryWarningsOf(manifest);
   warnings.push(...pointWarnings.slice(0, MAX_LISTED));
   if (pointWarnings.length > MAX_LISTED)
     warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);
-  const recorded = new Set(manifest.finishedJobs?.map((job) => objectKey(job)));
-  for (const reason of UNEXPECTED) {
-    const keys = manifest.leftOut
-      .filter((left) => left.reason === reason && !recorded.has(left.key))
-      .map((left) => left.key);
-    if (keys.length > 0) {
-      warnings.push(
-        `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`,
-      );
-    }
-  }
   return warnings;
+}
+
+/** The cluster recreates the objects that were omitted for other reasons. */
+const OMITTED_ON_PURPOSE = ['Completed', 'BeingDeleted', 'ExcludedByUser'];
+
+function notesOf({ plan, manifest, notes: given = [] }: ReportFacts): Pick<ExecutionReport, 'notes'> {
+  const recorded = new Set(manifest?.finishedJobs?.map((job) => objectKey(job)));
+  const leftOut = isMove(plan) ? (manifest?.leftOut ?? []) : [];
+  const omitted = OMITTED_ON_PURPOSE.flatMap((reason) => {
+    const keys = leftOut
+      .filter((left) => left.reason === reason && !recorded.has(left.key))
+      .map(({ key }) => key);
+    return keys.length === 0
+      ? []
+      : `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`;
+  });
+  const notes = [...given.slice(0, MAX_LISTED), ...omitted];
+  return notes.length === 0 ? {} : { notes };
 }
 
 /** Builds the report warnings about the region that a move has left. */

@@ -258,12 +258,24 @@ export const pointManifest = z.object({
   edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(edge) })),
   longestPath: z.array(z.string()),
   /** Dependencies that the recovery region must provide itself. Absent if there are none, and in format 1. */
-  lacks: z.array(z.object({ object: z.string(), message: z.string(), remedy: z.string() })).optional(),
+  lacks: z
+    .array(
+      z.object({
+        object: z.string(),
+        message: z.string(),
+        remedy: z.string(),
+        /** The namespace whose recovery provides it. Absent if the access rules deny it. */
+        providedBy: z.string().optional(),
+      }),
+    )
+    .optional(),
   /** Earlier points that contain objects excluded since, newest first. Absent if there are none, and in format 1. */
   lastWith: z.array(z.string()).optional(),
   /** The entries of `warnings` that report those exclusions. They carry over to the next point. */
   exclusionWarnings: z.array(z.string()).optional(),
   /** One sentence for each compromise made while computing the restore order. Absent if there were none. */
+  orderWarnings: z.array(z.string()).optional(),
+  /** Problems of the capture, which the report of a recovery repeats. Absent if there were none. */
   warnings: z.array(z.string()).optional(),
   /** One entry per PVC. Absent if there are no PVCs. */
   volumes: z.array(pointVolume).optional(),

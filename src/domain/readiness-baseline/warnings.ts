@@ -13,7 +13,7 @@ export function baselineWarnings({ objects }: Pick<PointManifest, 'objects'>): r
   );
   if (unready.length === 0) return ran.slice(0, MAX_LISTED);
   return [
-    `${counted(unready.length, 'object')} not ready in the source either, so not waited for: ${firstFew(unready, MAX_LISTED)}.`,
+    `${counted(unready.length, 'object')} not ready in the source either, so not waited for: ${firstFew(unready, MAX_LISTED)}. Check whether the application needs them.`,
     ...ran.slice(0, MAX_LISTED),
   ];
 }

@@ -52,11 +52,17 @@ export function pvcWarnings(
   const unverified = states.filter(
     ({ claim, state }) => state !== 'Empty' && state !== 'HasData' && dataStates.has(claim),
   );
-  const partial = (manifest.volumes ?? []).flatMap(({ claim, restic }) =>
+  const withoutData = new Set(
+    states.flatMap(({ claim, state }) =>
+      state === 'HasData' || (state === 'Waiting' && dataStates.has(claim)) ? [] : claim,
+    ),
+  );
+  const restored = (manifest.volumes ?? []).filter(({ claim }) => !withoutData.has(claim));
+  const partial = restored.flatMap(({ claim, restic }) =>
     restic?.excludedPaths === undefined ? [] : [`${claim} (${firstFew(restic.excludedPaths, 3)})`],
   );
   return [
-    ...consistencyWarnings(manifest.volumes ?? []),
+    ...consistencyWarnings(restored),
     ...(empty.length === 0
       ? []
       : [

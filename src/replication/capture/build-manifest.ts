@@ -34,6 +34,7 @@ export interface DraftParts {
   readonly baselines: ScenarioBaselines;
   readonly graph: Graph;
   readonly warnings: readonly string[];
+  readonly orderWarnings?: readonly string[];
   readonly capturedAt: Instant;
   readonly clock: Clock;
   /** Earlier points that contain objects which have since been excluded. */
@@ -55,6 +56,7 @@ export function draftOf({
   baselines,
   graph,
   warnings,
+  orderWarnings = [],
   capturedAt,
   clock,
   data,
@@ -87,6 +89,7 @@ export function draftOf({
     ...(missingNamespaces.length === 0 ? {} : { missingNamespaces: [...missingNamespaces] }),
     ...(dangling.length === 0 ? {} : { dangling: dangling.map(danglingEdge) }),
     ...orderOf(graph),
+    ...(orderWarnings.length > 0 && { orderWarnings: [...orderWarnings] }),
     ...missingDependenciesOf(collection, dependencies, spec),
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}

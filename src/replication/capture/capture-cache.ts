@@ -113,7 +113,7 @@ function contentKey(content: Content): string {
   return JSON.stringify([
     content.scenario,
     content.sourceRegion,
-    [missingNamespaces, dangling, units, edges, longestPath, lacks, warnings],
+    [missingNamespaces, dangling, units, edges, longestPath, lacks, warnings, content.orderWarnings],
     [volumes, content.volumesWithoutData],
     content.finishedJobs,
   ]);

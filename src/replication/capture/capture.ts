@@ -225,7 +225,6 @@ async function conclude(
   const warnings = [
     ...current.warnings,
     ...excluded.warnings,
-    ...order.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
     ...carriedWarnings(data),
     ...(data.warnings ?? []),
@@ -242,6 +241,7 @@ async function conclude(
   const parts = { collection, graph: order.graph, warnings, capturedAt, data, excluded };
   const draft = draftOf({
     ...parts,
+    orderWarnings: order.warnings,
     dependencies,
     baselines,
     scenario,

@@ -40,12 +40,11 @@ export async function survey(
   const request = { claims: pvcsIn(collection), spec, regions, maker: { owner: scenario }, mover };
   const data = await dataOf({ ...request, copiedBefore: new Set() }, trials, signal);
   const warnings = [
-    ...order.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
     ...(data.warnings ?? []),
     ...snapshotSkewWarnings(data.volumes, orderOf(graph)),
   ];
-  const parts = { collection, graph, warnings, data };
+  const parts = { collection, graph, warnings, orderWarnings: order.warnings, data };
   return {
     kind: 'seen',
     draft: draftOf({

@@ -40,6 +40,7 @@ ${section('Critical path', criticalPathList(report))}
 ${section('Checks', checks(report))}
 ${section('Network', networkTable(report))}
 ${section('Warnings', warnings.length === 0 ? undefined : html`<ul id="warnings">${warnings.map((text) => html`<li>${text}</li>`)}</ul>`)}
+${section('Notes', report.notes && html`<ul>${report.notes.map((text) => html`<li>${text}</li>`)}</ul>`)}
 ${section('Details', details(report, signed))}
 </body></html>
 `);

@@ -398,6 +398,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
     took: '12s',
     objectsRestored: 57,
     warnings: ['The TTL served is longer than asked for.'],
+    notes: ['1 object not in the recovery point (Completed): Job.batch/shop/migrate.'],
     claims: [
       {
         claim: 'PersistentVolumeClaim/shop/data',

@@ -39,7 +39,7 @@ test('a finished Job arrives finished, under its new namespace, and Git does not
     await fieldOf(lab.source, 'tailor', 'job/migrate', '.status.completionTime'),
   );
   expect(await jobPodsIn(lab.recovery, 'tailor-dr', 'migrate')).toBe('');
-  expect(report?.warnings.join()).not.toContain('migrate');
+  expect([report?.warnings, report?.notes].join()).not.toContain('migrate');
 });
 
 test('a CronJob in a warm standby does not make up for the run of the source', async () => {

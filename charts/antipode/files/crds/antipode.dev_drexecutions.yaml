@@ -2469,6 +2469,14 @@ spec:
                         maxLength: 4096
                       maxItems: 64
                       x-kubernetes-list-type: atomic
+                    notes:
+                      description: Facts that need no action, such as objects that were omitted on purpose.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
                     claims:
                       description: Data state of each PVC. PVCs that need attention come first.
                       type: array

@@ -161,10 +161,17 @@ function groupReport(members: readonly Member[], startedAt: number): ExecutionRe
   const took = millis(
     Math.max(0, ...members.map(({ step }) => (fromRfc3339(step.finishedAt ?? '') ?? startedAt) - startedAt)),
   );
-  const warnings = groupBy(
-    reports.flatMap(({ key, warnings: all }) => all.map((text) => ({ key, text }))),
-    ({ text }) => text,
-  );
+  const merged = (field: 'warnings' | 'notes'): readonly string[] => {
+    const all = reports.flatMap((report) => (report[field] ?? []).map((text) => ({ key: report.key, text })));
+    return [...groupBy(all, ({ text }) => text)].map(
+      ([text, same]) =>
+        `${firstFew(
+          same.map(({ key }) => key),
+          3,
+        )}: ${text}`,
+    );
+  };
+  const notes = [...firstLines(merged('notes'), MAX_WARNINGS)];
   const emptyVolumes = reports.reduce((sum, report) => sum + (report.emptyVolumes ?? 0), 0);
   const unreported = members
     .filter(({ status }) => status?.report === undefined)
@@ -176,6 +183,7 @@ function groupReport(members: readonly Member[], startedAt: number): ExecutionRe
     took: formatDuration(took),
     emptyVolumes,
     objectsRestored: reports.reduce((sum, { objectsRestored }) => sum + objectsRestored, 0),
+    ...(notes.length > 0 && { notes }),
     warnings: [
       ...firstLines(
         [
@@ -183,13 +191,7 @@ function groupReport(members: readonly Member[], startedAt: number): ExecutionRe
             ? []
             : [`The data loss does not include ${firstFew(unreported, 10)}: see their steps.`]),
           ...(emptyVolumes === 0 ? [] : [`${counted(emptyVolumes, 'PVC')} restored empty.`]),
-          ...[...warnings].map(
-            ([text, all]) =>
-              `${firstFew(
-                all.map(({ key }) => key),
-                3,
-              )}: ${text}`,
-          ),
+          ...merged('warnings'),
         ],
         MAX_WARNINGS,
       ),

@@ -298,3 +298,13 @@ export async function checkMembership(
         `DRExecution ${spec.partOf.name} in spec.partOf has ended, or did not create this execution`,
       );
 }
+
+/** Returns the scenarios that the group of this execution has yet to finish. @throws KubeError */
+export async function unfinishedMembers(
+  { spec }: Execution,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
+  const { steps = [] } = (spec.partOf && (await groupOf(spec.partOf, deps, signal)))?.status ?? {};
+  return new Set(steps.filter(({ phase }) => phase === 'Pending' || phase === 'Running').map(subjectOf));
+}

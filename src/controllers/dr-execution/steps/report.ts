@@ -2,7 +2,7 @@
 
 import { isInPlaceRestore, isMove } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { describeMissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { missingWarnings } from '../../../domain/feasibility/missing-dependencies/other-scenarios.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
@@ -11,6 +11,7 @@ import { ReadTimeoutError } from '../../background-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
+import { unfinishedMembers } from '../group/members.ts';
 import { type Opened, openPoint } from '../open-point.ts';
 import { afterAll } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
@@ -104,12 +105,17 @@ const MAX_LISTED_PVCS = 5;
 /** Lists the dependencies that are missing in the region where the application now runs. */
 async function missingDependencyNotes(
   point: TransformedPoint,
-  { plan: { sourceRegion: source, recoveryRegion: recovery } }: ActWorld,
+  { plan: { sourceRegion: source, recoveryRegion: recovery }, execution }: ActWorld,
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<string[]> {
   const access = deps.clusters.region(recovery);
   const cluster = access.kind === 'available' ? access.cluster : undefined;
+  // Read first: a scenario that finishes after its objects were looked up must not be reported.
+  const coming = await unfinishedMembers(execution, deps, signal);
   const missing = await unmetDependencies(point, { source, recovery }, cluster, signal);
-  return missing.map((dependency) => `Missing: ${describeMissingDependency(dependency)}.`);
+  const key = `${execution.namespace}/${execution.spec.scenario}`;
+  return [
+    ...missingWarnings(missing, (dependency) => deps.region?.providersFor(key)(dependency) ?? [], coming),
+  ];
 }

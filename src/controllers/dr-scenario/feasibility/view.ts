@@ -1,5 +1,4 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
-import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
@@ -56,15 +55,7 @@ export function feasibilityView(
   const graph = cache?.graph;
   const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph, cache?.answer);
   const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
-  // Another scenario recovers such a Service.
-  const isMissing = ({ object }: MissingDependency): boolean => {
-    const { kind, namespace = '' } = parseRefKey(object) ?? {};
-    return (
-      kind !== 'Service' ||
-      effectiveSpec.resources.namespaces.includes(namespace) ||
-      standing?.isProtected(namespace) !== true
-    );
-  };
+  const isMissing = (lack: MissingDependency): boolean => (standing?.providersOf(lack) ?? []).length === 0;
   const lacks = isFailedOver
     ? []
     : [
@@ -153,7 +144,13 @@ export function feasibilityStatus(
   if (view === undefined) return { feasibility: before.feasibility, rto: before.rto };
   const { recovery, verdict, lacks } = view;
   const notes =
-    lacks.length === 0 ? {} : { notes: lacks.slice(0, MAX_LISTED_FINDINGS).map((lack) => ({ ...lack })) };
+    lacks.length === 0
+      ? {}
+      : {
+          notes: lacks
+            .slice(0, MAX_LISTED_FINDINGS)
+            .map(({ object, message, remedy }) => ({ object, message, remedy })),
+        };
   const counts =
     recovery.kind === 'rehearsed'
       ? {

@@ -67,8 +67,8 @@ export function sourceViewOf(
   if (preview?.kind === 'seen') return preview;
   if (capture?.kind !== 'succeeded') return undefined;
   const { manifest } = capture.point;
-  const { volumes = [], warnings = [] } = manifest;
-  const all = [...(capture.warnings ?? []), ...warnings];
+  const { volumes = [], warnings = [], orderWarnings = [] } = manifest;
+  const all = [...(capture.warnings ?? []), ...warnings, ...orderWarnings];
   return { kind: 'seen', record: recordOf(manifest), volumes, warnings: all };
 }
 
@@ -115,8 +115,8 @@ async function previewSource(
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
   const result = await engine(spec, identityOf(inputs)).preview(identityOf(inputs), spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
-  const { volumes = [], warnings = [] } = result.draft;
-  return { kind: 'seen', record: recordOf(result.draft), volumes, warnings };
+  const { volumes = [], warnings = [], orderWarnings = [] } = result.draft;
+  return { kind: 'seen', record: recordOf(result.draft), volumes, warnings: [...warnings, ...orderWarnings] };
 }
 
 /** The namespaces that the access rules let this scenario protect, except `kube-*`. */

@@ -3,10 +3,19 @@
  * region-specific host names. It reads plain-text settings, ConfigMaps and Services, but never Secrets, because the
  * results are published. In-cluster Services are handled by the dependency graph.
  */
+
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { counted } from '../../counted.ts';
-import { hostOf, hostsIn } from '../../graph/infer/host-names.ts';
+import { activeText, type FileSetting, settingsOfFile } from '../../graph/infer/config-files.ts';
+import {
+  hostOf,
+  hostsIn,
+  isHostSetting,
+  isNonConnecting,
+  resolveServiceName,
+} from '../../graph/infer/host-names.ts';
+import { addressSettingsOf } from '../../graph/infer/resource-settings.ts';
 import { commandsOf, environmentOf } from '../../graph/infer/settings.ts';
 import { kindOf } from '../../graph/kinds.ts';
 import { podTemplatesOf } from '../../graph/pod-template.ts';
@@ -27,10 +36,9 @@ export interface RegionNames {
 /** A host and the field that refers to it. */
 interface HostReference {
   readonly host: string;
-  readonly port: number | undefined;
   readonly by: string;
   readonly field: string;
-  /** True if the setting's name or the URL scheme indicates a database or similar service. */
+  /** True if the setting's name, the port or the URL scheme indicates a database or similar service. */
   readonly isStore: boolean;
 }
 
@@ -94,24 +102,23 @@ function reportMissing(
   }
   return [...byHost].map(([host, { named, why, by }]) => {
     const others = by.size === 1 ? '' : ` and ${counted(by.size - 1, 'other object')}`;
+    // `cache.data` is a Service if there is a namespace `data`.
+    const providedBy = resolveServiceName(host, '', { hasNamespace: () => true })?.namespace ?? '';
     return {
       object: host,
+      ...(providedBy !== '' && { providedBy }),
       message: `referenced by ${named.by}${others} (${named.field}); ${why}`,
       remedy: `make sure it is reachable from ${recovery}, or replace it using spec.replication.transforms`,
     };
   });
 }
 
-function whyMissing(
-  { host, port, isStore }: HostReference,
-  { source, provider }: RegionNames,
-): string | undefined {
+function whyMissing({ host, isStore }: HostReference, { source, provider }: RegionNames): string | undefined {
   if (isPrivateAddress(host)) return `it is a private address, probably in ${source}`;
   if (isAddress(host)) return undefined;
   if (provider !== undefined && isPartOf(provider, host))
     return `it is in ${provider} and would be lost with that region`;
-  const isOutside = isStore || (port !== undefined && STORE_PORTS.has(port));
-  return isOutside ? 'it is outside the protected namespaces' : undefined;
+  return isStore ? 'it is outside the protected namespaces' : undefined;
 }
 
 /** True if cluster DNS resolves the host (`db`, `db.shop`, `db-0.db.shop` or a full name), so the graph covers it. */
@@ -144,21 +151,25 @@ const STORE_URL = new RegExp(
   `(?:${STORES}|sqlserver)\\w*(?:\\+\\w+)?://(?:[^\\s/@]*@)?([^\\s/:?,"']+)`,
   'gi',
 );
-const HOST_SETTING = /host|addr|url|uri|server|endpoint|dsn|broker/i;
+const HOST_SETTING = /host|addr|url|uris?(?![a-z])|server|endpoint|dsn|broker/i;
+/** File and class names have dots too: `DB_SERVER_CERT=server.crt`. */
+const NAME_SETTING = /(file|path|cert|key|class|prefix)$/i;
+const FILE_NAME = /\.(conf|cnf|cfg|ini|json|ya?ml|toml|properties|env|xml|html?|txt|sql|sh|js|py|php)$/i;
 /** An IPv4 address used as a host: alone, with a port, or in a URL, but not a CIDR range. */
 const ADDRESS = /(?:^|[\s,'"=@(]|:\/\/)((?:\d{1,3}\.){3}\d{1,3})(?::(\d{2,5}))?(?![\d./])/g;
 
 function hostReferencesOf(object: KubeObject): readonly HostReference[] {
   const by = objectKey(object);
   const inSetting = (name: string, value: string, field: string): readonly HostReference[] => {
-    const stores = new Set([...value.matchAll(STORE_URL)].map(([, host = '']) => host.toLowerCase()));
-    return hostsOfSetting(name, value).map(({ host, port }) => {
-      return { host, port, by, field, isStore: STORE_SETTING.test(name) || stores.has(host) };
-    });
+    if (isNonConnecting(name)) return [];
+    const text = activeText(name, value).trim();
+    const isFile = FILE_NAME.test(name) || /^\{|\n/.test(value.trim());
+    const settings =
+      isFile && !isHostSetting(name) ? settingsOfFile(name, text) : [{ name, section: '', value: text }];
+    return settings.flatMap(hostsOfSetting).map((found) => ({ ...found, by, field }));
   };
   const certain = (host: string, field: string): HostReference => ({
     host,
-    port: undefined,
     by,
     field,
     isStore: true,
@@ -180,23 +191,38 @@ function hostReferencesOf(object: KubeObject): readonly HostReference[] {
         ),
       );
     default:
-      return podTemplatesOf(object).flatMap((template) =>
-        [...environmentOf(object, template), ...commandsOf(object, template)].flatMap(
-          ({ name, value, field }) => inSetting(name, value, field),
-        ),
-      );
+      return [
+        ...podTemplatesOf(object)
+          .flatMap((template) => [...environmentOf(object, template), ...commandsOf(object, template)])
+          .flatMap(({ name, value, field }) => inSetting(name, value, field)),
+        // The other addresses of a custom resource are often those that it serves.
+        ...addressSettingsOf(object)
+          .flatMap(({ name, value, field }) => inSetting(name, value, field))
+          .filter(({ isStore }) => isStore),
+      ];
   }
 }
 
-/** Longer texts are data, not settings. */
-const MAX_SETTING_LENGTH = 64 * 1024;
-
-function hostsOfSetting(name: string, value: string): readonly Pick<HostReference, 'host' | 'port'>[] {
-  const text = value.slice(0, MAX_SETTING_LENGTH);
-  const addresses = [...text.matchAll(ADDRESS)].map(([, host = '', port]) => ({
-    host,
-    port: port === undefined ? undefined : Number(port),
+function hostsOfSetting({
+  name,
+  section,
+  value,
+}: FileSetting): readonly Pick<HostReference, 'host' | 'isStore'>[] {
+  if (!value.includes('.') || isNonConnecting(name)) return [];
+  const addresses = [...value.matchAll(ADDRESS)].map(([, address = '', port]) => ({
+    name: address,
+    port: Number(port),
   }));
-  const bare = HOST_SETTING.test(name) ? text.split(',').flatMap((entry) => hostOf(entry.trim()) ?? []) : [];
-  return [...addresses, ...[...bare, ...hostsIn(text)].map(({ name: host, port }) => ({ host, port }))];
+  const isHost = HOST_SETTING.test(name) && !NAME_SETTING.test(name);
+  const bare = isHost
+    ? value.split(',').flatMap((entry) => hostOf(entry.replaceAll(/[;"'[\]}]/g, '').trim()) ?? [])
+    : [];
+  // The `host` in `database.yml` is a database, but a `url` in `postgresql-dashboard.json` is a link.
+  const isOfSection = isHost && (bare.length > 0 || !FILE_NAME.test(section));
+  const isNamedStore = STORE_SETTING.test(isOfSection ? `${section} ${name}` : name);
+  const stores = new Set([...value.matchAll(STORE_URL)].map(([, host = '']) => host.toLowerCase()));
+  return [...addresses, ...bare, ...hostsIn(value)].map(({ name: host, port = 0 }) => ({
+    host,
+    isStore: isNamedStore || stores.has(host) || STORE_PORTS.has(port),
+  }));
 }

@@ -107,6 +107,7 @@ function missingInjector(
   const install = `install it in ${recovery}`;
   return {
     object: objectKey(configuration),
+    ...(missing[0] !== undefined && { providedBy: missing[0].namespace }),
     message: `it may modify the Pods of ${who}, ${why}: in ${recovery} they will start without its changes`,
     remedy: namespaces === '' ? install : `add ${namespaces} to spec.resources.namespaces, or ${install}`,
   };

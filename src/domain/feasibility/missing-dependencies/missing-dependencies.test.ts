@@ -30,6 +30,7 @@ describe('an injector that is not replicated', () => {
     expect(missed({})).toEqual([
       {
         object: 'MutatingWebhookConfiguration.admissionregistration.k8s.io/injector',
+        providedBy: 'keys',
         message:
           'it may modify the Pods of Deployment.apps/till/till, but is not replicated because its backend Service/keys/injector is not protected: in eu-north they will start without its changes',
         remedy: 'add keys to spec.resources.namespaces, or install it in eu-north',
@@ -95,9 +96,54 @@ describe('a host that is not replicated', () => {
     ['a site whose name has db in it', 'FEEDBACK_URL', 'https://feedback.example', []],
     ['a database in a text', 'SETTINGS', 'url: jdbc:postgresql://db.corp.example/shop', ['db.corp.example']],
     ['a range of addresses', 'NO_PROXY', '10.0.0.0/8,127.0.0.1', []],
+    ['exempt from a proxy', 'NO_PROXY', '10.0.0.1', []],
+    ['a manual', 'REDIS_DOCS_URL', 'https://redis.example/manual', []],
+    ['a file', 'DB_SERVER_CERT', 'server.crt', []],
     ['a listen address', 'LISTEN_ADDR', '0.0.0.0:8080', []],
   ])('is classified correctly when it is %s', (_what, name, value, expected) => {
     expect(hostsInEnv(name, value)).toEqual(expected);
+  });
+
+  const inFile = (name: string, text: string) =>
+    hosts(anObject('ConfigMap', 'shop/files', { data: { [name]: text } }));
+
+  test.each([
+    ['redis.conf', '# See https://redis.example.org/manual\nappendonly yes\n'],
+    ['redis.conf', 'appendonly yes # replicaof 10.0.0.1 6379'],
+    ['app.ini', '; url = mysql://db.corp.example\n'],
+    ['app.js', '/*\n mysql://db.corp.example\n */\n// 10.0.0.1\n'],
+    ['app.xml', '<a><!--\n mysql://db.corp.example --></a>'],
+    ['init.sql', "-- db.corp.example:5432\nINSERT INTO a VALUES ('https://licence.example/by');"],
+    ['postgresql.json', '{"datasource":"a","links":[{"url":"https://www.postgresql.example/"}]}'],
+    ['app.yaml', 'database:\n  name: a\nsite:\n  url: https://www.shop.example\n'],
+    ['app.py', 'DB_HOST = os.environ["DB_HOST"]\nREDIS_HOST = settings.cache\n'],
+    ['README.md', 'Connect to mysql://db.corp.example'],
+  ])('is not found in %s: %j', (name, text) => {
+    expect(inFile(name, text)).toEqual([]);
+  });
+
+  test.each([
+    ['app.yaml', 'database:\n  name: a\n  host: db.corp.example # primary\n'],
+    ['app.yaml', 'elasticsearch:\n  hosts:\n  - https://db.corp.example\n'],
+    ['app.yaml', 'paths:\n  /*: a\npeers:\n  - db.corp.example:5432\n'],
+    ['app.ini', '[database]\r\nhost = db.corp.example\r\n'],
+    ['app.json', '{"a":1,"dbHost":"db.corp.example"}'],
+    ['app.py', 'DB_HOST = "db.corp.example"'],
+    ['database.yml', 'host: db.corp.example'],
+    ['run.sh', 'run \\\n  --db-host=db.corp.example\n'],
+    ['run.sh', 'export URL=mysql://a:p#w@db.corp.example/a'],
+  ])('is found in %s: %j', (name, text) => {
+    expect(inFile(name, text)).toEqual(['db.corp.example']);
+  });
+
+  test('is found in a custom resource, unless the resource serves it', () => {
+    const spec = {
+      address: '10.0.0.1',
+      triggers: [{ metadata: { bootstrapServers: 'mq.corp.example:9092' } }],
+    };
+    expect(hosts(anObject('Scaler', 'shop/a', { apiVersion: 'a.example/v1', spec }))).toEqual([
+      'mq.corp.example',
+    ]);
   });
 
   test('is found in ConfigMaps and Services, never in Secrets, and is reported once', () => {

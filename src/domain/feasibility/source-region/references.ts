@@ -3,8 +3,10 @@
  * cloud identities. It reads exactly the fields that transforms can change, so each reference has a fix. Secret data
  * is never read, because the results are published.
  */
+
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { activeText } from '../../graph/infer/config-files.ts';
 import { kindOf } from '../../graph/kinds.ts';
 import { podTemplatesOf } from '../../graph/pod-template.ts';
 import { isImageField } from '../../transforms/names.ts';
@@ -122,20 +124,17 @@ function isControllerSetting(kind: string, path: Path): boolean {
   return CLASS_KINDS.has(kind) ? path[0] === 'parameters' : NETWORK_KIND.test(kind);
 }
 
-/** Longer texts are data, not settings. */
-const MAX_SETTING_LENGTH = 64 * 1024;
-
 function resourcesOf(object: KubeObject, region: string): readonly RegionReference[] {
   const kind = kindOf(object);
   const found: RegionReference[] = [];
   mapTexts(object, (whole, path) => {
-    const text = whole.slice(0, MAX_SETTING_LENGTH);
     const isRequired = isControllerSetting(kind, path);
+    if (!isRequired && !whole.includes(region)) return whole;
+    const text = activeText(String(path.at(-1)), whole);
     const add = (referenceKind: ReferenceKind, value: string) =>
       found.push({ kind: referenceKind, value, field: pathText(path), isRequired });
-    if (text.includes(region))
-      for (const pattern of REGIONAL_NAMES)
-        for (const [name, where] of text.matchAll(pattern)) if (where === region) add('resource', name);
+    for (const pattern of REGIONAL_NAMES)
+      for (const [name, where] of text.matchAll(pattern)) if (where === region) add('resource', name);
     if (!isRequired) return whole;
     for (const [id] of text.matchAll(RESOURCE_ID)) add('resource-id', id);
     if (CLASS_KINDS.has(kind) && LOCATION_PARAMETER.test(String(path[1])))

@@ -94,6 +94,20 @@ export function hostsInCommand(text: string): readonly Host[] {
   return [...hostsIn(text), ...called];
 }
 
+/** Names of settings whose value is a host: `DB_HOST`, `redis.url`, `--queue-server`, `--replicaof`, `PGHOST`. */
+const HOST_SETTING =
+  /(?:^|[-_.])(?:(?:PG|DB)?HOSTS?|HOSTNAMES?|ADDR|ADDRESS(?:ES)?|UR[LI]S?|SERVERS?|ENDPOINTS?|REPLICAOF|SLAVEOF|BROKERS?|UPSTREAMS?|SEEDS|NODES)$/i;
+const NON_CONNECTING =
+  /(?:^|[-_.])(?:(?:docs?|documentation|help|runbook|homepage)[-_.](?:url|link)|description|no_proxy|trusted_proxies|allowed_(?:hosts|ips)|allow|deny|(?:allow|white)list|version)$/i;
+
+/** Splits camel case, so that `dbHost` is tested as `db_Host`. */
+const inWords = (name: string): string => name.replaceAll(/([a-z0-9])([A-Z])/g, '$1_$2');
+
+export const isHostSetting = (name: string): boolean => HOST_SETTING.test(inWords(name));
+
+/** Whether a setting mentions hosts that are never called, such as a link for readers or a list of clients. */
+export const isNonConnecting = (name: string): boolean => NON_CONNECTING.test(inWords(name));
+
 /** Parses `host` or `host:port`. Returns undefined for any other text. */
 export function hostOf(text: string): Host | undefined {
   const [, name, digits] = SINGLE_HOST.exec(text) ?? [];

@@ -2,19 +2,24 @@
  * Finds the Services that a workload calls by name in its environment, command lines, ConfigMaps and Secrets. The
  * edges are only likely, because a text may name a Service that is never called.
  */
+
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import { buildInventory, type Inventory, perInventory } from '../inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../pod-template.ts';
+import { activeText } from './config-files.ts';
 import {
   type Host,
   hostOf,
   hostsIn,
   hostsInCommand,
+  isHostSetting,
+  isNonConnecting,
   MAX_SCANNED_LENGTH,
   resolveServiceName,
 } from './host-names.ts';
 import { POD_KINDS } from './pods.ts';
+import { addressSettingsOf } from './resource-settings.ts';
 import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 import { commandsOf, environmentOf } from './settings.ts';
 
@@ -92,9 +97,11 @@ export interface OutsideCall {
   readonly evidence: string;
   /** Otherwise the name may be a domain or part of a password, and counts only if that namespace is known to exist. */
   readonly isCertain: boolean;
+  /** Only a controller calls it, so the application's Pods may well start without it. */
+  readonly isOptional?: boolean;
 }
 
-/** Finds the Services in other namespaces that these objects may call, once each. */
+/** Finds the Services in other namespaces that these objects may call, once for Pods and once for controllers. */
 export function outsideCalls(objects: readonly KubeObject[], own: readonly string[]): readonly OutsideCall[] {
   const inventory = buildInventory(objects);
   const readers = [environment, commands, configuration(CONFIG_MAP), configuration(SECRET)];
@@ -106,7 +113,7 @@ export function outsideCalls(objects: readonly KubeObject[], own: readonly strin
             readers.flatMap((read) => read(object, template, inventory)),
           )
         : [{ host: alias, field: 'spec.externalName' }];
-    return mentions.flatMap(({ host, field }) => {
+    return [...mentions, ...controllerMentions(object)].flatMap(({ host, field }, index) => {
       const from = object.metadata.namespace ?? '';
       // `db-0.db` is a Pod of a local Service, even if there is a namespace `db`.
       const local = resolveServiceName(host.name, from, inventory);
@@ -114,12 +121,14 @@ export function outsideCalls(objects: readonly KubeObject[], own: readonly strin
         local !== undefined && inventory.objects.has(refKey(local))
           ? local
           : resolveServiceName(host.name, from, { hasNamespace: () => true });
-      if (to?.namespace === undefined || own.includes(to.namespace) || isApiServer(to)) return [];
+      if (to?.namespace === undefined || to.namespace === '' || own.includes(to.namespace) || isApiServer(to))
+        return [];
       return {
         namespace: to.namespace,
         service: to.name,
         evidence: `${objectKey(object)}: ${field}`,
         isCertain: /\.svc(\.cluster\.local)?$/.test(host.name),
+        ...(index >= mentions.length && { isOptional: true }),
       };
     });
   });
@@ -127,10 +136,15 @@ export function outsideCalls(objects: readonly KubeObject[], own: readonly strin
     ...new Map(
       calls
         .toSorted((a, b) => Number(a.isCertain) - Number(b.isCertain))
-        .map((call) => [`${call.namespace}/${call.service}`, call]),
+        .map((call) => [`${call.namespace}/${call.service}/${call.isOptional}`, call]),
     ).values(),
   ];
 }
+
+const controllerMentions = (object: KubeObject): readonly HostMention[] =>
+  addressSettingsOf(object).flatMap(({ name, value, field }) =>
+    hostsOfSetting(name, value).map((host) => ({ host, field })),
+  );
 
 const isApiServer = ({ namespace, name }: ObjectRef): boolean =>
   namespace === 'default' && name === 'kubernetes';
@@ -143,16 +157,9 @@ function listensOn(to: ObjectRef, { port }: Host, inventory: Inventory): boolean
   return ports.some((known) => [at(known, 'port'), at(known, 'targetPort')].includes(port));
 }
 
-/** Names of settings whose value is a host: `DB_HOST`, `redis.url`, `--queue-server`, `--replicaof`, `PGHOST`. */
-const HOST_SETTING =
-  /(?:^|[-_.])(?:(?:PG|DB)?HOSTS?|HOSTNAMES?|ADDR|ADDRESS|URLS?|SERVERS?|ENDPOINTS?|REPLICAOF|SLAVEOF|BROKERS?|UPSTREAMS?|SEEDS|NODES)$/i;
-
-/** Splits camel case into words first, so that `dbHost` is tested as `db_Host`. */
-const isHostSetting = (name: string): boolean =>
-  HOST_SETTING.test(name.replaceAll(/([a-z0-9])([A-Z])/g, '$1_$2'));
-
 /** Returns the hosts in a setting. A bare word counts only if the setting's name indicates a host. */
 function hostsOfSetting(name: string, value: string): readonly Host[] {
+  if (isNonConnecting(name)) return [];
   const bare = isHostSetting(name) ? value.split(',').flatMap((entry) => hostOf(entry.trim()) ?? []) : [];
   const known = new Set(bare.map(({ matched }) => matched));
   return [...bare, ...hostsIn(value).filter(({ matched }) => !known.has(matched))];
@@ -160,12 +167,12 @@ function hostsOfSetting(name: string, value: string): readonly Host[] {
 
 const environment: Reader = (object, template) =>
   environmentOf(object, template).flatMap(({ name, value, field }) =>
-    hostsOfSetting(name, value).map((host) => ({ host, field })),
+    hostsOfSetting(name, activeText(name, value)).map((host) => ({ host, field })),
   );
 
 const commands: Reader = (object, template) =>
   commandsOf(object, template).flatMap(({ name, value, field }) => {
-    const hosts = name === '' ? hostsInCommand(value) : hostsOfSetting(name, value);
+    const hosts = name === '' ? hostsInCommand(activeText(name, value)) : hostsOfSetting(name, value);
     return hosts.map((host) => ({ host, field }));
   });
 
@@ -215,8 +222,9 @@ function hostsOfEntries(
 
 /** Scans a script like a command line, and any other entry as a setting and as a configuration file. */
 function hostsOfEntry(name: string, value: string): readonly Host[] {
-  if (name.endsWith('.sh') || value.startsWith('#!')) return hostsInCommand(value);
-  const found = [...hostsOfSetting(name, value), ...hostsOfFile(value)];
+  const text = activeText(name, value);
+  if (name.endsWith('.sh') || value.startsWith('#!')) return hostsInCommand(text);
+  const found = [...hostsOfSetting(name, text), ...hostsOfFile(text)];
   return [...new Map(found.map((host) => [host.matched, host])).values()];
 }
 
@@ -254,7 +262,7 @@ function hostsInSettings(
   // The variable name may indicate a host even if the key does not.
   const renamed = (config: string, key: string, variable: unknown): readonly HostMention[] => {
     const value = textAt(inventory.objects.get(config), 'data', key) ?? '';
-    const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', decode(value));
+    const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', activeText(key, decode(value)));
     return hosts.map((host) => ({ host, field: `data["${key}"] of ${config}` }));
   };
   const inEnvironment = containersOf(template).flatMap(({ container }) => [
