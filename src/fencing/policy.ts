@@ -11,6 +11,7 @@ import { FENCE_EXEMPT_LABEL } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
 import { GENERATED, MOVER_LABEL, POOLER_LABEL, SAME_NAME } from '../domain/fencing/pod-membership.ts';
+import { isSystemNamespace } from '../domain/graph/cluster-supplied.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
@@ -63,6 +64,7 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
           ...(isClosed ? [creating('', 'pods', 'persistentvolumeclaims'), creating('batch', 'jobs')] : []),
         ],
       },
+      ...outsideSystemNamespaces(side),
       variables: [
         { name: 'members', expression: JSON.stringify(side.members ?? []) },
         { name: 'labels', expression: 'object.metadata.?labels.orValue({})' },
@@ -73,6 +75,13 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
       ],
     },
   };
+}
+
+/** Not even an error in a validation may deny the cluster's own Pods. */
+function outsideSystemNamespaces({ namespaces }: Side) {
+  const system = namespaces.filter(isSystemNamespace);
+  const expression = `object.kind == 'PodTemplate' || !(request.namespace in ${JSON.stringify(system)})`;
+  return system.length === 0 ? {} : { matchConditions: [{ name: 'outside-system-namespaces', expression }] };
 }
 
 export const fenceBinding = (scenario: ScenarioName): KubeObject => ({

@@ -19,6 +19,11 @@ const objectKey = textMatching(
   '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.',
 );
 
+export const objectPatterns = z
+  .array(objectKey.describe('`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'))
+  .max(256)
+  .meta({ 'x-kubernetes-list-type': 'set' });
+
 export const labelSelector = z.object({
   matchLabels: z
     .record(z.string(), z.string().max(63))
@@ -75,6 +80,9 @@ export const resources = z
       .describe(
         'Protect only these kinds, their dependencies, and objects that serve them. Default: all kinds.',
       ),
+    include: objectPatterns
+      .optional()
+      .describe('More objects to protect: cluster-scoped ones, or unselected ones in `namespaces`.'),
     excludeKinds: z
       .array(kindName)
       .max(128)

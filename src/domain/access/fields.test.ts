@@ -59,6 +59,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication.replicators.bucket', 'mode maxDeletions'),
   ],
   patches: [
+    'resources.include',
     'replication.volumes.drivers.cloneStorageClass',
     ...['storageClasses', 'ingressClasses', 'images', 'nodeLabels', 'text'].flatMap((mapping) =>
       below(`replication.transforms.${mapping}`, 'from to'),

@@ -5,6 +5,7 @@
 
 import { arrayAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
+import { isSystemPermission, KUBE_SYSTEM } from '../graph/cluster-supplied.ts';
 import { inclusions } from '../graph/inclusions.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
 import { OWNER_RULE } from '../graph/infer/structure.ts';
@@ -51,10 +52,19 @@ export function servesOthers(object: KubeObject, isOwn: (namespace: string) => b
 }
 
 /** Returns why an object that a capture has found may not be copied. */
-export const captureDenial = (object: KubeObject, source: Grant | undefined): Denial | undefined =>
-  servesOthers(object, (name) => allows(source, toUse(name, 'namespaces')))
+export function captureDenial(object: KubeObject, source: Grant | undefined): Denial | undefined {
+  const denial = isSystemPermission(refOf(object))
+    ? denialOf(source, toUse(KUBE_SYSTEM, 'namespaces'))
+    : undefined;
+  // Access to kube-system would give a team the whole cluster.
+  if (denial !== undefined) return { ...denial, remedy: CREATE_PERMISSION };
+  return servesOthers(object, (name) => allows(source, toUse(name, 'namespaces')))
     ? denialOf(source, toUseShared(objectKey(object), 'namespaces'))
     : undefined;
+}
+
+export const CREATE_PERMISSION =
+  'have an administrator create it and its role in the recovery region, then list it in spec.resources.exclude';
 
 /**
  * Returns the objects of a recovery point that may not be restored, by key. It trusts nothing that the capture has

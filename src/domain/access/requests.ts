@@ -14,6 +14,7 @@ import {
   SUSPENSION_LABEL_PREFIX,
 } from '../../api/ownership.ts';
 import { APPLICATION_SET, DEPLOYER_GROUPS } from '../gitops/deployers.ts';
+import { KUBE_SYSTEM } from '../graph/cluster-supplied.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
 import { kindName, kindOfRef } from '../graph/kinds.ts';
 import { MOVER_NAME, MOVER_NAMESPACE, regionalCopyPrefix } from '../mover/settings.ts';
@@ -76,6 +77,12 @@ const DATA_KINDS: ReadonlyMap<string, string> = new Map([
 const isRestoreRecord = (ref: ObjectRef): boolean =>
   refKey(ref).startsWith(`ConfigMap/${MOVER_NAMESPACE}/${RESTORE_RECORD_PREFIX}`);
 
+/** Every capture searches these for its own ServiceAccounts, like ClusterRoleBindings. objects.ts decides on copies. */
+export const isSystemBinding = (
+  { group, kind }: Pick<ObjectRef, 'group' | 'kind'>,
+  namespace: string | undefined,
+): boolean => namespace === KUBE_SYSTEM && kindName(group, kind) === 'RoleBinding.rbac.authorization.k8s.io';
+
 /** Cluster-scoped objects can be read; objects.ts decides which are copied. @param ref has no name for a list */
 export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
   const { namespace, group } = ref;
@@ -87,6 +94,7 @@ export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {
     refKey(ref) === `ConfigMap/${MOVER_NAMESPACE}/${MOVER_NAME}` ||
     refKey(ref).startsWith(`Secret/${MOVER_NAMESPACE}/${regionalCopyPrefix(grant.namespace)}`) ||
     isRestoreRecord(ref) ||
+    isSystemBinding(ref, namespace) ||
     // A DR test admits the API servers, whose addresses are there.
     (namespace === 'default' && kind === 'EndpointSlice.discovery.k8s.io') ||
     (kind === 'Service' &&

@@ -92,6 +92,9 @@ function permissionsOf(
   const isTarget = field === 'into';
   return [
     ...spec.resources.namespaces.map((name) => toUse(nameOf(name), field)),
+    ...(spec.resources.include ?? [])
+      .filter((name) => name.split('/').length === 2)
+      .map((name) => toUseShared(name, field)),
     ...spec.replication.hooks
       .filter((hook) => isRestoreHook(hook) === isTarget)
       .map(({ namespace }) => toRunHooks(nameOf(namespace), field)),

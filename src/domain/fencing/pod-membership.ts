@@ -3,6 +3,7 @@
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
+import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { isCustom, kindName } from '../graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
 
@@ -12,7 +13,7 @@ export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsy
 /** A CloudNativePG Pooler is a client of its Cluster, even if it inherits the Cluster's labels. */
 export const POOLER_LABEL = 'cnpg.io/poolerName';
 
-/** Lists the PVCs and potential Pod owners. Dependencies in other namespaces are shared, so they are excluded. */
+/** Lists the PVCs and potential Pod owners. Dependencies in other namespaces, and system namespaces, are shared. */
 export function membersOf(
   objects: readonly { readonly key: string }[],
   namespaces: readonly string[],
@@ -23,7 +24,7 @@ export function membersOf(
     const { group, kind, namespace, name } = ref;
     const counts =
       isCustom(group) || kind === 'PersistentVolumeClaim' || WORKLOAD_KINDS.includes(kindName(group, kind));
-    return counts ? [`${kind}/${namespace}/${name}`] : [];
+    return counts && !isSystemNamespace(namespace) ? [`${kind}/${namespace}/${name}`] : [];
   });
 }
 
@@ -65,7 +66,7 @@ export function belongsTo({ namespaces, members }: Side): (object: KubeObject) =
   return ({ kind, metadata: { namespace = '', name, labels = {}, ownerReferences = [] } }) => {
     if (!namespaces.includes(namespace) || labels[MOVER_LABEL.name] === MOVER_LABEL.value) return false;
     if (labels[FENCE_EXEMPT_LABEL] === 'true' && labels[POOLER_LABEL] === undefined) return false;
-    if (known === undefined) return true;
+    if (known === undefined) return !isSystemNamespace(namespace);
     const has = (memberKind: string, memberName: string) =>
       known.has(`${memberKind}/${namespace}/${memberName}`);
     const isMemberOwner = (owner: { readonly kind: string; readonly name: string }) =>

@@ -14,4 +14,16 @@ const SUPPLIED: Readonly<Record<string, RegExp>> = {
 };
 
 export const isSuppliedByCluster = (ref: ObjectRef): boolean =>
-  SUPPLIED[kindOfRef(ref)]?.test(ref.name) ?? false;
+  isSystemPermission(ref)
+    ? /^(system:|extension-apiserver-authentication-reader$)/.test(ref.name)
+    : (SUPPLIED[kindOfRef(ref)]?.test(ref.name) ?? false);
+
+export const KUBE_SYSTEM = 'kube-system';
+
+/** The cluster runs from these namespaces, so Antipode only adds to them: it fences, prunes and overwrites nothing. */
+export const isSystemNamespace = (name = ''): boolean =>
+  /^(kube-(system|public|node-lease)|openshift(-.*)?|gke-managed-.*)$/.test(name);
+
+/** An application's Role or RoleBinding in kube-system does not make that one of its namespaces. */
+export const isSystemPermission = ({ group, namespace }: Omit<ObjectRef, 'name'>): boolean =>
+  namespace === KUBE_SYSTEM && group === 'rbac.authorization.k8s.io';

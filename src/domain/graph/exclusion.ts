@@ -1,6 +1,7 @@
 /** Matches objects against the user's exclusions by kind or by name, such as `secret/shop/db`. Pure. */
 import type { ObjectRef } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { matchesWildcard } from '../wildcard.ts';
 import { groupBy } from './group-by.ts';
 import { kindMatcher } from './kind-names.ts';
 import { type KindLookup, NO_LOOKUP } from './kinds.ts';
@@ -18,7 +19,29 @@ export function exclusionMatcher(
   const matchesKind = kindMatcher(excludeKinds, lookup);
   const named = exclude.flatMap((text) => parseObjectName(text, lookup) ?? []);
   const byName = groupBy(named, ({ name }) => name);
-  return (ref) => matchesKind(ref) || (byName.get(ref.name) ?? []).some((entry) => entry.matches(ref));
+  const matchesPattern = patternMatcher(
+    exclude.filter((text) => text.includes('*')),
+    lookup,
+  );
+  return (ref) =>
+    matchesKind(ref) ||
+    matchesPattern(ref) ||
+    (byName.get(ref.name) ?? []).some((entry) => entry.matches(ref));
+}
+
+/** Matches `Kind/name` to cluster-scoped objects and `Kind/namespace/name` to others, with `*` in names. */
+export function patternMatcher(
+  patterns: readonly string[] = [],
+  lookup: KindLookup = NO_LOOKUP,
+): (ref: ObjectRef) => boolean {
+  const matchers = patterns.map((pattern) => {
+    const [kind = '', ...place] = pattern.split('/');
+    const [name = '', namespace] = place.toReversed();
+    const matchesKind = kindMatcher([kind], lookup);
+    return (ref: ObjectRef) =>
+      ref.namespace === namespace && matchesWildcard(name, ref.name) && matchesKind(ref);
+  });
+  return (ref) => matchers.some((matches) => matches(ref));
 }
 
 interface ObjectNameMatcher {

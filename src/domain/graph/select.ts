@@ -5,7 +5,7 @@
  */
 import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { exclusionMatcher } from './exclusion.ts';
+import { exclusionMatcher, patternMatcher } from './exclusion.ts';
 import { type Kind, kindMatcher } from './kind-names.ts';
 import { type KindLookup, NO_LOOKUP } from './kinds.ts';
 import { matches } from './labels.ts';
@@ -26,17 +26,21 @@ export interface Selection {
 /**
  * @param objects everything listed in the selected namespaces; kinds that cannot be created are not listed
  * @param lookup the source cluster's kind names
+ * @param components the keys of the cluster's own objects
  */
 export function select(
   objects: readonly KubeObject[],
   resources: Resources,
   lookup: KindLookup = NO_LOOKUP,
   isReplicated: (object: KubeObject) => boolean = () => false,
+  components: ReadonlySet<string> = new Set(),
 ): Selection {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   const excluded = exclusionMatcher(resources, lookup);
   const matchesKind = selectedKindMatcher(resources, lookup);
-  const isChosen = (object: KubeObject) => matchesKind(refOf(object)) && hasLabels(object, resources);
+  const isIncluded = patternMatcher(resources.include, lookup);
+  const isChosen = (object: KubeObject) =>
+    (matchesKind(refOf(object)) && hasLabels(object, resources)) || isIncluded(refOf(object));
   const reasonOf = omissionChecker(byKey);
   const included: KubeObject[] = [];
   const notChosen: KubeObject[] = [];
@@ -46,13 +50,17 @@ export function select(
       ? 'ExcludedByUser'
       : isReplicated(object)
         ? 'Replicated'
-        : reasonOf(object);
+        : componentReason(reasonOf(object), components.has(key));
     if (reason !== undefined) leftOut.push({ key, reason });
     else if (isChosen(object)) included.push(object);
     else notChosen.push(object);
   }
   return { included, leftOut, notChosen };
 }
+
+/** Pods keep their reason, which marks them as short-lived. Completed Jobs do not, because those are restored. */
+const componentReason = (reason: LeftOut['reason'] | undefined, isComponent: boolean) =>
+  isComponent && (reason === undefined || reason === 'Completed') ? 'ClusterOwned' : reason;
 
 export const hasLabels = ({ metadata }: KubeObject, { labelSelector }: Resources): boolean =>
   labelSelector === undefined || matches(labelSelector, metadata.labels ?? {});

@@ -3,9 +3,9 @@
  * (serving.ts finds those that no reference leads to). Pure: it returns the references to look up next. The
  * capture fetches them, adds the results and calls again, until no references are left.
  */
-import { type KubeObject, type ObjectRef, refKey } from '../../api/object.ts';
+import { type KubeObject, type ObjectRef, refKey, refOf } from '../../api/object.ts';
 import type { Denial } from '../access/grant.ts';
-import { isSuppliedByCluster } from './cluster-supplied.ts';
+import { isSuppliedByCluster, isSystemPermission } from './cluster-supplied.ts';
 import { protectedNamespaceRules } from './infer/rules.ts';
 import { cachedInventory } from './inventory.ts';
 import type { KindLookup } from './kinds.ts';
@@ -58,8 +58,11 @@ export function outOfScopeReferences(
 
 type Namespaces = ReadonlySet<string | undefined>;
 
-const namespacesOf = (known: readonly KubeObject[]): Namespaces =>
-  new Set(known.map(({ metadata }) => metadata.namespace));
+/** The namespaces that count as protected, because the objects are in them. */
+export const namespacesOf = (known: readonly KubeObject[]): Namespaces =>
+  new Set(
+    known.filter((object) => !isSystemPermission(refOf(object))).map(({ metadata }) => metadata.namespace),
+  );
 
 function onePerTarget(
   known: readonly KubeObject[],

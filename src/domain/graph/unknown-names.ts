@@ -3,7 +3,7 @@
  * typo in an exclusion would otherwise silently copy the Secret that it was meant to exclude.
  */
 import { type ObjectRef, parseRefKey, refKey } from '../../api/object.ts';
-import { parseObjectName } from './exclusion.ts';
+import { parseObjectName, patternMatcher } from './exclusion.ts';
 import { type Kind, kindAliases, kindMatcher } from './kind-names.ts';
 import { type KindLookup, kindName } from './kinds.ts';
 import { type Resources } from './select.ts';
@@ -20,11 +20,18 @@ export interface SelectedSource {
 
 /** Returns one warning for each name in `resources` that matches nothing in the source. */
 export function unknownNameWarnings(resources: Resources, source: SelectedSource): readonly string[] {
-  const { includeKinds = [], excludeKinds = [], exclude = [] } = resources;
-  const refs = exclude.length === 0 ? [] : [...source.keys].flatMap((key) => parseRefKey(key) ?? []);
+  const { includeKinds = [], excludeKinds = [], exclude = [], include = [] } = resources;
+  const refs =
+    exclude.length + include.length === 0 ? [] : [...source.keys].flatMap((key) => parseRefKey(key) ?? []);
   return [
     ...includeKinds.flatMap((text) => unknownKindWarning(text, text, 'includeKinds', source)),
     ...excludeKinds.flatMap((text) => unknownKindWarning(text, text, 'excludeKinds', source)),
+    ...include
+      .filter((text) => !refs.some(patternMatcher([text], source.lookup)))
+      .map(
+        (text) =>
+          `spec.resources.include lists ${text}, which matches no cluster-scoped object and none in spec.resources.namespaces: correct or remove it`,
+      ),
     ...exclude.flatMap((text) => unknownObjectWarning(text, refs, resources.namespaces, source)),
   ];
 }
@@ -64,6 +71,7 @@ function unknownObjectWarning(
   );
   // Objects in other namespaces are only read when something refers to them, so they cannot be checked.
   const isElsewhere = segments.length === 2 && !namespaces.includes(segments[0] ?? '');
+  if (refs.some(patternMatcher([text], source.lookup))) return [];
   if (!isFullyListed || isElsewhere || refs.some((ref) => named?.matches(ref) ?? false)) return [];
   const similar = refs.find((ref) => matchesKind(ref) && isSimilar(ref.name, named?.name ?? ''));
   const hint = similar === undefined ? '' : `: did you mean ${refKey(similar)}?`;

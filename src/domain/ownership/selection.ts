@@ -1,5 +1,6 @@
 /** Compares what two scenarios select within a namespace. A selection that cannot be compared covers nothing. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { type Kind, kindMatcher } from '../graph/kind-names.ts';
 
 type Resources = DRScenarioSpec['resources'];
@@ -19,11 +20,13 @@ const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([ki
 
 /** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
 export function selectsAll({
+  namespaces,
   labelSelector,
   includeKinds = [],
   excludeKinds = [],
   exclude = [],
 }: Resources): boolean {
+  if (namespaces.some(isSystemNamespace)) return false;
   const excludedKinds = [...excludeKinds, ...exclude.map(kindIn)];
   return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);
 }
@@ -35,6 +38,7 @@ export function selectsAllOf(wider: Resources, other: Resources): boolean {
     (labelSelector === undefined || JSON.stringify(labelSelector) === JSON.stringify(other.labelSelector)) &&
     (includeKinds === undefined ||
       other.includeKinds?.every((kind) => includeKinds.includes(kind)) === true) &&
+    (other.include ?? []).every((name) => wider.include?.includes(name)) &&
     excludeKinds.every((kind) => other.excludeKinds?.includes(kind)) &&
     exclude.every((name) => ownsNoPods(kindIn(name)) || other.exclude?.includes(name))
   );
@@ -56,6 +60,7 @@ export function selectsEveryWorkload(
     ![...(intended.exclude ?? []), ...(intended.excludeKinds ?? [])].includes(name);
   return selectsAll({
     ...resources,
+    namespaces: [],
     exclude: resources.exclude?.filter(isGap),
     excludeKinds: resources.excludeKinds?.filter(isGap),
   });

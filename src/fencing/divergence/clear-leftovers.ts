@@ -7,6 +7,7 @@
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { historyOf } from '../../domain/gitops/helm-releases.ts';
+import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { podTemplatesOf } from '../../domain/graph/pod-template.ts';
 import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
@@ -42,8 +43,9 @@ const RECREATED_KINDS = /^(CronJob\.batch|Job\.batch|Pod)\//;
 export function clearingFor(
   point: OpenPoint,
   departed: PointManifest | undefined,
-  namespaces: readonly string[],
+  selected: readonly string[],
 ): Clearing {
+  const namespaces = selected.filter((name) => !isSystemNamespace(name));
   const { objects, leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
   const incoming = keysIn(objects, namespaces);
   const unselected = leftOut.filter(({ reason }) => reason !== 'Completed' && reason !== 'BeingDeleted');

@@ -6,6 +6,7 @@ import { missingBalancers } from '../../domain/feasibility/missing-dependencies/
 import { missingInjectors } from '../../domain/feasibility/missing-dependencies/injectors.ts';
 import { missingPodIdentities } from '../../domain/feasibility/missing-dependencies/pod-identities.ts';
 import { missingUnprotectedReferences } from '../../domain/feasibility/missing-dependencies/unprotected-references.ts';
+import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
@@ -14,7 +15,6 @@ import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain
 import { unmetNeeds } from '../../domain/protection/unmet-needs.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';
-import { fieldManagersOf } from '../objects/field-managers.ts';
 import type { Draft } from '../points/publish.ts';
 import type { CapturedScenario } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';

@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { ADDED, aBinding, COMPONENTS, SEALER } from '../../../test/support/cluster-level.ts';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { namespacesIn } from '../points/dr-test-point.ts';
 import type { SourceReader } from '../source/reader.ts';
 import { archiveReader } from '../velero/backup/archive-reader.ts';
 import { collectFrom, dependencyDetailsOf } from './collect.ts';
@@ -40,12 +42,14 @@ async function collected(
   objects: readonly KubeObject[],
   resources: Partial<DRScenarioSpec['resources']> = {},
   denied: readonly string[] = [],
+  { grant, engine }: Pick<SourceReader, 'grant'> & { readonly engine?: string } = {},
 ) {
   const spec = drScenarioSpec.parse({
     source: { region: 'eu-west' },
     recovery: { region: 'eu-north' },
     objectives: { rpo: '5m', rto: '10m' },
     resources: { namespaces: ['shop'], ...resources },
+    replication: { engine },
   });
   const source = { objects: new Map(objects.map((object) => [objectKey(object), object])), types: [] };
   const reader = archiveReader({ ...source, hidden: new Set() });
@@ -55,6 +59,7 @@ async function collected(
   };
   const limited: SourceReader = {
     ...reader,
+    grant,
     get: (type, key, signal) => allowed(type, () => reader.get(type, key, signal)),
     list: (type, namespace, signal) => allowed(type, () => reader.list(type, namespace, signal)),
   };
@@ -158,5 +163,74 @@ describe('a collection', () => {
 
     expect(found.keys).toContain('Service/pay/checkout');
     expect(dependencyDetailsOf(found).servicesWithoutBackend).toEqual(['Service/pay/checkout']);
+  });
+});
+
+describe('a collection and kube-system', () => {
+  const system = anObject('Namespace', 'kube-system');
+  const reader = aBinding(
+    'kube-system/web-auth',
+    'extension-apiserver-authentication-reader',
+    'shop/default',
+  );
+  const election = [
+    aBinding('kube-system/web-leader', 'web-leader', 'shop/default'),
+    anObject('Role', 'kube-system/web-leader'),
+  ];
+  const cluster = [system, ...COMPONENTS, ...SEALER, ...ADDED, web, shop];
+
+  it('includes the permissions of its workloads there, and nothing else of that namespace', async () => {
+    const supplied = anObject('Role', 'kube-system/extension-apiserver-authentication-reader');
+    const shared = {
+      ...reader,
+      subjects: [
+        { kind: 'ServiceAccount', namespace: 'shop', name: 'default' },
+        { kind: 'ServiceAccount', name: 'sealer' },
+      ],
+    };
+
+    const { keys } = await collected([...cluster, shared, supplied, ...election]);
+
+    expect(keys).toEqual(keysOf(web, shop, reader, ...election));
+    const objects = keys.map((key) => ({ key, apiVersion: '', digest: '', resourceVersion: '', bytes: 0 }));
+    expect(namespacesIn({ objects })).toEqual(['shop']);
+  });
+
+  const rules = [{ scenariosIn: ['team'], namespaces: ['shop'], into: [], hooks: false, patches: false }];
+  it.each([{ grant: { region: 'eu-west', namespace: 'team', rules } }, { engine: 'velero' }])(
+    'reports only its own binding if it cannot copy that: %j',
+    async (limits) => {
+      const { keys, denied } = await collected(
+        [...cluster, reader, aBinding('kube-system/pay', 'pay', 'pay/default')],
+        { include: 'grant' in limits ? ['Tenant/*'] : [] },
+        [],
+        limits,
+      );
+
+      expect(keys).toEqual(keysOf(web, shop));
+      expect(denied.map(({ object }) => object)).toEqual(keysOf(reader));
+    },
+  );
+
+  it('selects what users added, but no component of the cluster, even with wildcards', async () => {
+    const include = ['ClusterRole/*', 'ClusterRoleBinding/*', 'AddressPool/*', 'GlobalPolicy/*', 'Tenant/a*'];
+
+    const { keys, leftOut } = await collected(cluster, { namespaces: ['kube-system'], include });
+
+    expect(keys).toEqual(keysOf(system, ...SEALER, ...ADDED));
+    expect(leftOut).toEqual(keysOf(...COMPONENTS).map((key) => ({ key, reason: 'ClusterOwned' })));
+  });
+
+  it('selects single objects with their dependencies, and warns about a name that matches nothing', async () => {
+    const include = ['Deployment/kube-system/sealer', 'Secret/kube-system/key*', 'Tenant/typo'];
+
+    const found = await collected(cluster, {
+      namespaces: ['kube-system'],
+      includeKinds: ['Namespace'],
+      include,
+    });
+
+    expect(found.keys).toEqual(keysOf(system, ...SEALER));
+    expect(found.unknownNameWarnings).toEqual([expect.stringContaining('Tenant/typo')]);
   });
 });

@@ -3,14 +3,15 @@
  * dependencies, and the RBAC bindings that grant them permissions. Used by both capture and verification.
  */
 
-import { type KubeObject, objectKey } from '../../api/object.ts';
+import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { Grant } from '../../domain/access/grant.ts';
-import { referenceDenial } from '../../domain/access/objects.ts';
+import type { Denial, Grant } from '../../domain/access/grant.ts';
+import { CREATE_PERMISSION, captureDenial, referenceDenial } from '../../domain/access/objects.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { isSystemNamespace, isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
 import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
 import { inclusions } from '../../domain/graph/inclusions.ts';
-import type { Kind } from '../../domain/graph/kind-names.ts';
+import { type Kind, kindMatcher } from '../../domain/graph/kind-names.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
 import { select, selectedKindMatcher } from '../../domain/graph/select.ts';
 import { servicesWithoutBackends } from '../../domain/graph/services-without-backends.ts';
@@ -29,6 +30,7 @@ import type { SizeBudget } from '../../memory/size-limits.ts';
 import { directReader } from '../source/direct-reader.ts';
 import type { Kinds, SourceReader } from '../source/reader.ts';
 import { keyOf, type Listed, listNamespaces, type SourceObject } from '../source/source.ts';
+import { listClusterLevel } from './cluster-level.ts';
 import { addDependencies, type ForbiddenRead, objectsOf } from './dependencies.ts';
 
 export interface Collection {
@@ -101,15 +103,19 @@ export async function collectFrom(
   const { kinds } = source;
   const excluded = exclusionMatcher(resources, kinds.lookup);
   const wanted = listedKindMatcher(spec, kinds);
-  const listed = await listNamespaces(source, resources.namespaces, wanted, signal);
+  const inNamespaces = await listNamespaces(source, resources.namespaces, wanted, signal);
+  const { listed, components } = await listClusterLevel(resources, inNamespaces, source, signal);
   const denial: SupportOptions['denial'] = (target) =>
     referenceDenial(target, source.grant, resources.namespaces, kinds.lookup);
-  const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules, denial };
+  const { grant } = source;
+  const refusal = (object: KubeObject) => captureDenial(object, grant) ?? veleroRefusal(object, spec);
+  const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules, denial, refusal };
   const selection = select(
     [...listed.objects.values()].map(({ object }) => object),
     resources,
     kinds.lookup,
     replicatedMatcher(spec),
+    components,
   );
   const chosen = new Map(selection.included.flatMap((object) => entryOf(listed, object)));
   const {
@@ -133,10 +139,18 @@ export async function collectFrom(
     missingNamespaces: listed.missingNamespaces,
     unknownNameWarnings: kinds.failed.length > 0 ? [] : unknownNameWarnings(resources, inventory),
     kinds,
-    grant: source.grant,
+    grant,
     support: options,
   };
 }
+
+/** Velero backs up whole namespaces, and must not get the Secrets of kube-system for the sake of a binding. */
+const veleroRefusal = (object: KubeObject, { replication, resources }: DRScenarioSpec): Denial | undefined =>
+  replication.engine === 'velero' &&
+  isSystemPermission(refOf(object)) &&
+  !resources.namespaces.includes(KUBE_SYSTEM)
+    ? { cause: "Velero backs up only the scenario's namespaces", remedy: CREATE_PERMISSION }
+    : undefined;
 
 /** Matches the kinds that are listed in each selected namespace. */
 export function listedKindMatcher(
@@ -145,9 +159,18 @@ export function listedKindMatcher(
 ): (type: Kind) => boolean {
   const excluded = exclusionMatcher(resources, kinds.lookup);
   const isChosen = selectedKindMatcher(resources, kinds.lookup);
+  const isNamed = kindMatcher(
+    (resources.include ?? []).map((name) => name.split('/')[0] ?? ''),
+    kinds.lookup,
+  );
+  // The cluster's components are recognised from the whole namespace.
+  const needsAll = resources.namespaces.some(isSystemNamespace);
   const isExcluded = ({ group, kind }: Kind): boolean => excluded({ group, kind, name: '' });
   const isWanted = (type: Kind): boolean =>
-    isChosen(type) || (dependencies.infer && NAMESPACED_SERVING_KINDS.has(kindName(type.group, type.kind)));
+    needsAll ||
+    isNamed(type) ||
+    isChosen(type) ||
+    (dependencies.infer && NAMESPACED_SERVING_KINDS.has(kindName(type.group, type.kind)));
   return (type) => !isExcluded(type) && isWanted(type);
 }
 

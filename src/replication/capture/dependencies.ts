@@ -3,13 +3,14 @@
  * them. Dependencies that the operator is not permitted to read are reported, and the capture continues without them.
  */
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
-import type { Grant } from '../../domain/access/grant.ts';
-import { captureDenial } from '../../domain/access/objects.ts';
+import type { Denial } from '../../domain/access/grant.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { isEvidentComponent } from '../../domain/graph/cluster-components.ts';
+import { isSystemNamespace, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
 import { findServingObjects } from '../../domain/graph/serving-objects.ts';
-import { nextReferences, type SupportOptions } from '../../domain/graph/supporting-objects.ts';
+import { namespacesOf, nextReferences, type SupportOptions } from '../../domain/graph/supporting-objects.ts';
 import type { LeftOut, Reference } from '../../domain/graph/types.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import type { ReadScope } from '../source/mirror-kind.ts';
@@ -37,6 +38,9 @@ const MAX_DEPTH = 64;
 
 export const objectsOf = (found: ReadonlyMap<string, SourceObject>): readonly KubeObject[] =>
   [...found.values()].map(({ object }) => object);
+
+/** Returns why an object that was found may not be copied. */
+type Refusal = (object: KubeObject) => Denial | undefined;
 
 interface Selection {
   readonly chosen: ReadonlyMap<string, SourceObject>;
@@ -74,7 +78,7 @@ interface SearchState {
 export async function addDependencies(
   { chosen, listed, leftOut }: Selection,
   source: SourceReader,
-  options: SupportOptions,
+  options: SupportOptions & { readonly refusal: Refusal },
   signal: AbortSignal,
 ): Promise<Supported> {
   const forbidden: ForbiddenRead[] = [];
@@ -99,7 +103,7 @@ export async function addDependencies(
       ...serving.flatMap(({ object }) => candidates.get(keyOf({ object })) ?? []),
     ].filter((candidate) => !supported.has(keyOf(candidate)) && !visited.has(keyOf(candidate)));
     if (found.length === 0 && wanted.length === 0) break;
-    includeOrExclude(state, found, source.grant);
+    includeOrExclude(state, found, options.refusal);
     for (const { to } of wanted) visited.add(refKey(to));
   }
   // A dependency's Namespace is read after the dependency, so the search is repeated if that is terminating.
@@ -150,8 +154,8 @@ async function listNewNamespaces(
   { excluded }: SupportOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const namespaces = objectsOf(supported).flatMap(({ metadata: { namespace } }) => namespace ?? []);
-  const newNamespaces = [...new Set(namespaces)].filter((namespace) => !listedNamespaces.has(namespace));
+  const namespaces = [...namespacesOf(objectsOf(supported))].flatMap((namespace) => namespace ?? []);
+  const newNamespaces = namespaces.filter((namespace) => !listedNamespaces.has(namespace));
   if (newNamespaces.length === 0) return;
   const types = typesOf(source, [...BACKEND_KINDS]);
   const wanted = types.filter(({ group, kind }) => !excluded({ group, kind, name: '' }));
@@ -167,15 +171,17 @@ async function listNewNamespaces(
 function includeOrExclude(
   { supported, left, seen, visited, denied }: SearchState,
   found: readonly SourceObject[],
-  grant: Grant | undefined,
+  refusal: Refusal,
 ): void {
   for (const candidate of found) seen.set(keyOf(candidate), candidate);
   const reasonOf = omissionChecker({ get: (neighbour) => seen.get(neighbour)?.object });
   for (const candidate of found) {
     const key = keyOf(candidate);
     visited.add(key);
-    const omission = reasonOf(candidate.object);
-    const denial = omission === undefined ? captureDenial(candidate.object, grant) : undefined;
+    const isComponent =
+      isSystemNamespace(candidate.object.metadata.namespace) && isEvidentComponent(candidate.object);
+    const omission = isComponent ? 'ClusterOwned' : reasonOf(candidate.object);
+    const denial = omission === undefined ? refusal(candidate.object) : undefined;
     if (denial !== undefined)
       denied.push({
         object: key,
@@ -190,7 +196,7 @@ function includeOrExclude(
 
 /**
  * Lists the objects that might serve a selected object without being referenced by it: certain cluster-scoped kinds,
- * and everything in the selected namespaces.
+ * the RoleBindings in kube-system, and everything in the selected namespaces.
  */
 async function candidatesOf(
   source: SourceReader,
@@ -202,7 +208,16 @@ async function candidatesOf(
   const wide = await Promise.all(
     types.map((type) => listClusterWide(source, type, signal, (part) => forbidden.push(part))),
   );
-  return new Map([...wide.flat(), ...listed.objects.values()].map((found) => [keyOf(found), found]));
+  const bindingTypes = typesOf(source, ['RoleBinding.rbac.authorization.k8s.io']);
+  const bindings = await listKinds(source, bindingTypes, [KUBE_SYSTEM], signal, (part) =>
+    forbidden.push(part),
+  );
+  return new Map(
+    [...wide.flat(), ...bindings.objects.values(), ...listed.objects.values()].map((found) => [
+      keyOf(found),
+      found,
+    ]),
+  );
 }
 
 /** Resolves kind names, skipping those that the source does not serve. */

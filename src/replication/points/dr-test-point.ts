@@ -16,6 +16,7 @@ import {
   untracked,
 } from '../../domain/dr-test/test-metadata.ts';
 import { type TestNames, testNames } from '../../domain/dr-test/test-names.ts';
+import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { callsOfPoint } from '../../domain/region/calls.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
@@ -46,9 +47,15 @@ export type DrTestPointOptions = Pick<
 > &
   Partial<Pick<DrTest, 'withoutIsolation'>>;
 
-/** Returns the source names of the namespaces that have objects in a point. */
-export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): readonly string[] =>
-  [...new Set(objects.flatMap(({ key }) => parseRefKey(key)?.namespace ?? []))].toSorted();
+/** Returns the source names of the namespaces that have objects in a point. kube-system may stand for cluster-scoped ones. */
+export function namespacesIn({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
+  const names = objects.flatMap(({ key }) => {
+    if (key === `Namespace/${KUBE_SYSTEM}`) return KUBE_SYSTEM;
+    const ref = parseRefKey(key);
+    return ref?.namespace === undefined || isSystemPermission(ref) ? [] : ref.namespace;
+  });
+  return [...new Set(names)].toSorted();
+}
 
 /**
  * @param transforms the user's transforms, which all apply except for namespace mappings
@@ -131,10 +138,14 @@ const CLUSTER_SCOPED_REASON =
   "it is cluster-scoped: a DR test uses the recovery region's existing object and never creates one";
 
 function leftOutOf(point: OpenPoint, allowed: ReadonlySet<string>): ReadonlyMap<string, string> {
+  const namespaces = new Set(namespacesIn(point.manifest));
   return new Map(
     point.manifest.objects.flatMap(({ key }) => {
       const object = point.object(key);
-      if (parseRefKey(key)?.namespace === undefined) return [[key, CLUSTER_SCOPED_REASON] as const];
+      const namespace = parseRefKey(key)?.namespace;
+      if (namespace === undefined) return [[key, CLUSTER_SCOPED_REASON] as const];
+      if (!namespaces.has(namespace))
+        return [[key, `a DR test grants no permissions in ${namespace}`] as const];
       const result: Isolated | undefined = object && isolated(object, allowed);
       return result?.kind === 'left-out' ? [[key, result.reason] as const] : [];
     }),

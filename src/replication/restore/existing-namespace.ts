@@ -6,6 +6,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { namesOf, namespaceDifference } from '../objects/namespace-metadata.ts';
 import type { DecisionContext } from './decide-in-target.ts';
@@ -32,6 +33,7 @@ export async function completeNamespace(
   { dryRun }: { readonly dryRun: boolean },
   signal: AbortSignal,
 ): Promise<CompletedNamespace> {
+  if (isSystemNamespace(existing.metadata.name)) return { existing };
   const { lacking, differing } = namespaceDifference(captured, existing);
   const names = namesOf(lacking);
   const differenceNotes =

@@ -6,11 +6,11 @@
 
 import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import { fieldManagersOf, isUserManager } from '../../domain/gitops/field-managers.ts';
 import { OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../../domain/operator-managed.ts';
 import { isUnsealable } from '../../domain/secret-providers.ts';
 import { seconds } from '../../domain/time.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { fieldManagersOf, isUserManager } from '../objects/field-managers.ts';
 import { normalize } from '../objects/normalize.ts';
 import type { RestoreContext } from './context.ts';
 

@@ -95,7 +95,7 @@ export async function listKinds(
 }
 
 /** Events are very numerous and Leases change constantly. Neither is ever replicated, so they are not even listed. */
-function isCopyable(type: ResourceType): boolean {
+export function isCopyable(type: ResourceType): boolean {
   if (isViewKind(kindName(type.group, type.kind))) return false;
   const isEvent = type.kind === 'Event' && (type.group === '' || type.group === 'events.k8s.io');
   const isTransient = isEvent || type.group === 'coordination.k8s.io';
@@ -128,7 +128,7 @@ export async function listClusterWide(
   source: SourceReader,
   type: ResourceType,
   signal: AbortSignal,
-  onDenied: OnDenied,
+  onDenied?: OnDenied,
 ): Promise<readonly SourceObject[]> {
   const list = await listOne(source, type, undefined, signal, onDenied);
   return (list?.items ?? []).map((object) => ({ object, type }));

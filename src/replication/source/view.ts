@@ -4,6 +4,7 @@
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { denialOf, toUse } from '../../domain/access/grant.ts';
+import { isSystemBinding } from '../../domain/access/requests.ts';
 import {
   between,
   type Clock,
@@ -125,7 +126,7 @@ function confinedReader(reader: SourceReader, source: Cluster): SourceReader {
     kinds: reader.kinds,
     grant,
     list: async (type, namespace, signal) => {
-      check(type, namespace);
+      if (!isSystemBinding(type, namespace)) check(type, namespace);
       return reader.list(type, namespace, signal);
     },
     get: async (type, key, signal) => {

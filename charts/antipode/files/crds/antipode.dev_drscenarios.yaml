@@ -226,6 +226,19 @@ spec:
                         maxLength: 253
                       maxItems: 128
                       x-kubernetes-list-type: set
+                    include:
+                      description: 'More objects to protect: cluster-scoped ones, or unselected ones in `namespaces`.'
+                      type: array
+                      items:
+                        description: '`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
+                            message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
+                        type: string
+                        minLength: 3
+                        maxLength: 512
+                      maxItems: 256
+                      x-kubernetes-list-type: set
                     excludeKinds:
                       description: Kinds to exclude.
                       type: array
@@ -3857,6 +3870,17 @@ spec:
                             maxLength: 253
                             pattern: ^[A-Za-z0-9]+(\.[a-z0-9.-]+)?$
                           maxItems: 128
+                          x-kubernetes-list-type: set
+                        include:
+                          description: 'More objects to protect: cluster-scoped ones, or unselected ones in `namespaces`.'
+                          type: array
+                          items:
+                            description: '`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'
+                            type: string
+                            minLength: 3
+                            maxLength: 512
+                            pattern: ^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(\/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?\/[^/\s]+$
+                          maxItems: 256
                           x-kubernetes-list-type: set
                         excludeKinds:
                           description: Kinds to exclude.

@@ -1,0 +1,148 @@
+/**
+ * Decides which objects belong to the cluster itself: those of Kubernetes and its distribution, and the plugins for
+ * network, DNS, storage and cloud, whoever installed them. They are set up for one cluster's nodes and would break
+ * another, so no selection copies them. Pure.
+ */
+import { arrayAt, at, textAt } from '../../api/fields.ts';
+import { groupOf, type KubeObject, objectKey, refOf } from '../../api/object.ts';
+import { fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
+import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
+import { isSuppliedByCluster, isSystemNamespace } from './cluster-supplied.ts';
+import { inclusions } from './inclusions.ts';
+import { inferenceRules } from './infer/rules.ts';
+import { isCustom, kindOf } from './kinds.ts';
+import { podTemplatesOf } from './pod-template.ts';
+
+/** Whether the objects of a kind describe nodes, disks or addresses. Those that an application uses are its dependencies. */
+export const isInfrastructureKind = (kind: string): boolean =>
+  /^(Node|PersistentVolume|ComponentStatus)$|^(IPAddress|ServiceCIDR|ResourceSlice)\.\w+\.k8s\.io$/.test(
+    kind,
+  ) ||
+  /\.(storage|storagemigration|node|certificates|internal\.apiserver)\.k8s\.io$|\.k3s\.cattle\.io$/.test(
+    kind,
+  );
+
+const DISTRIBUTION_LABEL =
+  /^(kubernetes\.io\/(bootstrapping|cluster-service)$|addonmanager\.kubernetes\.io\/|addon\.kops\.k8s\.io\/|eks\.amazonaws\.com\/component$|components\.gke\.io\/|kubernetes\.azure\.com\/managedby$|include\.release\.openshift\.io\/|apf\.kubernetes\.io\/)/;
+const DISTRIBUTION_NAME =
+  /^(system|kubeadm|eks|aks|gce|gke):|^(aws-auth$|bootstrap-token-)|\.(k8s\.aws|amazonaws\.com|gke\.io|openshift\.io)$/;
+const DISTRIBUTION_MANAGER =
+  /^(kubeadm|kubelet|kube-apiserver|kube-controller-manager|kube-addon-manager|eks|k3s|rke2|k0s|talos|cluster-version-operator)([-@]|$)|^deploy@/;
+
+export const isWrittenByUser = (object: KubeObject): boolean => fieldManagersOf(object).some(isUserManager);
+
+/** Whether no application's namespace holds the object. */
+export const isClusterLevel = ({ metadata: { namespace } }: KubeObject): boolean =>
+  namespace === undefined || isSystemNamespace(namespace);
+
+function isOfDistribution(object: KubeObject): boolean {
+  const { name, labels, annotations, ownerReferences = [] } = object.metadata;
+  const managers = fieldManagersOf(object);
+  const urls = arrayAt(object, 'webhooks').map((webhook) => textAt(webhook, 'clientConfig', 'url') ?? '');
+  return (
+    isSuppliedByCluster(refOf(object)) ||
+    isInfrastructureKind(kindOf(object)) ||
+    DISTRIBUTION_NAME.test(name) ||
+    Object.keys({ ...labels, ...annotations }).some((key) => DISTRIBUTION_LABEL.test(key)) ||
+    annotations?.['objectset.rio.cattle.io/owner-gvk']?.startsWith('k3s.cattle.io/') === true ||
+    (managers.length > 0 && managers.every((manager) => DISTRIBUTION_MANAGER.test(manager))) ||
+    ownerReferences.some(({ kind }) => kind === 'Node') ||
+    urls.some((url) => /^https:\/\/(127\.0\.0\.1|localhost)[:/]/.test(url)) ||
+    bindsControlPlane(object) ||
+    (/\.openshift\.io\//.test(object.apiVersion) && (name === 'cluster' || !isWrittenByUser(object)))
+  );
+}
+
+function bindsControlPlane(binding: KubeObject): boolean {
+  const names = arrayAt(binding, 'subjects').map((subject) => textAt(subject, 'name') ?? '');
+  return names.length > 0 && names.every((name) => /^(eks:|system:(kube-|node|bootstrap))/.test(name));
+}
+
+const PLUGIN_PATH = /\/cni(\/|$)|\/(plugins_registry|device-plugins)\/?$/;
+const PLUGIN_FLAG = /^--?(csi-address|cloud-provider)(=|$)/;
+
+/** Whether a workload is the network, DNS, storage or cloud plugin of its cluster, or otherwise runs the cluster. */
+export function isClusterPlugin(workload: KubeObject): boolean {
+  return podTemplatesOf(workload).some(
+    ({ spec, labels }) =>
+      arrayAt(spec, 'volumes').some((volume) => PLUGIN_PATH.test(textAt(volume, 'hostPath', 'path') ?? '')) ||
+      arrayAt(spec, 'containers')
+        .flatMap((container) => [...arrayAt(container, 'command'), ...arrayAt(container, 'args')])
+        .some((argument) => PLUGIN_FLAG.test(String(argument))) ||
+      (isSystemNamespace(workload.metadata.namespace) &&
+        (at(spec, 'hostNetwork') === true ||
+          /^(kube-dns|coredns)$/.test(labels['k8s-app'] ?? '') ||
+          textAt(spec, 'priorityClassName')?.startsWith('system-') === true)),
+  );
+}
+
+/** The part of {@link clusterComponents} that one object shows. */
+export const isEvidentComponent = (object: KubeObject): boolean =>
+  (isClusterLevel(object) && isOfDistribution(object)) || isClusterPlugin(object);
+
+/** A binding's other subjects, and objects that only come earlier in a restore, belong to others. */
+const USE_RULES: ReadonlySet<string> = new Set(
+  inferenceRules.map(({ name }) => name).filter((name) => name !== 'binding-subject'),
+);
+
+/** Returns the keys of the roots, of the objects that they use, and of those that serve them. */
+export function withSupport(
+  roots: readonly KubeObject[],
+  others: readonly KubeObject[],
+): ReadonlySet<string> {
+  const keys = new Set(roots.map((root) => objectKey(root)));
+  const rest = others.filter((object) => !keys.has(objectKey(object)) && !isSuppliedByCluster(refOf(object)));
+  const follows = (rule: string): boolean => USE_RULES.has(rule);
+  return new Set(inclusions([...roots, ...rest], keys, { infer: true, follows }).keys());
+}
+
+/** k3s and RKE2 install their add-ons through HelmCharts. */
+const isChart = (object: KubeObject): boolean => kindOf(object) === 'HelmChart.helm.cattle.io';
+
+export const releaseOf = (object: KubeObject): string | undefined =>
+  isChart(object)
+    ? object.metadata.name
+    : (helmReleaseOf(object)?.name ?? object.metadata.labels?.[INSTANCE_LABEL]);
+
+/** In system namespaces, controllers keep their identities, locks and status in these. Secrets may be an add-on's keys. */
+const isControllerState = (object: KubeObject): boolean =>
+  isClusterLevel(object) &&
+  ['ConfigMap', 'Endpoints', 'Service', 'ServiceAccount'].includes(kindOf(object)) &&
+  !isWrittenByUser(object);
+
+/** Returns the keys of the cluster's own objects. The more of the cluster it is given, the more it recognises. */
+export function clusterComponents(objects: readonly KubeObject[]): ReadonlySet<string> {
+  const evident = new Set(objects.filter(isEvidentComponent));
+  const roots = [...evident].filter(
+    (object) => podTemplatesOf(object).length > 0 || isChart(object) || bindsControlPlane(object),
+  );
+  const homes = new Set(roots.map(({ metadata }) => metadata.namespace));
+  const near = objects.filter(
+    (object) =>
+      object.kind !== 'Namespace' && (isClusterLevel(object) || homes.has(object.metadata.namespace)),
+  );
+  const releases = new Set(roots.flatMap((root) => releaseOf(root) ?? []));
+  const installed = near.filter((object) => releases.has(releaseOf(object) ?? ''));
+  const used = withSupport([...new Set([...roots, ...installed])], near);
+  const groups = new Set(near.filter((object) => used.has(objectKey(object))).flatMap(writtenGroupsOf));
+  // Address pools and node pools configure a plugin. Its policies and routes are the user's.
+  const isOfPlugin = (object: KubeObject): boolean =>
+    groups.has(groupOf(object.apiVersion)) &&
+    (!isWrittenByUser(object) ||
+      (object.metadata.namespace === undefined && !/(Policy|Set)$/.test(object.kind)));
+  const isOwn = (object: KubeObject): boolean =>
+    evident.has(object) || used.has(objectKey(object)) || isOfPlugin(object);
+  const rest = near.filter((object) => !isOwn(object));
+  const added = withSupport(
+    rest.filter((object) => !isControllerState(object)),
+    rest,
+  );
+  return new Set(near.map((object) => objectKey(object)).filter((key) => !added.has(key)));
+}
+
+/** The custom API groups that a role may change, without those that Kubernetes defines for many controllers. */
+const writtenGroupsOf = (role: KubeObject): readonly string[] =>
+  arrayAt(role, 'rules')
+    .filter((rule) => arrayAt(rule, 'verbs').some((verb) => !['get', 'list', 'watch'].includes(String(verb))))
+    .flatMap((rule) => arrayAt(rule, 'apiGroups').map(String))
+    .filter((group) => isCustom(group) && !group.endsWith('.k8s.io'));

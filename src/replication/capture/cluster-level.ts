@@ -1,0 +1,37 @@
+/** Reads the cluster-scoped objects of `resources.include`, and finds the cluster's own components in a selection. */
+import { refOf } from '../../api/object.ts';
+import { allows, toUseShared } from '../../domain/access/grant.ts';
+import { clusterComponents, isClusterLevel } from '../../domain/graph/cluster-components.ts';
+import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
+import { patternMatcher } from '../../domain/graph/exclusion.ts';
+import { kindMatcher } from '../../domain/graph/kind-names.ts';
+import type { Resources } from '../../domain/graph/select.ts';
+import type { SourceReader } from '../source/reader.ts';
+import { isCopyable, keyOf, type Listed, listClusterWide } from '../source/source.ts';
+import { objectsOf } from './dependencies.ts';
+
+/** @returns `listed` with the included objects, and the keys of the components. @throws KubeError */
+export async function listClusterLevel(
+  { include = [] }: Resources,
+  listed: Listed,
+  source: SourceReader,
+  signal: AbortSignal,
+): Promise<{ readonly listed: Listed; readonly components: ReadonlySet<string> }> {
+  if (include.length === 0 && !listed.namespaces.some(isSystemNamespace))
+    return { listed, components: new Set() };
+  const { all, lookup } = source.kinds;
+  const allowed = include.filter((name) => allows(source.grant, toUseShared(name, 'namespaces')));
+  const named = allowed.map((name) => name.split('/')[0] ?? '');
+  // A plugin's roles show which custom resources are its own.
+  const isWanted = kindMatcher([...named, 'ClusterRole', 'ClusterRoleBinding'], lookup);
+  const types = all.filter((type) => !type.namespaced && isCopyable(type) && isWanted(type));
+  const found = (await Promise.all(types.map((type) => listClusterWide(source, type, signal)))).flat();
+  const isIncluded = patternMatcher(allowed, lookup);
+  const objects = new Map(listed.objects);
+  for (const one of found) if (isIncluded(refOf(one.object))) objects.set(keyOf(one), one);
+  const known = new Map([...objects, ...found.map((one) => [keyOf(one), one] as const)]);
+  return {
+    listed: { ...listed, objects },
+    components: clusterComponents(objectsOf(known).filter(isClusterLevel)),
+  };
+}
