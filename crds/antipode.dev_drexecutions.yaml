@@ -1356,6 +1356,14 @@ spec:
                                 maxLength: 600
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
+                            spared:
+                              description: Controllers that keep running.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
                             tooMany:
                               description: The scenario has more than 1000 members, so the region cannot be fenced.
                               type: boolean
@@ -1384,6 +1392,14 @@ spec:
                               x-kubernetes-list-type: atomic
                             members:
                               description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                            spared:
+                              description: Controllers that keep running.
                               type: array
                               items:
                                 type: string
@@ -1423,6 +1439,14 @@ spec:
                                 x-kubernetes-list-type: atomic
                               members:
                                 description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 600
+                                maxItems: 4096
+                                x-kubernetes-list-type: atomic
+                              spared:
+                                description: Controllers that keep running.
                                 type: array
                                 items:
                                   type: string

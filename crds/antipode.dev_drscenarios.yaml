@@ -2935,6 +2935,14 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -2963,6 +2971,14 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
                           type: array
                           items:
                             type: string
@@ -2999,6 +3015,14 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 4096
+                            x-kubernetes-list-type: atomic
+                          spared:
+                            description: Controllers that keep running.
                             type: array
                             items:
                               type: string
@@ -3536,6 +3560,14 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -3564,6 +3596,14 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
                           type: array
                           items:
                             type: string
@@ -3600,6 +3640,14 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 4096
+                            x-kubernetes-list-type: atomic
+                          spared:
+                            description: Controllers that keep running.
                             type: array
                             items:
                               type: string
@@ -7132,6 +7180,54 @@ spec:
                       - namespaces
                   maxItems: 16
                   x-kubernetes-list-type: atomic
+                platform:
+                  description: Controllers and registries that it needs or runs.
+                  type: object
+                  properties:
+                    needs:
+                      description: What the recovery region lacks.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            description: 'Internal: its provider.'
+                            type: string
+                            maxLength: 16
+                          what:
+                            description: What is needed.
+                            type: string
+                            maxLength: 400
+                          registry:
+                            description: It serves images.
+                            type: boolean
+                        required:
+                          - id
+                          - what
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                    serves:
+                      description: 'Internal: the providers that it recovers.'
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 600
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                    shared:
+                      description: Controllers that fences leave running.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 600
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                    addOn:
+                      description: 'Set for an add-on. Provided: the recovery region has its own.'
+                      type: string
+                      enum:
+                        - Portable
+                        - Provided
                 neededBy:
                   description: The scenarios that depend on this one. Those in other namespaces are only counted.
                   type: string
@@ -7586,6 +7682,7 @@ spec:
                               - StoreInSourceRegion
                               - Unplannable
                               - RecoveryRefuses
+                              - ControllerMissing
                               - DeployerInterferes
                               - DeployerNotFound
                               - RecoveryTooSmall

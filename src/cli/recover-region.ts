@@ -5,7 +5,7 @@ import { firstFew } from '../domain/first-few.ts';
 import { groupBy } from '../domain/graph/group-by.ts';
 import { directionOf } from '../domain/overview/facts.ts';
 import { DEFAULT_AT_ONCE } from '../domain/region/group.ts';
-import { type Ordered, orderScenarios } from '../domain/region/order.ts';
+import { type Ordered, orderScenarios, requiredBefore } from '../domain/region/order.ts';
 import { type StoredSelection, storedScenarios } from '../emergency/stored-scenarios.ts';
 import { describeError } from '../kube/log.ts';
 import { createSlots } from '../kube/slots.ts';
@@ -69,6 +69,9 @@ export function recoverRegion(
         [
           ...owners.flatMap(({ key, warnings }) => warnings.map((text) => `${key}: ${text}`)),
           'leave out with --except what was deleted without the operator noticing',
+          ...(order.some(({ dependencies }) => dependencies.some(({ isPlatform }) => isPlatform))
+            ? ['leave out with --except the add-ons that the cluster already runs']
+            : []),
           'mover Pods without an identity of their own receive your credentials for the store',
           ...(options.restart === true ? ['earlier recoveries in that cluster are replaced'] : []),
           `${region} is not checked. If it is still serving, both regions will run the applications (split-brain risk)`,
@@ -103,10 +106,11 @@ async function inOrder(
   recover: (member: Ordered) => Promise<string | undefined>,
 ): Promise<readonly (readonly string[])[]> {
   const slots = createSlots();
+  const byKey = new Map(order.map((member) => [member.key, member]));
   const failures = new Map<string, string>();
   const ends = new Map<string, Promise<unknown>>();
   const run = async (member: Ordered): Promise<void> => {
-    const lacking = member.after.find((key) => failures.has(key));
+    const lacking = requiredBefore(member, (key) => byKey.get(key)).find((key) => failures.has(key));
     const failure = lacking === undefined ? await recover(member) : `not started: it depends on ${lacking}`;
     if (failure !== undefined) failures.set(member.key, failure);
   };

@@ -110,7 +110,7 @@ function trimmed({
   return { ...object, metadata: { ...metadata, annotations }, data: Object.fromEntries(data) };
 }
 
-function scanText({ applications, addOns }: Scan): string {
+function scanText({ applications, addOnReasons }: Scan): string {
   const rows = applications.map(({ name, workloads, pvcs, databases, calls }) => [
     name,
     String(workloads),
@@ -144,10 +144,7 @@ function scanText({ applications, addOns }: Scan): string {
       'Manual steps after each restore',
       each(({ manualSteps }) => manualSteps),
     ),
-    section(
-      'Add-ons to install in the recovery region yourself',
-      addOns.map((name) => [name]),
-    ),
+    section('Add-ons to install in the recovery region yourself', Object.entries(addOnReasons)),
     `\n${counted(applications.length, 'application')}, ${applications.filter(({ gaps }) => gaps.length > 0).length} with data that would not be protected. For a DRPolicy to start from, add -o policy.\n`,
   ]
     .join('')
@@ -165,6 +162,7 @@ spec:
   source: { region: SOURCE }
   recovery: { region: RECOVERY }
   namespaces:
+    # Each region needs its own of these. Other add-ons are recovered only if the recovery cluster lacks them.
     ignore: ${JSON.stringify(addOns)}
   tiers:
     - { name: critical, matchLabels: { tier: critical }, objectives: { rpo: 5m, rto: 15m }, priority: 100 }
@@ -173,6 +171,8 @@ spec:
     replication:
       store:
         s3: { bucket: BUCKET, region: BUCKET_REGION, credentialsSecret: bucket }
+      # Without snapshots, this copies the files of running applications, other than databases.
+      # volumes: { mover: { allowLiveCopy: ["*/*"] } }
       # Profiles can pause writes during each capture, mostly without snapshots: see docs/configure/databases.md.
       databases: { enabled: ${applications.some(({ pvcs }) => pvcs.length > 0)} }
 `;

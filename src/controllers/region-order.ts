@@ -27,6 +27,7 @@ import { isStartingOthers } from '../domain/region/group.ts';
 import {
   currentNamespaces,
   describeDependents,
+  isProvided,
   type Ordered,
   orderScenarios,
 } from '../domain/region/order.ts';
@@ -42,6 +43,8 @@ import type { Watched } from './notifications/audience.ts';
 export interface Standing {
   readonly isProtected: (namespace: string) => boolean;
   readonly providersOf: Providers;
+  /** The other scenarios that protect a namespace between the same regions. */
+  readonly arriving: (namespace: string) => readonly ScenarioObject[];
   readonly neededBy: string | undefined;
   /** Undefined until this process has compared the scenarios with the region. */
   readonly shortages: readonly Finding[] | undefined;
@@ -127,6 +130,8 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
       return {
         isProtected: (name) => namespaces.has(name),
         providersOf: providersFor(key),
+        arriving: (providedBy) =>
+          providersFor(key)({ object: '', providedBy }).flatMap((other) => order.get(other)?.scenario ?? []),
         neededBy: dependents.get(key),
         shortages: shortages.get(key),
       };
@@ -139,6 +144,7 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
         ({ scenario }) =>
           directionOf(scenario).to === region &&
           !isMoved(scenario) &&
+          !isProvided(scenario) &&
           !specOf(scenario).suspend &&
           scenario.status.recoveryPoint !== undefined,
       );

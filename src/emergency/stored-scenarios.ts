@@ -8,6 +8,7 @@ import type { ScenarioObject } from '../domain/overview/facts.ts';
 import { type Captured, storedDuplicates } from '../domain/ownership/owners.ts';
 import type { LeftOutScenario } from '../domain/ownership/states.ts';
 import { storedRetirement, storedWarnings } from '../domain/ownership/stored.ts';
+import { linksAmong, type PlatformPart, platformPartOf } from '../domain/platform/stored-links.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import { callsOfPoint } from '../domain/region/calls.ts';
 import { describeTooNew } from '../domain/region/earlier-time.ts';
@@ -96,8 +97,13 @@ export async function storedScenarios(
   const problems = results.filter((result) => typeof result === 'string');
   if (problems.length > 0)
     return `nothing was changed: ${firstFew(problems, 5, '; ')}. Leave them out with --except, and recover them one by one`;
+  const opened = results.filter((result) => typeof result !== 'string');
+  const linksOf = linksAmong(opened.map(({ part }) => part));
   return {
-    owners: results.filter((result) => typeof result !== 'string'),
+    owners: opened.map(({ part, scenario, ...rest }) => ({
+      ...rest,
+      scenario: { ...scenario, status: { ...scenario.status, platform: linksOf(part) } },
+    })),
     leftOut: here.flatMap((one) => {
       const cause = causeOf(one);
       return cause === undefined ? [] : { key: one.key, ...cause };
@@ -150,7 +156,7 @@ async function openCandidate(
   { key, points, warnings }: Candidate,
   store: Store,
   signal: AbortSignal,
-): Promise<StoredScenario | string> {
+): Promise<(StoredScenario & { readonly part: PlatformPart }) | string> {
   const opened = await openStoredPoint(store, points, undefined, signal);
   if (typeof opened === 'string') return `${key}: ${opened}`;
   const { name, capturedAt } = opened.point.manifest;
@@ -159,6 +165,7 @@ async function openCandidate(
   const calls = [...callsOfPoint(opened.point, currentNamespaces(located))];
   return {
     key,
+    part: platformPartOf(opened.point),
     point: name,
     capturedAt,
     warnings,

@@ -44,8 +44,12 @@ export const creating = (group: string, ...resources: string[]) => ({
 
 export function fencePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
+  const spared =
+    side.spared === undefined
+      ? ''
+      : ` || ${IS_OWN.replaceAll('variables.members', JSON.stringify(side.spared))}`;
   const closed = {
-    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})`,
+    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})${spared}`,
     message: `closed by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
     reason: 'Forbidden',
   };

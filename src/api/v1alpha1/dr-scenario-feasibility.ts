@@ -7,6 +7,7 @@ export const findingReason = z.enum([
   'StoreInSourceRegion',
   'Unplannable',
   'RecoveryRefuses',
+  'ControllerMissing',
   'DeployerInterferes',
   'DeployerNotFound',
   'RecoveryTooSmall',

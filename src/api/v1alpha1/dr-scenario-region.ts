@@ -30,6 +30,31 @@ export const callHistory = z
   .max(MAX_CALL_CHANGES)
   .meta({ 'x-kubernetes-list-type': 'atomic' });
 
+const ATOMIC = { 'x-kubernetes-list-type': 'atomic' };
+const names = z.array(z.string().max(600)).max(MAX_CALLS).meta(ATOMIC).optional();
+
+export const platformStatus = z.object({
+  needs: z
+    .array(
+      z.object({
+        id: z.string().max(16).describe('Internal: its provider.'),
+        what: z.string().max(400).describe('What is needed.'),
+        registry: z.boolean().optional().describe('It serves images.'),
+      }),
+    )
+    .max(MAX_CALLS)
+    .meta(ATOMIC)
+    .optional()
+    .describe('What the recovery region lacks.'),
+  serves: names.describe('Internal: the providers that it recovers.'),
+  shared: names.describe('Controllers that fences leave running.'),
+  addOn: z
+    .enum(['Portable', 'Provided'])
+    .optional()
+    .describe('Set for an add-on. Provided: the recovery region has its own.'),
+});
+export type PlatformStatus = z.infer<typeof platformStatus>;
+
 export const rpoHistory = z.object({
   since: timestamp.describe('When the record starts.'),
   breaches: z

@@ -10,7 +10,7 @@ import { gitOps } from './dr-scenario-gitops.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { ownershipStatus } from './dr-scenario-ownership.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
-import { callHistory, callsStatus, rpoHistory } from './dr-scenario-region.ts';
+import { callHistory, callsStatus, platformStatus, rpoHistory } from './dr-scenario-region.ts';
 import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
 import { replicatorsStatus } from './dr-scenario-replicators.ts';
@@ -143,6 +143,7 @@ export const drScenarioStatus = z.object({
     .optional()
     .describe('Other namespaces that the application calls. Their scenarios are recovered first.'),
   callHistory: callHistory.optional().describe('Internal: the calls of earlier points.'),
+  platform: platformStatus.optional().describe('Controllers and registries that it needs or runs.'),
   neededBy: z
     .string()
     .max(512)

@@ -26,6 +26,7 @@ const side = z.object({
     .describe(
       "The scenario's workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.",
     ),
+  spared: keys.optional().describe('Controllers that keep running.'),
   tooMany: flag.describe(
     `The scenario has more than ${MAX_MEMBERS} members, so the region cannot be fenced.`,
   ),

@@ -37,7 +37,13 @@ export async function awaitDependency(
   let recovering: ReadonlySet<string> | undefined;
   const isRecovering = (key: string): boolean =>
     (recovering ??= recoveringScenarios(watched.scenarios(), watched.executions(), verdicts)).has(key);
-  const awaited = awaitedScenario(own, { order, isRecovering, isAutomatic: isAutomatic(object) });
+  const waitedMillis = deps.clock.now() - Date.parse(object.metadata.creationTimestamp ?? '');
+  const awaited = awaitedScenario(own, {
+    order,
+    isRecovering,
+    isAutomatic: isAutomatic(object),
+    waitedMillis,
+  });
   if (awaited === undefined) return undefined;
   const waitsFor = awaited.key.startsWith(`${namespace}/`) ? awaited.key : 'a scenario in another namespace';
   const message = `waiting for the failover of ${waitsFor} (${awaited.evidence}). To start without it: kubectl dr failover ${spec.scenario} -n ${namespace} --skip-preflight`;

@@ -64,7 +64,7 @@ import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { setAsideStatus } from './volumes/set-aside.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
 
-export interface JobResults extends DnsOutcome, Pick<DRScenarioStatus, 'calls' | 'neededBy'> {
+export interface JobResults extends DnsOutcome, Pick<DRScenarioStatus, 'calls' | 'neededBy' | 'platform'> {
   /** The capture time of the point that `calls` describes. */
   readonly callsAsOf?: string | undefined;
   readonly capture: CaptureOutcome | undefined;
@@ -171,6 +171,7 @@ export function statusFor(
     replicators: replicators.length === 0 ? undefined : replicators,
     data: dataOf(claims),
     calls: outcome.calls?.length === 0 ? undefined : (outcome.calls ?? before.calls),
+    platform: outcome.platform,
     neededBy: outcome.neededBy,
     callHistory: recordCalls(before.callHistory, outcome.calls, outcome.callsAsOf),
     rpoHistory: recordRpo(before.rpoHistory, {

@@ -104,6 +104,7 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     conditions,
     failoverDeniedBy,
     placement,
+    platform,
   } = storedScenario(scenario).status ?? {};
   const { from: source, to } = orientedRegions(spec, placement);
   const { verdict, since } = verdicts.get(source) ?? {};
@@ -115,6 +116,7 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     activeRegion === source &&
     spec?.failover?.mode === 'Automatic' &&
     spec.suspend !== true &&
+    platform?.addOn !== 'Provided' &&
     (!isDenied || isLiftedBy(verdicts.get(to), denyingRule(failoverDeniedBy, message)));
   if (!isExpected) return [];
   const key = keyOf(scenario, executionName(scenario.metadata.name, since));

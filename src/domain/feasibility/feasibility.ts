@@ -61,6 +61,8 @@ export interface FeasibilityFacts {
   readonly store: readonly Finding[];
   /** Problems that arise only together with the other scenarios of the region. */
   readonly region?: readonly Finding[];
+  /** Missing controllers and registries. */
+  readonly platform?: readonly Finding[];
   /** Problems that would prevent planning an execution. */
   readonly plan: readonly Finding[];
   /** Dependencies that will be missing in the recovery region. They are reported but do not make it infeasible. */
@@ -100,6 +102,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   const findings = [
     ...facts.store,
     ...facts.plan,
+    ...(facts.platform ?? []),
     ...(facts.region ?? []),
     ...(recovery.kind === 'rehearsed' ? recovery.findings : []),
     ...rtoFindings(facts.rto, facts.forecast),

@@ -49,19 +49,44 @@ export function sideOf(
  */
 export function withNewMembers(left: Side, active: Side, objects: readonly { readonly key: string }[]): Side {
   if (left.members === undefined || left.tooMany === true) return left;
-  const gained = membersOf(objects, active.namespaces).flatMap((member) => {
-    const [kind, namespace = '', name] = member.split('/');
-    const there = left.namespaces[active.namespaces.indexOf(namespace)];
-    return there === undefined ? [] : [`${kind}/${there}/${name}`];
-  });
+  const gained = renamed(membersOf(objects, active.namespaces), active.namespaces, left.namespaces);
   const known = new Set(left.members);
   return gained.every((member) => known.has(member))
     ? left
-    : sideOf(left.region, left.namespaces, [...known, ...gained]);
+    : { ...left, ...sideOf(left.region, left.namespaces, [...known, ...gained]) };
 }
 
+/**
+ * Exempts the controllers that other applications need from a side's fence.
+ * @param namespaces the side's namespaces under the names that `shared` uses
+ */
+export function sparing(
+  side: Side,
+  shared: readonly string[] = [],
+  namespaces: readonly string[] = side.namespaces,
+): Side {
+  const spared = [...new Set([...(side.spared ?? []), ...renamed(shared, namespaces, side.namespaces)])];
+  return spared.length === 0 ? side : { ...side, spared };
+}
+
+const renamed = (
+  members: readonly string[],
+  from: readonly string[],
+  to: readonly string[],
+): readonly string[] =>
+  members.flatMap((member) => {
+    const [kind, namespace = '', name] = member.split('/');
+    const there = to[from.indexOf(namespace)];
+    return there === undefined ? [] : [`${kind}/${there}/${name}`];
+  });
+
 /** Returns a predicate for whether a Pod, PVC or workload is a member of the side, or is owned by one. */
-export function belongsTo({ namespaces, members }: Side): (object: KubeObject) => boolean {
+export function belongsTo(side: Side): (object: KubeObject) => boolean {
+  const [isMember, isSpared] = [memberOf(side), memberOf({ ...side, members: side.spared ?? [] })];
+  return (object) => isMember(object) && !isSpared(object);
+}
+
+function memberOf({ namespaces, members }: Side): (object: KubeObject) => boolean {
   const known = members && new Set(members);
   return ({ kind, metadata: { namespace = '', name, labels = {}, ownerReferences = [] } }) => {
     if (!namespaces.includes(namespace) || labels[MOVER_LABEL.name] === MOVER_LABEL.value) return false;

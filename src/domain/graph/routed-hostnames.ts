@@ -56,6 +56,8 @@ const BY_KIND = new Map(
   }),
 );
 
+export const ROUTE_KINDS: readonly string[] = [...BY_KIND.keys()];
+
 /** Annotations with additional, comma-separated host names. */
 const ANNOTATIONS: readonly string[] = [
   'external-dns.alpha.kubernetes.io/hostname',

@@ -5,11 +5,13 @@
  */
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
+import { WEBHOOK_KINDS } from './infer/extension.ts';
 import type { Inventory } from './inventory.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { labelsAt } from './labels.ts';
 import { WORKLOAD_KINDS } from './pod-template.ts';
 import { readinessSignalsOf } from './readiness/signals.ts';
+import { selfRegisteringBackends } from './self-registering.ts';
 import type { ObjectEdge } from './types.ts';
 import { isByUserRule } from './user-rules/apply.ts';
 
@@ -56,7 +58,7 @@ export function groupObjects(
 const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
 
 /**
- * Whether an object always forms its own unit: a workload, a Namespace, a CRD, a custom resource, or anything else
+ * Whether an object forms its own unit: a workload, a Namespace, a CRD, a custom resource, or anything else
  * that belongs to the cluster rather than to an application. Cluster-scoped RBAC objects count as part of an
  * application.
  */
@@ -85,6 +87,8 @@ function servingOf(key: string, inventory: Inventory, neighbours: Neighbours): S
     if (namespace === undefined || Object.keys(matchLabels).length === 0) return undefined;
     return { key, rank: 0, targets: inventory.workloadsMatching(namespace, { matchLabels }) };
   }
+  if (object !== undefined && WEBHOOK_KINDS.includes(kindOf(object)))
+    return { key, rank: 1, targets: selfRegisteringBackends(object, inventory) };
   // An Ingress that waits for a load balancer must not hold up the dependants of its backend.
   if (object !== undefined && readinessSignalsOf(object).length > 0) return undefined;
   const targets = neighbours.served.get(key);

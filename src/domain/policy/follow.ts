@@ -6,6 +6,7 @@
 import type { Following } from '../../api/v1alpha1/dr-policy.ts';
 import { covers } from '../access/grant.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
+import { isProvided } from '../region/order.ts';
 import type { PolicyObject } from '../region/plan.ts';
 import { fromRfc3339, type Instant, instant, minutes, seconds, toRfc3339 } from '../time.ts';
 import {
@@ -45,7 +46,11 @@ export function followingOf(
   now: Instant,
 ): Following | undefined {
   const voters = own.filter(
-    (one) => !specOf(one).suspend && one.status.ownership === undefined && !hasStartedInRecovery(one),
+    (one) =>
+      !specOf(one).suspend &&
+      one.status.ownership === undefined &&
+      !hasStartedInRecovery(one) &&
+      !isProvided(one),
   );
   const starts = voters
     .filter(runsInRecovery)

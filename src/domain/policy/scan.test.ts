@@ -5,7 +5,7 @@ import { scanCluster } from './scan.ts';
 
 const scan = (...objects: KubeObject[]) =>
   scanCluster([
-    ...['shop', 'db', 'cert-manager', 'kube-system'].flatMap((name) => [
+    ...['shop', 'db', 'argocd', 'kube-system'].flatMap((name) => [
       anObject('Namespace', name),
       anObject('Service', `${name}/main`),
     ]),
@@ -21,7 +21,7 @@ const reading = (value: string) => [
 it('separates applications from add-ons and the cluster itself', () => {
   expect(scan()).toMatchObject({
     applications: [{ name: 'shop' }, { name: 'db' }],
-    addOns: ['cert-manager'],
+    addOns: ['argocd'],
   });
 });
 
@@ -87,4 +87,16 @@ it.each([
 
   expect(shop).toMatchObject({ databases: [{ engine }], gaps: [] });
   expect(shop?.pauses.some((text) => text.includes('mongodb'))).toBe(engine === 'mongodb');
+});
+
+it('finds a registry that the same cluster serves', () => {
+  const [shop] = scan(
+    aWorkload('Deployment', 'shop/web', {
+      containers: [{ name: 'main', image: 'hub.example.test:443/web:1' }],
+    }),
+    { ...anObject('Ingress', 'db/hub'), spec: { rules: [{ host: 'hub.example.test' }] } },
+  ).applications;
+
+  expect(shop?.calls).toMatchObject([{ namespace: 'db' }]);
+  expect(shop?.regionDependencies).toEqual([expect.stringContaining('hub.example.test')]);
 });

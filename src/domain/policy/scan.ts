@@ -1,8 +1,7 @@
 /** Assesses a cluster from its objects alone, with the rules that a scenario would apply. Pure. */
 import { arrayAt, at, fieldsAt, isFields, numberAt, textAt } from '../../api/fields.ts';
-import { type KubeObject, objectKey } from '../../api/object.ts';
+import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { covers } from '../access/grant.ts';
 import { builtIn, profilesOf } from '../databases/profiles.ts';
 import { matchesSpec } from '../databases/recognise.ts';
 import { mountsPvcs } from '../dr-test/changed-names.ts';
@@ -14,8 +13,19 @@ import { parsePvcName, pvcPrefixes } from '../graph/infer/storage.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { omissionChecker } from '../graph/omitted-objects.ts';
 import { podTemplatesOf } from '../graph/pod-template.ts';
+import { readinessSignalsOf } from '../graph/readiness/signals.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
+import { type Platform, platformOf } from '../platform/controllers.ts';
+import {
+  controllerLinks,
+  needsOf,
+  type Point,
+  registriesOf,
+  registryLinks,
+  routesByHost,
+} from '../platform/needs.ts';
+import { regionalAddOns } from '../platform/regional.ts';
 import { parseQuantity } from '../quantity.ts';
 import { confirmedCalls } from '../region/calls.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
@@ -40,36 +50,15 @@ export interface ScannedApplication {
 export interface Scan {
   readonly region: string | undefined;
   readonly applications: readonly ScannedApplication[];
-  /** Namespaces of add-ons that each region usually runs for itself. */
+  /** Namespaces of add-ons that each region has to run for itself. Other add-ons count as applications. */
   readonly addOns: readonly string[];
+  /** Why each of those is not to be copied. */
+  readonly addOnReasons: Readonly<Record<string, string>>;
 }
 
-const ADD_ONS = [
-  'argocd',
-  'flux-system',
-  'cert-manager',
-  'ingress-nginx',
-  'traefik',
-  'external-dns',
-  'external-secrets',
-  'istio-system',
-  'linkerd',
-  'metallb-system',
-  'calico-*',
-  'tigera-operator',
-  'kube-flannel',
-  'karpenter',
-  'kyverno',
-  'gatekeeper-system',
-  'longhorn-system',
-  'rook-ceph',
-  'local-path-storage',
-  'cnpg-system',
-  'cattle-*',
-  'velero',
-];
-
 interface ClusterFacts {
+  readonly platform: Platform;
+  readonly routes: ReadonlyMap<string, KubeObject>;
   readonly region: string | undefined;
   readonly exists: (namespace: string) => boolean;
   readonly lacksSnapshots: (pvc: KubeObject) => boolean;
@@ -86,6 +75,8 @@ export function scanCluster(objects: readonly KubeObject[]): Scan {
       .map(({ metadata }) => metadata.name),
   );
   const facts: ClusterFacts = {
+    platform: platformOf(objects),
+    routes: routesByHost(objects),
     region: shared('Node')
       .map(({ metadata }) => metadata.labels?.['topology.kubernetes.io/region'])
       .find(Boolean),
@@ -95,9 +86,16 @@ export function scanCluster(objects: readonly KubeObject[]): Scan {
   const namespaces = shared('Namespace')
     .map(({ metadata: { name, labels = {} } }) => ({ name, labels }))
     .filter((one) => whyIgnored(one) === undefined);
+  const whyRegional = regionalAddOns(facts.platform);
+  const addOns = new Map(
+    namespaces.flatMap(({ name }) => {
+      const why = whyRegional(name, byNamespace.get(name) ?? []);
+      return why === undefined ? [] : [[name, why] as const];
+    }),
+  );
   const applications = [
     ...groupBy(
-      namespaces.filter(({ name }) => !covers(ADD_ONS, name)),
+      namespaces.filter(({ name }) => !addOns.has(name)),
       applicationOf,
     ),
   ].flatMap(([name, members]) => {
@@ -121,7 +119,8 @@ export function scanCluster(objects: readonly KubeObject[]): Scan {
   return {
     region: facts.region,
     applications,
-    addOns: namespaces.map(({ name }) => name).filter((name) => covers(ADD_ONS, name)),
+    addOns: [...addOns.keys()],
+    addOnReasons: Object.fromEntries(addOns),
   };
 }
 
@@ -129,7 +128,7 @@ function assess(
   name: string,
   namespaces: readonly string[],
   objects: readonly KubeObject[],
-  { region, exists, lacksSnapshots }: ClusterFacts,
+  { region, exists, lacksSnapshots, platform, routes }: ClusterFacts,
 ): ScannedApplication {
   const workloads = objects.filter((object) => podTemplatesOf(object).length > 0);
   const pvcs = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
@@ -143,6 +142,14 @@ function assess(
     referencesOf(object, { source: region, recovery: undefined }).map(
       ({ value, kind }) => [value, `${value}: ${kind.replace('-', ' ')} of ${objectKey(object)}`] as const,
     ),
+  );
+  const registries = registryLinks(registriesOf(objects), routes);
+  const served = [...controllerLinks(needsOf(asPoint(objects, platform)), platform), ...registries].flatMap(
+    ({ what, providers }) =>
+      providers.flatMap((key) => {
+        const { namespace = '', name: service = '' } = parseRefKey(key) ?? {};
+        return namespaces.includes(namespace) ? [] : { namespace, service, evidence: what, isCertain: true };
+      }),
   );
   const hosts = [...missingHosts(objects, regions), ...missingBalancers(objects, regions)].filter(
     ({ object }) => !exists(object.split('.').at(-1) ?? ''),
@@ -169,9 +176,13 @@ function assess(
       const step = profilesOf(undefined).find((profile) => profile.name === engine)?.manualStep;
       return step === undefined ? [] : `${objectKey(workload)}: ${step}`;
     }),
-    calls: confirmedCalls(outsideCalls(objects, namespaces), exists),
+    calls: confirmedCalls([...served, ...outsideCalls(objects, namespaces)], exists),
     regionDependencies: [
       ...new Map(references).values(),
+      ...registries.map(
+        ({ host, by }) =>
+          `${host}: ${by} pulls from this registry in the same cluster. Add a DNS record to the registry's scenario, or use a mirror`,
+      ),
       ...hosts.map(({ object, message }) => `${object}: ${message}`),
     ],
     gaps: [
@@ -198,6 +209,13 @@ function assess(
     ],
   };
 }
+
+const asPoint = (objects: readonly KubeObject[], platform: Platform): Point => ({
+  manifest: {
+    objects: objects.map((object) => ({ key: objectKey(object), shown: [...readinessSignalsOf(object)] })),
+  },
+  object: (key) => platform.objects.get(key),
+});
 
 /** A container need not declare the ports to which its Services forward. */
 function servedPorts(workload: KubeObject, services: readonly KubeObject[]) {

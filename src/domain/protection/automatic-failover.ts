@@ -24,6 +24,8 @@ export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly spec: DRScenarioSpec;
   /** Why the application may already be serving in the recovery region, which a failover would disrupt. */
   readonly undecided?: string | undefined;
+  /** Whether it is an add-on of which the recovery region has its own installation. */
+  readonly isProvided?: boolean;
   /** Whether an administrator chose the active region after the last execution. */
   readonly isChosenManually?: boolean;
   /** When the last move to the source region began. Absent if the application has always run there. */
@@ -81,6 +83,11 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     ];
     return why.length === 0 ? { kind: 'armed' } : { kind: 'withheld', message: why.join('; ') };
   }
+  if (facts.isProvided === true)
+    return {
+      kind: 'withheld',
+      message: `${spec.recovery.region} has its own installation of this add-on, so no failover is needed`,
+    };
   // The probes of a fenced region keep failing for some time after the application has returned.
   if (facts.arrivedAt !== undefined && source.since < facts.arrivedAt)
     return {

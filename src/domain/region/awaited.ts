@@ -4,37 +4,41 @@
  */
 import { activeRegionOf } from '../overview/facts.ts';
 import { isActive } from '../ownership/owners.ts';
-import { type Dependency, lacksRoom, type Ordered } from './order.ts';
+import { type Dependency, isProvided, lacksRoom, MAX_PLATFORM_WAIT, type Ordered } from './order.ts';
 
 interface WaitFacts {
   readonly order: ReadonlyMap<string, Ordered>;
   readonly isRecovering: (key: string) => boolean;
   readonly isAutomatic: boolean;
+  /** The age of the execution. */
+  readonly waitedMillis?: number;
 }
 
 /** @returns the key of the scenario, and why it comes first */
 export function awaitedScenario(
   { key, scenario, after, cycle, dependencies }: Ordered,
-  { order, isRecovering, isAutomatic }: WaitFacts,
+  { order, isRecovering, isAutomatic, waitedMillis = 0 }: WaitFacts,
 ): Pick<Dependency, 'key' | 'evidence'> | undefined {
   const isStillHere = (other: string): boolean => {
     const found = order.get(other)?.scenario;
     return (
       found !== undefined &&
       isActive(found) &&
+      !isProvided(found) &&
       found.status.ownership === undefined &&
       activeRegionOf(found) === activeRegionOf(scenario)
     );
   };
   const needed = after
     .map(
-      (other) =>
+      (other): Dependency =>
         dependencies.find((one) => one.key === other) ?? {
           key: other,
           evidence: 'a scenario in the same cycle needs it',
           isDeclared: false,
         },
     )
+    .filter(({ isPlatform }) => isPlatform !== true || waitedMillis < MAX_PLATFORM_WAIT)
     .find((one) => isRecovering(one.key) || (isAutomatic && one.isDeclared && isStillHere(one.key)));
   if (needed !== undefined || !isAutomatic || !lacksRoom(scenario)) return needed;
   const all = [...order.values()];

@@ -17,7 +17,7 @@ type Order = ReadonlyMap<string, Ordered>;
 function connectedSets(members: readonly Ordered[]): readonly (readonly string[])[] {
   const neighbours = new Map(members.map(({ key }): [string, string[]] => [key, []]));
   for (const { key, dependencies } of members)
-    for (const other of dependencies) {
+    for (const other of dependencies.filter(({ isPlatform }) => isPlatform !== true)) {
       neighbours.get(key)?.push(other.key);
       neighbours.get(other.key)?.push(key);
     }
@@ -74,7 +74,7 @@ const hasMoved = ({ phase }: StepStatus): boolean => phase === 'Succeeded';
 const stays = (step: StepStatus): boolean => !isOpen(step) && !hasMoved(step) && !isWaived(step);
 
 const needsOf = (key: string, order: Order): readonly string[] =>
-  order.get(key)?.dependencies.map((one) => one.key) ?? [];
+  order.get(key)?.dependencies.flatMap((one) => (one.isPlatform === true ? [] : one.key)) ?? [];
 
 /**
  * A scenario that stays behind keeps its dependencies, unless it has already lost one. All others follow those that

@@ -5,6 +5,7 @@ import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
 import { isOpen } from '../execution/control.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
+import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { matches } from '../graph/labels.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
 import { duplicatesAmong } from '../ownership/owners.ts';
@@ -12,7 +13,15 @@ import { describeSince, type LeftOutScenario, type NotOwner, OWNERSHIP_STATES } 
 import { type Instant, minutes, seconds } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
 import { asOf, whyTooNew } from './earlier-time.ts';
-import { lacksRoom, type Ordered, orderScenarios, scenarioKeyOf } from './order.ts';
+import {
+  isProvided,
+  lacksRoom,
+  MAX_PLATFORM_WAIT,
+  type Ordered,
+  orderScenarios,
+  requiredBefore,
+  scenarioKeyOf,
+} from './order.ts';
 
 export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight'> {
   /** Of the execution. */
@@ -64,6 +73,16 @@ export const namedExactly = (only: readonly string[] | undefined) => {
 const isRetired = ({ status: { ownership } }: ScenarioObject): boolean =>
   ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut;
 
+function whyAddOnIsLeftOut({ kind }: GroupRequest, scenario: ScenarioObject): string | undefined {
+  if (kind !== 'Failback' && isProvided(scenario))
+    return 'the recovery region has its own installation of this add-on, and keeps its settings';
+  return kind === 'Test' &&
+    (scenario.status.platform?.addOn !== undefined ||
+      specOf(scenario).resources.namespaces.every(isSystemNamespace))
+    ? 'it is an add-on, whose controllers cannot run in isolation'
+    : undefined;
+}
+
 /** Divides the selected scenarios into one owner for each application, and the others. */
 export function selectOwners(
   request: GroupRequest,
@@ -94,7 +113,10 @@ export function selectOwners(
     const key = scenarioKeyOf(scenario);
     if (cause !== undefined)
       return { key, message: describeSince(cause), isDeleted: cause.state === 'NamespaceDeleted' };
-    const message = isNamed(scenario) ? undefined : whyTooNew(scenario, recoveryPoint);
+    if (isNamed(scenario)) return undefined;
+    const addOn = whyAddOnIsLeftOut(request, scenario);
+    if (addOn !== undefined) return { key, message: addOn, isDeleted: false };
+    const message = whyTooNew(scenario, recoveryPoint);
     return message === undefined ? undefined : { key, message, isDeleted: false, isTooNew: true };
   };
   const due = selected.filter((scenario) => isDueFor(request, scenario));
@@ -124,17 +146,19 @@ export function isDueFor(
   return active === region || (kind === 'Failover' && isUnfinished);
 }
 
-export const groupSteps = (
-  kind: GroupRequest['kind'],
-  members: readonly Ordered[],
-): readonly StepStatus[] => [
-  pendingStep('Prepare'),
-  ...members.map(({ key, after }) => ({
-    ...pendingStep('Scenario', key),
-    needs: [PREPARE, ...after.map((other) => pendingStep('Scenario', other).id)],
-  })),
-  ...(kind === 'Test' ? [pendingStep('Cleanup')] : []),
-];
+export function groupSteps(kind: GroupRequest['kind'], members: readonly Ordered[]): readonly StepStatus[] {
+  const byKey = new Map(members.map((member) => [member.key, member]));
+  const required = (member: Ordered): readonly string[] =>
+    isPlannedMove(kind) ? member.after : requiredBefore(member, (key) => byKey.get(key));
+  return [
+    pendingStep('Prepare'),
+    ...members.map((member) => ({
+      ...pendingStep('Scenario', member.key),
+      needs: [PREPARE, ...required(member).map((other) => pendingStep('Scenario', other).id)],
+    })),
+    ...(kind === 'Test' ? [pendingStep('Cleanup')] : []),
+  ];
+}
 
 /** Its dependencies are ready, and it waits for a slot. */
 export const isQueuedMember = ({ kind, phase, appliedAt }: StepStatus): boolean =>
@@ -153,13 +177,18 @@ export function dueMembers(
   ).length;
   const due = new Set<string>();
   const fitting: string[] = [];
+  const earlier = new Set<string>();
   for (const step of open) {
     const key = subjectOf(step);
-    const { scenario, cycle = [key] } = order.get(key) ?? {};
+    const { scenario, cycle = [key], after = [] } = order.get(key) ?? {};
     const fits = scenario === undefined || !lacksRoom(scenario);
     // One that does not fit would take the nodes of those before it.
     const mayStart = isQueuedMember(step) && (fits || fitting.every((other) => cycle.includes(other)));
-    if (mayStart && busy + due.size < atOnce) for (const member of cycle) due.add(member);
+    // The order may have changed since the plan, so only earlier steps are awaited.
+    const awaitsPlatform = kind === 'Failover' && after.some((other) => earlier.has(other));
+    if (step.appliedAt === undefined || now - Date.parse(step.appliedAt) < MAX_PLATFORM_WAIT)
+      earlier.add(key);
+    if (mayStart && !awaitsPlatform && busy + due.size < atOnce) for (const member of cycle) due.add(member);
     if (fits) fitting.push(key);
   }
   return due;

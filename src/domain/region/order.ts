@@ -9,13 +9,19 @@ import { groupBy } from '../graph/group-by.ts';
 import { stronglyConnectedComponents } from '../graph/topology.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
+import { minutes } from '../time.ts';
 
 export interface Dependency {
   /** `namespace/name` of the scenario. */
   readonly key: string;
   readonly evidence: string;
   readonly isDeclared: boolean;
+  /** It only brings a controller. That may run although its scenario fails, and keeps running in the source. */
+  readonly isPlatform?: boolean;
 }
+
+/** Its scenario may wait for a person or for DNS long after the controller has started. */
+export const MAX_PLATFORM_WAIT = minutes(5);
 
 export interface Ordered {
   readonly key: string;
@@ -34,6 +40,20 @@ export const scenarioKeyOf = ({ namespace, name }: Pick<ScenarioObject, 'namespa
 /** Its namespaces, under their names in the region that it is replicated from. */
 export const currentNamespaces = (scenario: ScenarioObject): readonly string[] =>
   oriented(specOf(scenario), scenario.status.placement).resources.namespaces;
+
+/** Whether it is an add-on of which the recovery region has its own installation. */
+export const isProvided = ({ status }: Pick<ScenarioObject, 'status'>): boolean =>
+  status.platform?.addOn === 'Provided';
+
+/** The scenarios whose failure keeps this one from failing over. It only waits for the others. */
+export const requiredBefore = (
+  { after, cycle, dependencies }: Ordered,
+  find: (key: string) => Ordered | undefined,
+): readonly string[] => {
+  const all = cycle.length === 1 ? dependencies : cycle.flatMap((key) => find(key)?.dependencies ?? []);
+  const required = new Set(all.flatMap(({ key, isPlatform }) => (isPlatform === true ? [] : key)));
+  return after.filter((key) => required.has(key));
+};
 
 export function orderScenarios(scenarios: readonly ScenarioObject[]): readonly Ordered[] {
   const dependenciesOf = dependencyFinder(scenarios);
@@ -81,6 +101,10 @@ function dependencyFinder(
     ),
     ({ place }) => place,
   );
+  const providers = groupBy(
+    scenarios.flatMap((scenario) => (scenario.status.platform?.serves ?? []).map((id) => ({ id, scenario }))),
+    ({ id, scenario }) => `${specOf(scenario).source.region}/${id}`,
+  );
   return (scenario) => {
     const {
       source,
@@ -101,7 +125,19 @@ function dependencyFinder(
         []
       ).map(({ key }) => [key, { key, ...rest }] as const),
     );
-    return [...new Map(found).values()].filter(({ key }) => key !== scenarioKeyOf(scenario));
+    const platform = (infer ? (scenario.status.platform?.needs ?? []) : []).flatMap(
+      ({ id, what, registry }) =>
+        (providers.get(`${source.region}/${id}`) ?? [])
+          .filter((one) => !currentNamespaces(one.scenario).some((name) => ignore.includes(name)))
+          .map((one) => scenarioKeyOf(one.scenario))
+          .map(
+            (key) =>
+              [key, { key, evidence: what, isDeclared: false, isPlatform: registry !== true }] as const,
+          ),
+    );
+    return [...new Map<string, Dependency>([...platform, ...found]).values()].filter(
+      ({ key }) => key !== scenarioKeyOf(scenario),
+    );
   };
 }
 
@@ -126,7 +162,7 @@ export function describeDependents(order: readonly Ordered[]): ReadonlyMap<strin
 
 /** For the confirmation of a single move. */
 export function dependencyWarnings(scenario: ScenarioObject): readonly string[] {
-  const { neededBy, calls = [] } = scenario.status;
+  const { neededBy, calls = [], platform: { needs = [], shared } = {} } = scenario.status;
   const needed = [
     ...new Set([...calls.map(({ namespace }) => namespace), ...(specOf(scenario).dependencies.after ?? [])]),
   ];
@@ -137,6 +173,11 @@ export function dependencyWarnings(scenario: ScenarioObject): readonly string[] 
       : [
           `warning: it is needed by ${neededBy}, which this does not move. To move them together, use kubectl dr region`,
         ]),
+    ...[...new Set(needs.map(({ what }) => what))].map(
+      (what) => `warning: the target region lacks ${what}. Install it, or move its scenario first`,
+    ),
+    ...(isProvided(scenario) ? ['warning: the target region has its own installation of this add-on'] : []),
+    ...(shared === undefined ? [] : [`fencing leaves ${firstFew(shared, 3)} running for other applications`]),
     ...(needed.length === 0 ? [] : [`it needs the namespace ${firstFew(needed, 5)} in the target region`]),
   ];
 }

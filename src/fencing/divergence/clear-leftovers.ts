@@ -39,11 +39,13 @@ const RECREATED_KINDS = /^(CronJob\.batch|Job\.batch|Pod)\//;
  * Pure.
  * @param point the incoming point, transformed for this region
  * @param departed the manifest with which the application left this region, if known
+ * @param spared the controllers that other applications in this region are using
  */
 export function clearingFor(
   point: OpenPoint,
   departed: PointManifest | undefined,
   selected: readonly string[],
+  spared: readonly string[] = [],
 ): Clearing {
   const namespaces = selected.filter((name) => !isSystemNamespace(name));
   const { objects, leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
@@ -62,7 +64,11 @@ export function clearingFor(
   const copied = new Set(volumes.filter(isCopied).map(({ claim }) => claim));
   const runsPods = (key: string): boolean => {
     const object = point.object(key);
-    return object !== undefined && podTemplatesOf(object).length > 0;
+    return (
+      object !== undefined &&
+      podTemplatesOf(object).length > 0 &&
+      !spared.includes(`${object.kind}/${object.metadata.namespace}/${object.metadata.name}`)
+    );
   };
   return {
     replaced: incoming.filter((key) => copied.has(key)),

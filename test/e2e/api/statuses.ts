@@ -23,6 +23,12 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   observedGeneration: 1,
   phase: 'Protected',
   calls: [{ namespace: 'identity', evidence: 'Deployment.apps/shop/web: env' }],
+  platform: {
+    needs: [{ id: 'a', what: 'the registry hub.example', registry: true }],
+    serves: ['b'],
+    shared: ['Deployment/shop/operator'],
+    addOn: 'Portable',
+  },
   neededBy: 'blog',
   callHistory: [{ since: time, namespaces: ['identity'] }],
   rpoHistory: {

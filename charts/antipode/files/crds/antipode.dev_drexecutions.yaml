@@ -1358,6 +1358,14 @@ spec:
                                 maxLength: 600
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
+                            spared:
+                              description: Controllers that keep running.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
                             tooMany:
                               description: The scenario has more than 1000 members, so the region cannot be fenced.
                               type: boolean
@@ -1386,6 +1394,14 @@ spec:
                               x-kubernetes-list-type: atomic
                             members:
                               description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                            spared:
+                              description: Controllers that keep running.
                               type: array
                               items:
                                 type: string
@@ -1425,6 +1441,14 @@ spec:
                                 x-kubernetes-list-type: atomic
                               members:
                                 description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 600
+                                maxItems: 4096
+                                x-kubernetes-list-type: atomic
+                              spared:
+                                description: Controllers that keep running.
                                 type: array
                                 items:
                                   type: string

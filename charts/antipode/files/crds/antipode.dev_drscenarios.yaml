@@ -2937,6 +2937,14 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -2965,6 +2973,14 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
                           type: array
                           items:
                             type: string
@@ -3001,6 +3017,14 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 4096
+                            x-kubernetes-list-type: atomic
+                          spared:
+                            description: Controllers that keep running.
                             type: array
                             items:
                               type: string
@@ -3538,6 +3562,14 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -3566,6 +3598,14 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        spared:
+                          description: Controllers that keep running.
                           type: array
                           items:
                             type: string
@@ -3602,6 +3642,14 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 4096
+                            x-kubernetes-list-type: atomic
+                          spared:
+                            description: Controllers that keep running.
                             type: array
                             items:
                               type: string
@@ -7134,6 +7182,54 @@ spec:
                       - namespaces
                   maxItems: 16
                   x-kubernetes-list-type: atomic
+                platform:
+                  description: Controllers and registries that it needs or runs.
+                  type: object
+                  properties:
+                    needs:
+                      description: What the recovery region lacks.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            description: 'Internal: its provider.'
+                            type: string
+                            maxLength: 16
+                          what:
+                            description: What is needed.
+                            type: string
+                            maxLength: 400
+                          registry:
+                            description: It serves images.
+                            type: boolean
+                        required:
+                          - id
+                          - what
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                    serves:
+                      description: 'Internal: the providers that it recovers.'
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 600
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                    shared:
+                      description: Controllers that fences leave running.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 600
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                    addOn:
+                      description: 'Set for an add-on. Provided: the recovery region has its own.'
+                      type: string
+                      enum:
+                        - Portable
+                        - Provided
                 neededBy:
                   description: The scenarios that depend on this one. Those in other namespaces are only counted.
                   type: string
@@ -7588,6 +7684,7 @@ spec:
                               - StoreInSourceRegion
                               - Unplannable
                               - RecoveryRefuses
+                              - ControllerMissing
                               - DeployerInterferes
                               - DeployerNotFound
                               - RecoveryTooSmall

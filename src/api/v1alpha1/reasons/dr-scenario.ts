@@ -100,6 +100,8 @@ export const conditionReasons = {
     DeployerNotFound:
       'Flux or Argo CD manages a workload in the recovery cluster and may undo a failover, but Antipode cannot find or reach it.',
     RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
+    ControllerMissing:
+      'An object needs a controller, or its credentials, that the recovery region lacks and no scenario brings.',
     RegionTooSmall:
       'If the whole source region fails, the scenarios that start earlier leave too little capacity for this one.',
     DependsOnSourceRegion:

@@ -16,6 +16,8 @@ export interface MoveHistory {
   readonly reversed?: Reversed | undefined;
   /** Every region in which an earlier move may have left the application running. */
   readonly unfenced?: readonly Side[];
+  /** The controllers that other applications need. */
+  readonly shared?: readonly string[] | undefined;
 }
 
 export function moveHistoryOf(
@@ -37,6 +39,7 @@ export function moveHistoryOf(
       ...others.map((other) => other.status.plan?.move),
     ]),
     placement,
+    shared: status.platform?.shared,
     gates,
     reversed,
   };

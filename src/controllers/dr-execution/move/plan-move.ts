@@ -6,7 +6,7 @@ import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
 import { MAX_EARLIER_REGIONS } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
-import { membersOf, sideOf } from '../../../domain/fencing/pod-membership.ts';
+import { membersOf, sideOf, sparing } from '../../../domain/fencing/pod-membership.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { selectsAll } from '../../../domain/ownership/selection.ts';
@@ -25,7 +25,7 @@ export function planMove(
   spec: DRScenarioSpec,
   point: TransformedPoint,
 ): PlannedMove {
-  const { epoch, placement, gates = [], reversed, unfenced = [] } = whereabouts;
+  const { epoch, placement, gates = [], reversed, unfenced = [], shared } = whereabouts;
   const fenceOf = (region: string) => gates.find((gate) => gate.region === region);
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
@@ -72,12 +72,19 @@ export function planMove(
     epoch,
     ...(others.length > 0 && { earlier: others.slice(-MAX_EARLIER_REGIONS) }),
     ...(clears && left !== undefined && left.settled !== true && { unsettledSince: left.startedAt }),
-    from: sideOf(
-      spec.source.region,
-      namespaces,
-      selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
+    from: sparing(
+      sideOf(
+        spec.source.region,
+        namespaces,
+        selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
+      ),
+      shared,
     ),
-    to: targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
+    to: sparing(
+      targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
+      shared,
+      namespaces,
+    ),
     ...(isPlanned && { planned: true }),
     ...(fenceOf(spec.source.region)?.closable === true && { closable: true }),
     ...((clears || resumes) && { returns: true }),
@@ -105,5 +112,5 @@ export function targetSide(
   const members = isAllOwn
     ? undefined
     : [...(before.members ?? []), ...membersOf(manifest.objects, namespaces)];
-  return sideOf(before.region, namespaces, members);
+  return sparing(sideOf(before.region, namespaces, members), before.spared);
 }

@@ -77,8 +77,8 @@ async function clearLeftovers(
   signal: AbortSignal,
 ): Promise<Observation> {
   const { point, engine, identity, target, options, cache, world, deps } = context;
-  const { namespaces } = fence.side;
-  const clearing = clearingFor(point, cache.returning?.departed, namespaces);
+  const { namespaces, spared } = fence.side;
+  const clearing = clearingFor(point, cache.returning?.departed, namespaces, spared);
   const until = keptUntil(world.acceptedSpec, deps.clock.now());
   await adoptDeployed(fence, clearing, context, signal);
   const awaited = await clearRegion(fence, clearing, { point: point.manifest.name, until }, signal);

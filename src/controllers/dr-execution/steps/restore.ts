@@ -8,6 +8,7 @@ import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
 import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
+import { describeSilentController } from '../../../domain/platform/needs.ts';
 import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
 import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
@@ -221,6 +222,9 @@ function objectState(
       remark: `is not ready (${state.message}), so the application uses the Secrets from the recovery point`,
       needsAttention: true,
     };
+  const silence = state.kind === 'progressing' ? describeSilentController(object, age) : undefined;
+  if (state.kind === 'progressing' && silence !== undefined)
+    return { key, state: { ...state, message: `${state.message}; ${silence}` } };
   const remarks = [remark, ran?.note].filter((text) => text !== undefined);
   return { key, state, ...(remarks.length === 0 ? {} : { remark: remarks.join('; ') }) };
 }

@@ -5,6 +5,7 @@ import { accessProblem } from '../../../domain/access/spec.ts';
 import { protectionFactsOf } from '../../../domain/execution/admission-facts.ts';
 import { fencingStateOf } from '../../../domain/fencing/state.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
+import { isProvided } from '../../../domain/region/order.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { isFailingOver } from '../../executions.ts';
 import { accessContextOf, type ScenarioInputs } from '../inputs.ts';
@@ -25,6 +26,7 @@ export function failoverFacts(
       inputs.executions,
       spec,
     ),
+    isProvided: isProvided(inputs.parsed),
     undecided: mayRunInRecovery ? fenced.message : hiddenMove,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
     scenarioName: inputs.object.metadata.name,

@@ -26,9 +26,11 @@ import { pointToRestore } from '../../../replication/points/point-to-restore.ts'
 import { type TransformedPoint, withoutFailures } from '../../../replication/points/transformed-point.ts';
 import { readWithDeadline } from '../../background-read.ts';
 import { asFailedBack } from '../../departure-point.ts';
+import { type Answer, answerWithin } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
+import { checkPlatform, type PlatformResult } from './platform.ts';
 import { checkRecoveryCapacity, demandsOfPoint } from './recovery-capacity.ts';
 import { type FeasibilityRequest, fingerprintOf } from './request.ts';
 import { checkSourceRegion } from './source-region.ts';
@@ -59,6 +61,8 @@ export interface FeasibilityCache {
         readonly capturedAt: string;
       }
     | undefined;
+  /** Undefined while a region is down. */
+  readonly platform?: Answer<PlatformResult> | undefined;
   /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: RecoveryDryRun;
   readonly checkedAt: Tick | undefined;
@@ -83,6 +87,8 @@ const RETRY_DELAY = seconds(30);
 const DRY_RUN_BUDGET = seconds(2);
 /** How long one pass waits for the recovery cluster in total. */
 const PASS_DEADLINE = seconds(10);
+/** For listing the workloads and roles of both regions. */
+const PLATFORM_DEADLINE = seconds(30);
 /** Limits the notes on differences from the source. The report of a recovery lists all of them. */
 const MAX_LISTED_NOTES = 8;
 
@@ -99,22 +105,42 @@ export async function checkFeasibility(
   if (!isDue(cache, request, deps.clock.tick())) return cache;
   const { namespace, name } = request.scenario;
   const { region } = request.spec.recovery;
-  let footprint = cache?.footprint;
+  let { footprint, platform } = cache ?? {};
   try {
     const opened = await openPoint(request, cache, deps, signal);
-    if (opened !== cache?.inProgress?.opened) footprint = footprintOf(opened, request);
+    if (opened !== cache?.inProgress?.opened) {
+      footprint = footprintOf(opened, request);
+      platform = await comparePlatforms(opened, request, deps, signal);
+    }
     const result = await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
       runPass(request, cache, opened, deps, limited),
     );
-    return { ...result, footprint };
+    return { ...result, footprint, platform };
   } catch (error) {
     signal.throwIfAborted();
     const isTimeout = error instanceof DeadlineExceededError;
     const message = isTimeout ? `${region} did not respond in time` : explainFailure(error);
     const fields = { scenario: `${namespace}/${name}`, cluster: region };
     deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
-    return { ...unknownResult(cache, request, message, deps), footprint };
+    return { ...unknownResult(cache, request, message, deps), footprint, platform };
   }
+}
+
+async function comparePlatforms(
+  opened: OpenedPoint,
+  request: FeasibilityRequest,
+  deps: FeasibilityCheckDeps,
+  signal: AbortSignal,
+): Promise<FeasibilityCache['platform']> {
+  const { clock, clusters } = deps;
+  const target = connect(request, deps);
+  if (target.kind === 'unreachable' || request.isSourceFailed === true) return undefined;
+  const source = clusters.region(request.spec.source.region, request.scenario);
+  if (source.kind === 'unavailable') return { kind: 'failed', problem: source.message };
+  const facts = { request, clock, stored: opened.stored, restored: withoutFailures(opened) };
+  return answerWithin(clock, PLATFORM_DEADLINE, signal, (limited) =>
+    checkPlatform({ ...facts, source: source.cluster, recovery: target.cluster, signal: limited }),
+  );
 }
 
 const footprintOf = (opened: OpenedPoint, { spec }: FeasibilityRequest): FeasibilityCache['footprint'] => ({
@@ -133,13 +159,14 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
   if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
   if (!hasSameRules(cache, request)) return true;
   const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
-  return age >= (isSame ? lifetimeOf(cache.answer) : MIN_INTERVAL);
+  return age >= (isSame ? lifetimeOf(cache) : MIN_INTERVAL);
 }
 
-function lifetimeOf(answer: RecoveryDryRun): Millis {
+function lifetimeOf({ answer, platform }: FeasibilityCache): Millis {
   const findings = answer.kind === 'rehearsed' ? answer.findings : [];
-  if (findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
-  return findings.some(isCertainFailure) ? REFUSED_INTERVAL : REFRESH_INTERVAL;
+  if (platform?.kind === 'failed' || findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
+  const isUnserved = platform?.value.unserved.some(({ impact }) => impact !== 'unmanaged') === true;
+  return isUnserved || findings.some(isCertainFailure) ? REFUSED_INTERVAL : REFRESH_INTERVAL;
 }
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
@@ -288,7 +315,7 @@ function isResultCurrent(
   now: Tick,
 ): boolean {
   const { checkedAt, answer: last } = cache;
-  const isFresh = checkedAt !== undefined && between(checkedAt, now) < lifetimeOf(last);
+  const isFresh = checkedAt !== undefined && between(checkedAt, now) < lifetimeOf(cache);
   const isSame = hasSameRules(cache, request) && cache.fingerprint === fingerprint;
   return isFresh && isSame && last.kind === 'rehearsed';
 }

@@ -42,6 +42,7 @@ export interface FeasibilityRequest {
   readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
   readonly outage: string | undefined;
+  readonly isSourceFailed?: boolean;
 }
 
 /** @returns undefined if there is no recovery point yet, or a failover is imminent or running */
@@ -79,6 +80,7 @@ export function feasibilityRequestOf(
     autoscaling: recovery?.autoscaling,
     managementCluster: recovery?.managementCluster,
     access: [inputs.regions.get(effectiveSpec.source.region)?.access, recovery?.access],
+    isSourceFailed: inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Failed',
     outage: isDown
       ? `${region} is ${recovery.verdict}: ${recovery.message}`
       : isAwaitingFence(status, region)

@@ -1,19 +1,17 @@
 /** Checks a recovery point for dependencies on the source region, with the facts that only the recovery cluster has. */
 import { textAt } from '../../../api/fields.ts';
-import { type KubeObject, refOf } from '../../../api/object.ts';
+import { type KubeObject, type ObjectRef, refOf } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
 import {
   describeSourceDependencies,
   sourceDependencies,
 } from '../../../domain/feasibility/source-region/dependencies.ts';
 import { referencesOf } from '../../../domain/feasibility/source-region/references.ts';
+import { objectsIn } from '../../../domain/platform/needs.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import type { FeasibilityRequest } from './request.ts';
-
-const objectsOf = (point: OpenPoint): readonly KubeObject[] =>
-  point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
 
 /** @throws KubeError */
 export async function checkSourceRegion(
@@ -27,15 +25,15 @@ export async function checkSourceRegion(
   const { spec, provider, recoveryProvider, scenario } = request;
   const regions = { source: provider, recovery: recoveryProvider };
   const restored: KubeObject[] = [];
-  for (const object of objectsOf(points.restored)) {
+  for (const object of objectsIn(points.restored)) {
     // A restore keeps the recovery cluster's own class of the same name, so the source's settings do not apply.
     const mayBeKept = object.metadata.namespace === undefined && referencesOf(object, regions).length > 0;
-    const existing = mayBeKept ? await readIfAllowed(object, cluster, signal) : undefined;
+    const existing = mayBeKept ? await readIfAllowed(refOf(object), cluster, signal) : undefined;
     if (existing === undefined || isOurs(existing, scenario)) restored.push(object);
   }
   const dependencies = sourceDependencies({
     restored,
-    captured: () => objectsOf(points.captured),
+    captured: () => objectsIn(points.captured),
     transforms: spec.replication.transforms,
     regions,
   });
@@ -45,10 +43,10 @@ export async function checkSourceRegion(
 }
 
 /** An object that may not be read counts as absent. The dry run reports the missing permission. */
-async function readIfAllowed(object: KubeObject, cluster: Cluster, signal: AbortSignal) {
+export async function readIfAllowed(ref: ObjectRef, cluster: Cluster, signal: AbortSignal) {
   try {
-    const type = await cluster.typeFor(refOf(object), signal);
-    return type && (await cluster.get(type, { name: object.metadata.name }, signal));
+    const type = await cluster.typeFor(ref, signal);
+    return type && (await cluster.get(type, ref, signal));
   } catch (error) {
     if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
     throw error;

@@ -25,6 +25,7 @@ import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import type { FeasibilityCache } from './check.ts';
 import { dryRunTime } from './earlier-result.ts';
+import { platformView } from './platform-view.ts';
 
 export interface FeasibilityView {
   readonly verdict: Feasibility;
@@ -56,13 +57,19 @@ export function feasibilityView(
   const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph, cache?.answer);
   const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
   const isMissing = (lack: MissingDependency): boolean => (standing?.providersOf(lack) ?? []).length === 0;
-  const lacks = isFailedOver
-    ? []
-    : [
-        ...route53Notes(hostnamesOf(effectiveSpec), providerRegion),
-        ...(cache?.lacks ?? []).filter(isMissing),
-      ];
-  const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
+  const platform =
+    isFailedOver || cache === undefined
+      ? undefined
+      : platformView(cache, inputs.parsed.status, effectiveSpec.recovery.region, standing);
+  const lacks =
+    isFailedOver || platform?.isProvided === true
+      ? []
+      : [
+          ...route53Notes(hostnamesOf(effectiveSpec), providerRegion),
+          ...(platform?.notes ?? []),
+          ...(cache?.lacks ?? []).filter(isMissing),
+        ];
+  const recovery = isFailedOver ? failedOverResult(activeRegion) : (platform?.dryRun ?? NO_POINT);
   const { volumes, conditions = [], proven, recoveryPoint } = inputs.parsed.status;
   const isTested = findCondition(conditions, 'Proven')?.status === 'True';
   const verdict = decideFeasibility({
@@ -85,6 +92,7 @@ export function feasibilityView(
         : (standing?.shortages ??
           inputs.parsed.status.feasibility?.findings.filter(({ reason }) => reason === 'RegionTooSmall') ??
           []),
+    platform: platform?.findings ?? [],
     store: [
       ...storeFindings(effectiveSpec, providerRegion),
       ...snapshotFindings(volumes ?? [], providerRegion),

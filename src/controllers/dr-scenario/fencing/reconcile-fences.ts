@@ -33,7 +33,12 @@ import { catchUpDns } from './catch-up-dns.ts';
 import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
 import { type FencingDeps, type ObservedFence, readFences, withMoveHistory } from './read-fences.ts';
-import { fenceEarlierRegions, remainingRisk, withCurrentMembers } from './remaining-risks.ts';
+import {
+  fenceEarlierRegions,
+  remainingRisk,
+  withCurrentMembers,
+  withSharedControllers,
+} from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
 import { liftStandbyFence, withStandbyFence } from './standby-fence.ts';
 import { leaveAttemptFence } from './unfinished-failover.ts';
@@ -102,6 +107,7 @@ export async function reconcileFences(
     const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
     placement = withMoveHistory(placement, request, observations);
     placement = await withCurrentMembers(request, placement, deps, signal);
+    placement = withSharedControllers(request, placement);
     placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
     placement = await catchUpDns(request, placement, deps, signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));

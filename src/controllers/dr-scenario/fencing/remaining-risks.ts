@@ -2,7 +2,7 @@
 
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/fencing/lost-nodes.ts';
-import { withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { sparing, withNewMembers } from '../../../domain/fencing/pod-membership.ts';
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
 import { firstFew } from '../../../domain/first-few.ts';
@@ -26,6 +26,14 @@ export async function withCurrentMembers(
     point === undefined ? undefined : await deps.engine(spec, scenario).manifest(point, signal);
   if (left === undefined || manifest?.sourceRegion !== active.region) return placement;
   return { ...placement, left: withNewMembers(left, active, manifest.objects) };
+}
+
+/** A standby fence, or a move without the operator, starts without knowing the shared controllers. */
+export function withSharedControllers({ shared }: FencingRequest, placement: Placement): Placement {
+  const { left, active, closedAt } = placement;
+  return left === undefined || closedAt !== undefined
+    ? placement
+    : { ...placement, left: sparing(left, shared, active.namespaces) };
 }
 
 /** Fences the reachable regions that earlier moves left. @returns the placement without the fenced ones. @throws KubeError */

@@ -19,6 +19,7 @@ import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
 import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
+import { isProvided } from '../../../domain/region/order.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { ExecutionView } from '../../executions.ts';
@@ -49,6 +50,9 @@ export interface FencingRequest {
   readonly startsInRecovery?: boolean;
   /** The executions that the status lists as having moved the application. */
   readonly movedBy?: readonly string[] | undefined;
+  /** The controllers that other applications need. Undefined until the preflight checks have looked for them. */
+  readonly shared?: readonly string[] | undefined;
+  readonly isProvided?: boolean;
   /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
   readonly point?: string | undefined;
   /** The records in the store that the status does not account for, newest first. Undefined until it has been read. */
@@ -154,6 +158,9 @@ export function fencingRequestOf(
     ]),
     attemptToLeave: metadata.deletionTimestamp === undefined ? undefined : attemptedPlacement,
     inheritsFences,
+    shared:
+      parsed.status.platform?.shared ?? (parsed.status.feasibility?.accepted === undefined ? undefined : []),
+    isProvided: isProvided(parsed),
     movedBy: parsed.status.movedBy,
     keepsLeftovers: !mayRemoveCopies(parsed.status),
     inheritedEpoch: parsed.status.inheritedEpoch,

@@ -7,6 +7,7 @@ import {
   needsStandbyFence,
   standbyPlacement,
 } from '../../../domain/fencing/standby-fence.ts';
+import { mayHaveController } from '../../../domain/platform/controllers.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { removeFence } from '../../../fencing/fence.ts';
 import type { FencingDeps, ObservedFence } from './read-fences.ts';
@@ -19,7 +20,7 @@ type Observations = ReadonlyMap<string, ObservedFence>;
  * @throws StoreError
  */
 export async function withStandbyFence(
-  { scenario, spec, point, targetPlacement, inheritedEpoch }: FencingRequest,
+  { scenario, spec, point, targetPlacement, inheritedEpoch, shared, isProvided }: FencingRequest,
   placement: Placement | undefined,
   observations: Observations,
   deps: Pick<FencingDeps, 'engine' | 'clock'>,
@@ -34,6 +35,8 @@ export async function withStandbyFence(
     return placement;
   const manifest = await deps.engine(spec, scenario).manifest(point, signal);
   if (manifest?.sourceRegion !== spec.source.region) return placement;
+  // The fence must not stop the recovery region's own add-on.
+  if (isProvided === true || (shared === undefined && mayHaveController(manifest))) return placement;
   const start = {
     epoch: nextEpoch([placement, { epoch: inheritedEpoch }]),
     startedAt: toRfc3339(deps.clock.now()),

@@ -2,24 +2,26 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { groupBy } from '../../graph/group-by.ts';
 import { directionOf, type ScenarioObject, specOf } from '../../overview/facts.ts';
-import { currentNamespaces, scenarioKeyOf } from '../../region/order.ts';
+import { currentNamespaces, isProvided, scenarioKeyOf } from '../../region/order.ts';
 import { describeMissingDependency, type MissingDependency } from './missing-dependency.ts';
 
 /** Returns the keys of the other scenarios that protect the dependency's namespace between the same two regions. */
-export type Providers = (dependency: MissingDependency) => readonly string[];
+export type Providers = (dependency: Pick<MissingDependency, 'object' | 'providedBy'>) => readonly string[];
 
 export function providerFinder(
   scenarios: readonly ScenarioObject[],
 ): (own: ScenarioObject | undefined) => Providers {
   const owners = groupBy(
-    scenarios.flatMap((scenario) =>
-      [...new Set([...specOf(scenario).resources.namespaces, ...currentNamespaces(scenario)])].map(
-        (namespace) => ({
-          place: placeOf(scenario, namespace),
-          key: scenarioKeyOf(scenario),
-        }),
+    scenarios
+      .filter((one) => !isProvided(one))
+      .flatMap((scenario) =>
+        [...new Set([...specOf(scenario).resources.namespaces, ...currentNamespaces(scenario)])].map(
+          (namespace) => ({
+            place: placeOf(scenario, namespace),
+            key: scenarioKeyOf(scenario),
+          }),
+        ),
       ),
-    ),
     ({ place }) => place,
   );
   return (own) => (dependency) => {
@@ -37,7 +39,7 @@ function placeOf(scenario: ScenarioObject, namespace: string): string {
 }
 
 /** The recovery points of version 0.3.0 have no `providedBy`. */
-function providingNamespace({ object, providedBy }: MissingDependency): string | undefined {
+function providingNamespace({ object, providedBy }: Parameters<Providers>[0]): string | undefined {
   const ref = parseRefKey(object);
   return providedBy ?? (ref?.kind === 'Service' ? ref.namespace : undefined);
 }

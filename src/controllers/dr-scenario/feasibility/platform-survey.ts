@@ -1,0 +1,72 @@
+/**
+ * Reads a region's controllers and routes once for all its scenarios. A result is reused for a time that grows with its
+ * size, so that the load on a region does not grow with the number of scenarios. It is not confined by access rules.
+ */
+import { fieldsAt, pick } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { DR_TEST_LABEL } from '../../../domain/dr-test/network-policies.ts';
+import { kindName } from '../../../domain/graph/kinds.ts';
+import { ROUTE_KINDS } from '../../../domain/graph/routed-hostnames.ts';
+import { PLATFORM_KINDS, type Platform, platformOf } from '../../../domain/platform/controllers.ts';
+import { routesByHost } from '../../../domain/platform/needs.ts';
+import { between, type Clock, millis, minutes, type Tick } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+
+const LIFETIME = { forEachObject: millis(10), longest: minutes(2) };
+
+export interface Reading {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** @throws KubeError */
+export async function listEverywhere(
+  cluster: Cluster,
+  kinds: readonly string[],
+  signal: AbortSignal,
+  transform: (object: KubeObject) => KubeObject = withoutHistory,
+): Promise<readonly KubeObject[]> {
+  const types = (await cluster.discover(signal)).filter(({ group, kind }) =>
+    kinds.includes(kindName(group, kind)),
+  );
+  const lists = await inParallel(types, 3, (type) => sharedClient(cluster).list(type, { transform }, signal));
+  return lists.flatMap(({ items }) => items);
+}
+
+function withoutHistory({
+  metadata: { managedFields: _managers, ...metadata },
+  ...object
+}: KubeObject): KubeObject {
+  const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } =
+    metadata.annotations ?? {};
+  return { ...object, metadata: { ...metadata, annotations } };
+}
+
+/** Keeps only what shows which controller serves an object. */
+export const identityOnly = ({ apiVersion, kind, metadata, spec }: KubeObject): KubeObject =>
+  withoutHistory({ apiVersion, kind, metadata, spec: pick(fieldsAt(spec), ['ingressClassName']) });
+
+function survey<T>(kinds: readonly string[], summarise: (objects: readonly KubeObject[]) => T) {
+  const results = new WeakMap<Cluster, { readonly value: T; readonly at: Tick; readonly lifetime: number }>();
+  return async (cluster: Cluster, { clock, signal }: Reading): Promise<T> => {
+    const known = results.get(sharedClient(cluster));
+    if (known !== undefined && between(known.at, clock.tick()) < known.lifetime) return known.value;
+    const objects = await listEverywhere(cluster, kinds, signal);
+    const tests = new Set(
+      objects.flatMap(({ kind, metadata }) =>
+        kind === 'Namespace' && metadata.labels?.[DR_TEST_LABEL] ? metadata.name : [],
+      ),
+    );
+    const value = summarise(objects.filter(({ metadata }) => !tests.has(metadata.namespace ?? '')));
+    const lifetime = Math.min(objects.length * LIFETIME.forEachObject, LIFETIME.longest);
+    results.set(sharedClient(cluster), { value, at: clock.tick(), lifetime });
+    return value;
+  };
+}
+
+/** @throws KubeError */
+export const readPlatform = survey<Platform>(PLATFORM_KINDS, platformOf);
+/** @throws KubeError */
+export const readRoutes = survey([...ROUTE_KINDS, 'Service', 'Namespace'], routesByHost);

@@ -1,0 +1,57 @@
+/** Combines the platform check with the other scenarios of the region. Without a new result, the last one stands. Pure. */
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
+import { judgePlatform } from '../../../domain/platform/findings.ts';
+import type { Standing } from '../../region-order.ts';
+import type { FeasibilityCache } from './check.ts';
+
+export function platformStatusOf(
+  cache: FeasibilityCache | undefined,
+  before: DRScenarioStatus,
+): DRScenarioStatus['platform'] {
+  if (cache?.platform?.kind !== 'answered') return before.platform;
+  const { status } = cache.platform.value;
+  return Object.keys(status).length === 0 ? undefined : status;
+}
+
+export function platformView(
+  cache: FeasibilityCache,
+  before: DRScenarioStatus,
+  region: string,
+  standing: Standing | undefined,
+): ReturnType<typeof judgePlatform> & { readonly dryRun: RecoveryDryRun; readonly isProvided?: true } {
+  const { answer, platform } = cache;
+  const status = platformStatusOf(cache, before);
+  // Nothing is restored, so the region's own installation is no conflict.
+  if (status?.addOn === 'Provided' && answer.kind === 'rehearsed') {
+    const unchecked = [`${region} has its own installation of this add-on, which is used instead`];
+    const dryRun = {
+      kind: answer.kind,
+      accepted: answer.accepted,
+      notRehearsed: [],
+      findings: [],
+      unchecked,
+    };
+    return { findings: [], notes: [], isProvided: true, dryRun };
+  }
+  if (platform?.kind === 'answered')
+    return {
+      ...judgePlatform(platform.value.unserved, region, (name) => standing?.arriving(name) ?? []),
+      dryRun: answer,
+    };
+  const others = answer.kind === 'rehearsed' ? answer.findings : [];
+  const needsRegistry = status?.needs?.some(({ registry }) => registry) === true;
+  const findings = (before.feasibility?.findings ?? []).filter(
+    ({ reason, object }) =>
+      reason === 'ControllerMissing' ||
+      (reason === 'DependsOnSourceRegion' && needsRegistry && !others.some((one) => one.object === object)),
+  );
+  const dryRun: RecoveryDryRun =
+    platform === undefined || answer.kind !== 'rehearsed' || others.length > 0
+      ? answer
+      : {
+          kind: 'not-rehearsed',
+          message: `the controllers of the regions could not be compared: ${platform.problem}`,
+        };
+  return { findings, notes: [], dryRun };
+}

@@ -1,0 +1,202 @@
+import { expect, it } from 'vitest';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
+import { app } from '../../../../test/support/overview/region.ts';
+import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
+import { SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { readinessSignalsOf } from '../../../domain/graph/readiness/signals.ts';
+import { judgePlatform } from '../../../domain/platform/findings.ts';
+import { dueMembers, groupMembers, groupSteps } from '../../../domain/region/group.ts';
+import { instant } from '../../../domain/time.ts';
+import { checkPlatform } from './platform.ts';
+
+type Objects = readonly KubeObject[];
+const BROKERS = {
+  apiGroups: ['mq.example'],
+  resources: ['brokers', 'brokers/status'],
+  verbs: ['watch', 'patch'],
+};
+const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
+
+const operator = (namespace: string, rule = BROKERS, availableReplicas = 1): Objects => [
+  { ...aWorkload('Deployment', `${namespace}/manager`), status: { availableReplicas } },
+  anObject('ClusterRole', namespace, { rules: [rule] }),
+  anObject('ClusterRoleBinding', namespace, {
+    roleRef: { kind: 'ClusterRole', name: namespace },
+    subjects: [{ kind: 'ServiceAccount', namespace, name: 'default' }],
+  }),
+];
+const broker = (namespace: string) =>
+  anObject('Broker', `${namespace}/main`, { apiVersion: 'mq.example/v1', status: READY });
+const crd = anObject('CustomResourceDefinition', 'brokers.mq.example');
+const restored = (object: KubeObject): KubeObject => ({
+  ...object,
+  metadata: { ...object.metadata, labels: { [SCENARIO_LABEL]: 'dr.mq' } },
+});
+
+function clusterOf(objects: Objects) {
+  const kinds: Record<string, string[]> = {};
+  for (const { apiVersion, kind } of objects)
+    kinds[groupOf(apiVersion)] = [...new Set([...(kinds[groupOf(apiVersion)] ?? []), kind])];
+  const { cluster, put } = memoryCluster('region', kinds);
+  put(...objects);
+  return cluster;
+}
+
+/** Checks a scenario for each namespace, and judges that of `shop` among them. */
+async function region(points: Record<string, Objects>, inRecovery: Objects = [], unprotected: Objects = []) {
+  const clusters = {
+    source: clusterOf([...Object.values(points).flat(), ...unprotected]),
+    recovery: clusterOf(inRecovery),
+  };
+  const results = await Promise.all(
+    Object.entries(points).map(async ([name, objects]) => {
+      const point = {
+        manifest: {
+          objects: objects.map((one) => ({ key: objectKey(one), shown: [...readinessSignalsOf(one)] })),
+        },
+        object: (key: string) => objects.find((one) => objectKey(one) === key),
+      };
+      const request = {
+        scenario: { namespace: 'dr', name, uid: '1' },
+        spec: app(name).spec,
+        generation: 1,
+        point: 'p',
+        fingerprint: undefined,
+        provider: undefined,
+        outage: undefined,
+      };
+      const { status, unserved } = await checkPlatform({
+        ...clusters,
+        request,
+        stored: point,
+        restored: point,
+        clock: manualClock(),
+        signal: new AbortController().signal,
+      });
+      return {
+        name,
+        unserved,
+        scenario: app(name, [], {}, { platform: status, feasibility: { accepted: 1, findings: [] } }),
+      };
+    }),
+  );
+  const scenarios = results.map(({ scenario }) => scenario);
+  const of = (name: string) => results.find((one) => one.name === name);
+  const { findings } = judgePlatform(of('shop')?.unserved ?? [], 'eu-north', (name) =>
+    scenarios.filter((one) => one.name === name),
+  );
+  return {
+    reasons: findings.map(({ reason }) => reason),
+    status: (name: string) => of(name)?.scenario.status.platform,
+    members: (kind: 'Failover' | 'Test') =>
+      groupMembers({ kind, namespace: 'dr', group: { region: app('shop').spec.source.region } }, scenarios),
+  };
+}
+
+it.each<[string, Objects, Objects, string[]]>([
+  ['nothing', [], [], ['ControllerMissing']],
+  ['the CRD of a controller outside the cluster', [crd], [], []],
+  ['a CRD that a recovery created', [restored(crd)], [], ['ControllerMissing']],
+  ['only the CRD of an operator', [crd], operator('mq'), ['ControllerMissing']],
+  ['the operator under another name', operator('other'), operator('mq'), []],
+  ['the operator without a Pod', [crd, ...operator('mq', BROKERS, 0)], operator('mq'), ['ControllerMissing']],
+  [
+    'only a client of the kind',
+    operator('ui', { ...BROKERS, resources: ['brokers'] }),
+    operator('mq'),
+    ['ControllerMissing'],
+  ],
+])('judges a recovery cluster with %s', async (_, there, unprotected, expected) => {
+  expect((await region({ shop: [broker('shop')] }, there, unprotected)).reasons).toEqual(expected);
+});
+
+it('recovers an operator first into an empty cluster, and goes on if that fails', async () => {
+  const { reasons, members, status } = await region({ shop: [broker('shop')], mq: operator('mq') });
+  const order = members('Failover');
+  const steps = groupSteps('Failover', order);
+  const dueIf = (phase: 'Running' | 'Failed') => [
+    ...dueMembers(
+      steps.map((step, index) => ({ ...step, phase: index === 1 ? phase : 'Running' })),
+      new Map(order.map((one) => [one.key, one])),
+      { kind: 'Failover', group: { region: app('shop').spec.source.region } },
+      instant(0),
+    ),
+  ];
+
+  expect(reasons).toEqual([]);
+  expect(status('mq')).toMatchObject({ addOn: 'Portable', shared: ['Deployment/mq/manager'] });
+  expect([dueIf('Running'), dueIf('Failed')]).toEqual([['dr/mq'], ['dr/shop']]);
+  expect(steps[2]?.needs).toEqual(['prepare']);
+  expect(members('Test')).toMatchObject([{ key: 'dr/shop' }]);
+});
+
+it.each<[string, Objects, string[]]>([
+  ['its own operator', operator('other'), ['dr/shop']],
+  ['the copy from an earlier failover', operator('mq').map(restored), ['dr/mq', 'dr/shop']],
+])('waits for nothing in a cluster with %s', async (_, there, keys) => {
+  const { members } = await region({ shop: [broker('shop')], mq: operator('mq') }, there);
+
+  expect(members('Failover')).toMatchObject(keys.map((key) => ({ key, after: [] })));
+});
+
+it.each<[Objects, string[] | undefined]>([
+  [[], undefined],
+  [[broker('unprotected')], ['Deployment/shop/manager']],
+])("spares an application's operator only if others use it (%#)", async (others, shared) => {
+  const shop = [
+    ...operator('shop'),
+    broker('shop'),
+    aWorkload('Deployment', 'shop/web', { serviceAccountName: 'web' }),
+  ];
+  const { status } = await region({ shop }, operator('other'), others);
+
+  expect([status('shop')?.shared, status('shop')?.addOn]).toEqual([shared, undefined]);
+});
+
+it('does not take another ingress controller for that of a class', async () => {
+  const proxy = (name: string) =>
+    operator(name, {
+      ...BROKERS,
+      apiGroups: ['networking.k8s.io'],
+      resources: ['ingresses', 'ingresses/status'],
+    });
+  const classOf = (name: string) =>
+    anObject('IngressClass', name, { spec: { controller: `k8s.io/${name}` } });
+  const shop = [anObject('Ingress', 'shop/web', { spec: { ingressClassName: 'nginx' } }), classOf('nginx')];
+  const withOnly = async (name: string) =>
+    (await region({ shop }, [...proxy(name), classOf(name)], proxy('nginx'))).reasons;
+
+  expect([await withOnly('traefik'), await withOnly('nginx')]).toEqual([['ControllerMissing'], []]);
+});
+
+it('depends on a registry in the source, and reports that no DNS record moves it', async () => {
+  const hub = [anObject('Ingress', 'hub/web', { spec: { rules: [{ host: 'registry.example' }] } })];
+  const { reasons, members } = await region({ shop: [aWorkload('Deployment', 'shop/web')], hub });
+
+  expect(reasons).toEqual(['DependsOnSourceRegion']);
+  expect(members('Failover')[1]?.dependencies).toMatchObject([{ key: 'dr/hub', isPlatform: false }]);
+});
+
+it.each<[string, KubeObject, KubeObject]>([
+  [
+    'provisioner',
+    anObject('StorageClass', 'fast', { provisioner: 'disk.example' }),
+    anObject('CSIDriver', 'disk.example', { apiVersion: 'storage.k8s.io/v1' }),
+  ],
+  [
+    "issuer's key",
+    anObject('ClusterIssuer', 'ca', {
+      apiVersion: 'cert-manager.io/v1',
+      spec: { ca: { secretName: 'ca' } },
+      status: READY,
+    }),
+    anObject('Secret', 'cert-manager/ca'),
+  ],
+])('reports a missing %s', async (_, object, fix) => {
+  const there = [anObject('CustomResourceDefinition', 'clusterissuers.cert-manager.io')];
+
+  expect((await region({ shop: [object] }, there)).reasons).toEqual(['ControllerMissing']);
+  expect((await region({ shop: [object] }, [...there, fix])).reasons).toEqual([]);
+});

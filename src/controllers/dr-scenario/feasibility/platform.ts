@@ -1,0 +1,231 @@
+/** Compares what a recovery point needs from the platform, and adds to it, with what both regions run. */
+import { textAt } from '../../../api/fields.ts';
+import {
+  type KubeObject,
+  type ObjectRef,
+  objectKey,
+  parseRefKey,
+  refKey,
+  refOf,
+} from '../../../api/object.ts';
+import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
+import { allows, toUse } from '../../../domain/access/grant.ts';
+import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
+import { isSystemNamespace } from '../../../domain/graph/cluster-supplied.ts';
+import { definedKinds } from '../../../domain/graph/kind-names.ts';
+import { isCustom, kindName, kindOf } from '../../../domain/graph/kinds.ts';
+import { keepsPodsRunning } from '../../../domain/graph/pod-template.ts';
+import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
+import { outOfScopeReferences } from '../../../domain/graph/supporting-objects.ts';
+import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
+import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/operator-managed.ts';
+import { addOnStatus, ownControllers } from '../../../domain/platform/add-ons.ts';
+import {
+  INGRESS_CLASS,
+  mayHaveController,
+  type Platform,
+  platformOf,
+} from '../../../domain/platform/controllers.ts';
+import type { Unserved } from '../../../domain/platform/findings.ts';
+import {
+  describeNeed,
+  isInstalled,
+  isServed,
+  linkStatus,
+  type Need,
+  needsOf,
+  objectsIn,
+  type Point,
+  providersOf,
+  registriesOf,
+  registryLinks,
+} from '../../../domain/platform/needs.ts';
+import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
+import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { grantOf } from '../../../kube/confined-cluster.ts';
+import { identityOnly, listEverywhere, type Reading, readPlatform, readRoutes } from './platform-survey.ts';
+import type { FeasibilityRequest } from './request.ts';
+import { readIfAllowed } from './source-region.ts';
+
+export interface PlatformResult {
+  readonly status: PlatformStatus;
+  readonly unserved: readonly Unserved[];
+}
+
+interface PlatformCheck extends Reading {
+  readonly request: FeasibilityRequest;
+  /** The point under its names in the source. */
+  readonly stored: Point;
+  readonly restored: Point;
+  readonly source: Cluster;
+  readonly recovery: Cluster;
+}
+
+type Missing = readonly Omit<Unserved, 'visible'>[];
+
+/** @throws KubeError */
+export async function checkPlatform(check: PlatformCheck): Promise<PlatformResult> {
+  const { request, stored, restored, source } = check;
+  const own = objectsIn(stored).filter(({ metadata }) =>
+    request.spec.resources.namespaces.includes(metadata.namespace ?? ''),
+  );
+  const needs = needsOf(restored);
+  const platform =
+    needs.length > 0 || mayHaveController(stored.manifest)
+      ? await readPlatform(source, check)
+      : platformOf([]);
+  const links = [...(await missingControllers(needs, platform, check)), ...(await missingRegistries(check))];
+  const missing = [...links, ...(await missingProvisioners(check)), ...(await missingCredentials(check))];
+  return {
+    status: { ...linkStatus(links, own, platform), ...(await checkAddOn(own, platform, check)) },
+    unserved: missing.map((one) => ({
+      ...one,
+      visible: one.providers.filter((key) => isVisible(key, source)),
+    })),
+  };
+}
+
+const isVisible = (key: string, source: Cluster): boolean =>
+  allows(grantOf(source), toUse(parseRefKey(key)?.namespace ?? '', 'namespaces'));
+
+async function missingControllers(
+  needs: readonly Need[],
+  source: Platform,
+  check: PlatformCheck,
+): Promise<Missing> {
+  if (needs.length === 0) return [];
+  const {
+    request: { spec, autoscaling, isReversed },
+    stored,
+    restored,
+    recovery,
+    signal,
+  } = check;
+  const platform = await readPlatform(recovery, check);
+  const originals = new Map(spec.resources.namespaces.map((name) => [namespaceMapper(spec)(name), name]));
+  // In a region that scales from zero, the controllers start with its first node.
+  const isRunning = (workload: KubeObject): boolean =>
+    (replicasOf(workload)?.available ?? 0) > 0 ||
+    (autoscaling !== undefined && isReversed !== true && isInstalled(workload) && keepsPodsRunning(workload));
+  const missing: Missing[number][] = [];
+  for (const need of needs) {
+    const providers = providersOf(
+      { ...need, namespace: originals.get(need.namespace ?? '') ?? need.namespace },
+      source,
+    );
+    if (providers.some(({ key }) => stored.object(key) !== undefined)) continue;
+    // A cloud's class may have no object. If one is required, the dry run reports it.
+    if (
+      need.kind === 'ingress' &&
+      providers.length === 0 &&
+      !restored.object(`${INGRESS_CLASS}/${need.className}`)
+    )
+      continue;
+    const crd =
+      need.kind === 'resource' ? await readIfAllowed(crdOf(need.resource), recovery, signal) : undefined;
+    if (!isServed(need, providers, { platform, isRunning, crd }))
+      missing.push({
+        by: need.by,
+        impact: need.impact,
+        what: describeNeed(need),
+        providers: providers.map(({ key }) => key),
+      });
+  }
+  return missing;
+}
+
+const crdOf = ({ resource, group }: Extract<Need, { kind: 'resource' }>['resource']): ObjectRef => ({
+  group: 'apiextensions.k8s.io',
+  kind: 'CustomResourceDefinition',
+  name: `${resource}.${group}`,
+});
+
+/** Any team can route any host name, so another team's route is no evidence. */
+async function missingRegistries(check: PlatformCheck): Promise<Missing> {
+  const registries = registriesOf(objectsIn(check.restored));
+  if (registries.size === 0) return [];
+  const links = registryLinks(registries, await readRoutes(check.source, check)).filter(({ providers }) =>
+    providers.every((key) => isVisible(key, check.source)),
+  );
+  // While replication is reversed, the route there is that of the fenced original.
+  const there =
+    links.length === 0 || check.request.isReversed ? undefined : await readRoutes(check.recovery, check);
+  return links
+    .filter(({ host }) => !isInstalled(there?.get(host)))
+    .map((link) => ({ ...link, impact: 'timeout' }));
+}
+
+/** A restore creates a StorageClass that the region lacks, but never its storage plugin. */
+async function missingProvisioners({ restored, recovery, signal }: PlatformCheck): Promise<Missing> {
+  const objects = objectsIn(restored);
+  // A PersistentVolume in the point is bound without a provisioner.
+  const bound = new Set(
+    objects.map((one) => one.kind === 'PersistentVolume' && textAt(one, 'spec', 'storageClassName')),
+  );
+  const classes = objects.filter(
+    (one) => kindOf(one) === 'StorageClass.storage.k8s.io' && !bound.has(one.metadata.name),
+  );
+  if (classes.length === 0) return [];
+  const there = await listEverywhere(
+    recovery,
+    ['StorageClass.storage.k8s.io', 'CSIDriver.storage.k8s.io'],
+    signal,
+  );
+  const known = new Set(
+    there.flatMap((one) => [objectKey(one), textAt(one, 'provisioner') ?? one.metadata.name]),
+  );
+  return classes.flatMap((one) => {
+    const provisioner = textAt(one, 'provisioner') ?? '';
+    return known.has(objectKey(one)) || known.has(provisioner) || provisioner.startsWith('kubernetes.io/')
+      ? []
+      : { by: objectKey(one), what: `the provisioner ${provisioner}`, impact: 'timeout', providers: [] };
+  });
+}
+
+/** An object such as a ClusterIssuer is restored with the application, but its key lies in the add-on's namespace. */
+async function missingCredentials({ restored, source, recovery, signal }: PlatformCheck): Promise<Missing> {
+  const missing: Missing[number][] = [];
+  const options = { infer: true, lookup: definedKinds([]), excluded: () => false };
+  for (const { key, shown } of restored.manifest.objects) {
+    const object = shown && restored.object(key);
+    if (!object || object.metadata.namespace !== undefined || !isCustom(refOf(object).group)) continue;
+    const impact = mayUseCopiedSecrets(object, OPERATOR_STATUS_TIMEOUT, restored) ? 'unmanaged' : 'timeout';
+    for (const { to, optional } of outOfScopeReferences([object], new Set(), options)) {
+      const what = refKey(to);
+      if (optional || to.kind !== 'Secret' || restored.object(what) || !isVisible(what, source)) continue;
+      const found =
+        (await readIfAllowed(refOf(object), recovery, signal)) ?? (await readIfAllowed(to, recovery, signal));
+      if (found === undefined) missing.push({ by: key, what, impact, providers: [what] });
+    }
+  }
+  return missing;
+}
+
+async function checkAddOn(own: readonly KubeObject[], source: Platform, check: PlatformCheck) {
+  const {
+    request: { spec, isReversed, scenario },
+    signal,
+  } = check;
+  if (!spec.dependencies.infer || source.controllers.length === 0) return {};
+  const facts = {
+    own,
+    source,
+    hasStandby: adoptionPolicyOf(spec) !== 'Identical',
+    kinds: await check.source.discover(signal),
+  };
+  const controllers = ownControllers(facts);
+  if (controllers.size === 0) return {};
+  const kinds = [...controllers.values()].flat().map(({ group, kind }) => kindName(group, kind));
+  const hasToMove =
+    isReversed === true ||
+    scenario.adoption?.fenced !== undefined ||
+    spec.resources.namespaces.some(isSystemNamespace) ||
+    spec.dns.records.length > 0 ||
+    replicatorsOf(spec).length > 0;
+  return addOnStatus(
+    facts,
+    await listEverywhere(check.source, kinds, signal, identityOnly),
+    hasToMove ? undefined : await readPlatform(check.recovery, check),
+  );
+}

@@ -1,0 +1,210 @@
+/**
+ * Finds the workloads that serve a cluster's custom resources, Ingresses, webhooks and aggregated APIs. Kubernetes does
+ * not record that, but only a kind's controller needs the permission to watch it and write its status. Pure.
+ */
+import { arrayAt, textAt } from '../../api/fields.ts';
+import { type KubeObject, objectKey, refKey, refOf } from '../../api/object.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
+import { granteesOf } from '../graph/inventory.ts';
+import { isCustom, kindOf } from '../graph/kinds.ts';
+import { labelsAt, matches } from '../graph/labels.ts';
+import { containersOf, podTemplatesOf, serviceAccountOf } from '../graph/pod-template.ts';
+import { hasSelector } from '../graph/serving-objects.ts';
+
+export const INGRESSES = { group: 'networking.k8s.io', resource: 'ingresses' } as const;
+export const INGRESS_CLASS = 'IngressClass.networking.k8s.io';
+export const EXTENSION_KINDS = [...WEBHOOK_KINDS, 'APIService.apiregistration.k8s.io'];
+const WORKLOADS = ['Deployment.apps', 'StatefulSet.apps', 'DaemonSet.apps'];
+
+/** The kinds that {@link platformOf} reads. */
+export const PLATFORM_KINDS: readonly string[] = [
+  ...WORKLOADS,
+  ...EXTENSION_KINDS,
+  ...['Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'].map(
+    (kind) => `${kind}.rbac.authorization.k8s.io`,
+  ),
+  INGRESS_CLASS,
+  'Namespace',
+  'Service',
+];
+
+export interface Resource {
+  readonly group: string;
+  readonly resource: string;
+}
+
+export interface Controller {
+  readonly key: string;
+  readonly workload: KubeObject;
+  /** Its RBAC rules, by the namespace in which they apply. Undefined stands for all. */
+  readonly rules: ReadonlyMap<string | undefined, readonly unknown[]>;
+  /** The webhook configurations and APIServices whose backend it is. */
+  readonly extensions: readonly KubeObject[];
+}
+
+export interface Platform {
+  readonly objects: ReadonlyMap<string, KubeObject>;
+  readonly controllers: readonly Controller[];
+  readonly ingressClasses: readonly KubeObject[];
+}
+
+const lists = (rule: unknown, field: string, ...values: readonly string[]): boolean =>
+  values.some((value) => arrayAt(rule, field).includes(value));
+const writes = (rule: unknown): boolean => lists(rule, 'verbs', 'update', 'patch', '*');
+const ADMISSION = 'admissionregistration.k8s.io';
+
+const isAboutPlatform = (rule: unknown): boolean =>
+  lists(rule, 'apiGroups', INGRESSES.group, ADMISSION) ||
+  arrayAt(rule, 'apiGroups').some((group) => isCustom(String(group)));
+
+export function platformOf(all: readonly KubeObject[]): Platform {
+  const objects = new Map(all.map((object) => [objectKey(object), object]));
+  const ofKinds = (kinds: readonly string[]) =>
+    [...objects.values()].filter((one) => kinds.includes(kindOf(one)));
+  const bindings = groupBy(
+    [...objects.values()].flatMap((binding) => granteesOf(binding).map((account) => ({ account, binding }))),
+    ({ account }) => account,
+  );
+  const backends = groupBy(
+    ofKinds(EXTENSION_KINDS).flatMap((extension) =>
+      backendsOf(extension)
+        .flatMap(({ to }) => objects.get(refKey(to)) ?? [])
+        .filter(hasSelector)
+        .map((service) => ({ service, extension })),
+    ),
+    ({ service }) => service.metadata.namespace,
+  );
+  const controllers = ofKinds(WORKLOADS).flatMap((workload) =>
+    podTemplatesOf(workload).flatMap((template) => {
+      const { namespace } = workload.metadata;
+      const own = bindings.get(`${namespace}/${serviceAccountOf(template)}`) ?? [];
+      const rules = new Map(
+        [...groupBy(own, ({ binding }) => binding.metadata.namespace)].map(([scope, bound]) => [
+          scope,
+          bound.flatMap(({ binding }) => rulesOf(binding, objects)).filter(isAboutPlatform),
+        ]),
+      );
+      const extensions = (backends.get(namespace) ?? [])
+        .filter(({ service }) =>
+          matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, template.labels),
+        )
+        .map(({ extension }) => extension);
+      return extensions.length > 0 || [...rules.values()].flat().some(writes)
+        ? { key: objectKey(workload), workload, rules, extensions: [...new Set(extensions)] }
+        : [];
+    }),
+  );
+  return { objects, controllers, ingressClasses: ofKinds([INGRESS_CLASS]) };
+}
+
+function rulesOf(binding: KubeObject, objects: Platform['objects']): readonly unknown[] {
+  const [kind = '', name = ''] = ['kind', 'name'].map((field) => textAt(binding, 'roleRef', field));
+  const ref = { ...refOf(binding), kind, name };
+  if (kind === 'Role') return arrayAt(objects.get(refKey(ref)), 'rules');
+  // Operators add their kinds to these roles for the sake of their users.
+  if (name === 'admin' || name === 'edit') return [];
+  return arrayAt(objects.get(refKey({ group: ref.group, kind, name })), 'rules');
+}
+
+/** How strongly a workload's permissions suggest that it is the controller of a kind. */
+export const EVIDENCE = { none: 0, possible: 1, likely: 2, writesStatus: 3 } as const;
+
+/** @param namespace of the served object */
+export function evidenceFor(
+  controller: Controller,
+  { group, resource }: Resource,
+  namespace?: string,
+): number {
+  const all = [...new Set([undefined, namespace])].flatMap((scope) => controller.rules.get(scope) ?? []);
+  const rules = all.filter((rule) => lists(rule, 'apiGroups', group));
+  const watches = rules.some(
+    (rule) => lists(rule, 'resources', resource, '*') && lists(rule, 'verbs', 'watch', '*'),
+  );
+  const changes = (...names: readonly string[]): boolean =>
+    watches && rules.some((rule) => writes(rule) && lists(rule, 'resources', ...names));
+  if (changes(`${resource}/status`, '*/status')) return EVIDENCE.writesStatus;
+  if (!isCustom(group)) return EVIDENCE.none;
+  const reviews = controller.extensions
+    .flatMap((extension) => arrayAt(extension, 'webhooks'))
+    .some((webhook) => arrayAt(webhook, 'rules').some((rule) => lists(rule, 'apiGroups', group)));
+  if (changes('*') || (reviews && changes(resource))) return EVIDENCE.likely;
+  const isPossible =
+    changes(resource) ||
+    // The routes of some ingress controllers have no status.
+    (watches && evidenceFor(controller, INGRESSES, namespace) > EVIDENCE.none) ||
+    reviews ||
+    (all.some((rule) => writes(rule) && lists(rule, 'apiGroups', '*') && lists(rule, 'resources', '*')) &&
+      isNamedAfter(controller, group));
+  return isPossible ? EVIDENCE.possible : EVIDENCE.none;
+}
+
+/** Returns the controllers with the strongest evidence for a kind. */
+export function controllersOfKind(
+  { controllers }: Platform,
+  resource: Resource,
+  namespace?: string,
+): readonly Controller[] {
+  const ranked = groupBy(controllers, (one) => evidenceFor(one, resource, namespace));
+  return ranked.get(Math.max(EVIDENCE.possible, ...ranked.keys())) ?? [];
+}
+
+const COMMON_WORDS = /^(k8s|kubernetes|com|org|net|dev|ingress|controller|.?.?)$/;
+
+const descriptionOf = ({ workload }: Controller): string =>
+  podTemplatesOf(workload)
+    .flatMap(containersOf)
+    .flatMap(({ container }) => [
+      objectKey(workload),
+      textAt(container, 'image')?.split('/').slice(-2).join('/'),
+    ])
+    .join(' ');
+
+const isNamedAfter = (controller: Controller, name: string): boolean =>
+  name.split(/\W/).some((word) => !COMMON_WORDS.test(word) && descriptionOf(controller).includes(word));
+
+/** @param className undefined for an Ingress without a class. A cloud's own controller is not found. */
+export function ingressControllers(
+  platform: Platform,
+  className: string | undefined,
+  namespace?: string,
+): readonly Controller[] {
+  const all = controllersOfKind(platform, INGRESSES, namespace);
+  const found = ingressClassOf(platform, className);
+  if (found === undefined)
+    return className === undefined ? all : all.filter((one) => isNamedAfter(one, className));
+  const id = textAt(found, 'spec', 'controller') ?? '';
+  const releaseOf = ({ metadata }: KubeObject) => metadata.labels?.['app.kubernetes.io/instance'];
+  const tests: readonly ((one: Controller) => boolean)[] = [
+    ({ workload }) => JSON.stringify(workload['spec']).includes(`=${id}"`),
+    ({ workload }) => releaseOf(found) !== undefined && releaseOf(found) === releaseOf(workload),
+    (one) => isNamedAfter(one, id),
+    () => platform.ingressClasses.length === 1,
+  ];
+  return tests.map((test) => all.filter(test)).find(({ length }) => length > 0) ?? [];
+}
+
+export const ingressClassOf = (
+  { ingressClasses }: Platform,
+  name: string | undefined,
+): KubeObject | undefined =>
+  ingressClasses.find(({ metadata }) =>
+    name === undefined
+      ? metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
+      : metadata.name === name,
+  );
+
+/** Whether it serves a webhook or an API, or keeps their certificates. */
+export const supportsExtensions = ({ extensions, rules }: Controller): boolean =>
+  extensions.length > 0 ||
+  (rules.get(undefined) ?? []).some((rule) => writes(rule) && lists(rule, 'apiGroups', ADMISSION));
+
+/** A controller that reaches beyond its namespace needs one of these, so most points need no further look. */
+export const mayHaveController = ({
+  objects,
+}: {
+  readonly objects: readonly { readonly key: string }[];
+}): boolean =>
+  objects.some(({ key }) =>
+    /^(ClusterRole(Binding)?|RoleBinding|\w+WebhookConfiguration|APIService)\./.test(key),
+  );

@@ -1,0 +1,230 @@
+/** Lists what an application needs from the platform, and finds who provides that in a cluster. Pure. */
+import { createHash } from 'node:crypto';
+import { fieldsAt, textAt } from '../../api/fields.ts';
+import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
+import { SCENARIO_LABEL } from '../../api/ownership.ts';
+import { MAX_CALLS, type PlatformStatus } from '../../api/v1alpha1/dr-scenario-region.ts';
+import { definedKinds, pluralOf } from '../graph/kind-names.ts';
+import { isCustom, kindOf } from '../graph/kinds.ts';
+import { containersOf, podTemplatesOf } from '../graph/pod-template.ts';
+import { hostnamesRoutedBy } from '../graph/routed-hostnames.ts';
+import { OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../operator-managed.ts';
+import type { PointManifest, PointObject } from '../protection/point.ts';
+import { mayUseCopiedSecrets } from '../secret-providers.ts';
+import { type Millis } from '../time.ts';
+import {
+  type Controller,
+  controllersOfKind,
+  EVIDENCE,
+  EXTENSION_KINDS,
+  evidenceFor,
+  ingressClassOf,
+  ingressControllers,
+  type Platform,
+  type Resource,
+} from './controllers.ts';
+
+export interface Point {
+  readonly manifest: Pick<PointManifest, 'lacks'> & {
+    readonly objects: readonly Pick<PointObject, 'key' | 'shown' | 'stood'>[];
+  };
+  object(key: string): KubeObject | undefined;
+}
+
+export const objectsIn = (point: Point): readonly KubeObject[] =>
+  point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
+
+export type Need = {
+  /** The key of an object that has this need. */
+  readonly by: string;
+  readonly namespace?: string | undefined;
+  /** Without it, the restore times out, a route gets no traffic, or the application runs unmanaged. */
+  readonly impact: 'timeout' | 'unreachable' | 'unmanaged';
+} & (
+  | { readonly kind: 'resource'; readonly resource: Resource }
+  | { readonly kind: 'ingress'; readonly className: string | undefined }
+  | { readonly kind: 'extension'; readonly key: string }
+);
+
+export function describeNeed(need: Need): string {
+  if (need.kind === 'resource') return `the controller of ${need.resource.resource}.${need.resource.group}`;
+  if (need.kind === 'extension') return `the backend of ${need.key}`;
+  return need.className === undefined
+    ? 'an ingress controller'
+    : `the ingress controller of class ${need.className}`;
+}
+
+export const ingressClassNameOf = (ingress: KubeObject): string | undefined =>
+  textAt(ingress, 'spec', 'ingressClassName') ??
+  ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
+
+/** For a restored object that is not ready: names its controller if that has not reacted at all. */
+export function describeSilentController(live: KubeObject, waited: Millis): string | undefined {
+  if (waited < OPERATOR_STATUS_TIMEOUT) return undefined;
+  if (kindOf(live) === 'Ingress.networking.k8s.io')
+    return `check that the ingress controller of class ${ingressClassNameOf(live) ?? '(default)'} runs in this region`;
+  return isCustom(groupOf(live.apiVersion)) && Object.keys(fieldsAt(live, 'status') ?? {}).length === 0
+    ? `it has no status: install or start the controller of ${kindOf(live)} in this region`
+    : undefined;
+}
+
+/** A custom resource that is only a setting, such as a ServiceMonitor, needs nothing but its CRD. */
+export function needsOf(point: Point): readonly Need[] {
+  const objects = objectsIn(point);
+  const defined = definedKinds(objects);
+  const owners = new Set(objects.map((object) => owningCustomResource(object, point)));
+  const needs = point.manifest.objects.flatMap(({ key, shown = [], stood }): Need | readonly Need[] => {
+    const object = point.object(key);
+    if (object === undefined) return [];
+    const subject = { by: key, namespace: object.metadata.namespace };
+    const impact = shown.length > 0 && stood === undefined ? 'timeout' : 'unreachable';
+    if (kindOf(object) === 'Ingress.networking.k8s.io')
+      return { ...subject, impact, kind: 'ingress', className: ingressClassNameOf(object) };
+    const group = groupOf(object.apiVersion);
+    if (!isCustom(group)) return [];
+    const api = `APIService.apiregistration.k8s.io/${object.apiVersion.split('/')[1]}.${group}`;
+    if (textAt(point.object(api), 'spec', 'service', 'name') !== undefined)
+      return { ...subject, impact: 'timeout', kind: 'extension', key: api };
+    const resource = {
+      group,
+      resource: defined(group, object.kind)?.resource ?? pluralOf(object.kind.toLowerCase()),
+    };
+    if (owners.has(key) || mayUseCopiedSecrets(object, OPERATOR_STATUS_TIMEOUT, point))
+      return { ...subject, impact: 'unmanaged', kind: 'resource', resource };
+    return impact === 'timeout' || hostnamesRoutedBy(object).length > 0
+      ? { ...subject, impact, kind: 'resource', resource }
+      : [];
+  });
+  const injectors = (point.manifest.lacks ?? [])
+    .filter(({ object }) => EXTENSION_KINDS.some((kind) => object.startsWith(`${kind}/`)))
+    .map(({ object }): Need => ({ by: object, impact: 'unmanaged', kind: 'extension', key: object }));
+  return [
+    ...new Map(
+      [...needs, ...injectors].map((need) => [
+        `${describeNeed(need)} ${need.namespace} ${need.impact}`,
+        need,
+      ]),
+    ).values(),
+  ];
+}
+
+export function providersOf(need: Need, platform: Platform): readonly Controller[] {
+  if (need.kind === 'resource') return controllersOfKind(platform, need.resource, need.namespace);
+  if (need.kind === 'ingress') return ingressControllers(platform, need.className, need.namespace);
+  return platform.controllers.filter(({ extensions }) =>
+    extensions.some((one) => objectKey(one) === need.key),
+  );
+}
+
+export const isInstalled = (object: KubeObject | undefined): boolean =>
+  object !== undefined && object.metadata.labels?.[SCENARIO_LABEL] === undefined;
+
+export interface Target {
+  readonly platform: Platform;
+  readonly isRunning: (workload: KubeObject) => boolean;
+  /** The CRD of the needed kind in that cluster. */
+  readonly crd: KubeObject | undefined;
+}
+
+/**
+ * Whether the recovery cluster serves a need. A CRD or class that no recovery created stands for a controller outside
+ * the cluster, as clouds run them, unless the source shows that this one runs inside.
+ */
+export function isServed(
+  need: Need,
+  inSource: readonly Controller[],
+  { platform, isRunning, crd }: Target,
+): boolean {
+  const isCertain = (one: Controller): boolean =>
+    need.kind !== 'resource' ||
+    need.impact === 'unreachable' ||
+    [...one.rules.keys()].some((scope) => evidenceFor(one, need.resource, scope) > EVIDENCE.possible);
+  const runsInside = inSource.some(isCertain);
+  const candidates = providersOf(need, platform).filter(
+    (one) => isCertain(one) || (!runsInside && inSource.length > 0),
+  );
+  if (candidates.length > 0) return candidates.some(({ workload }) => isRunning(workload));
+  if (need.kind === 'extension') return isInstalled(platform.objects.get(need.key));
+  if (need.kind === 'resource') {
+    // Its RoleBinding in the application's namespace arrives with the application.
+    const twins = inSource.flatMap(({ key }) => platform.objects.get(key) ?? []);
+    return twins.some(isRunning) || (!runsInside && (need.impact === 'unreachable' || isInstalled(crd)));
+  }
+  const hasClass = isInstalled(ingressClassOf(platform, need.className));
+  if (need.className === undefined) return !runsInside || hasClass;
+  return !runsInside && (need.impact === 'unreachable' || hasClass);
+}
+
+/** Maps the host of each registry that these objects pull from to the key of one of them. */
+export const registriesOf = (objects: readonly KubeObject[]): ReadonlyMap<string, string> =>
+  new Map(
+    objects.flatMap((object) =>
+      podTemplatesOf(object)
+        .flatMap(containersOf)
+        .flatMap(
+          ({ container }) =>
+            /^([^/:.]+\.[^/:]+)(?::\d+)?\//.exec(textAt(container, 'image') ?? '')?.[1] ?? [],
+        )
+        .map((host) => [host.toLowerCase(), objectKey(object)] as const),
+    ),
+  );
+
+/** Maps host names to the objects that route them. A wildcard is never looked up, since it shows no registry. */
+export const routesByHost = (objects: readonly KubeObject[]): ReadonlyMap<string, KubeObject> =>
+  new Map(objects.flatMap((object) => hostnamesRoutedBy(object).map((host) => [host, object] as const)));
+
+/** Stands for a provider in a status, without revealing another team's names. */
+export const providerId = (key: string): string =>
+  createHash('sha256').update(key).digest('hex').slice(0, 16);
+
+/** A need, with the keys of the objects that meet it in the source. */
+export interface Link {
+  readonly what: string;
+  readonly providers: readonly string[];
+  /** Set for an image registry. */
+  readonly host?: string;
+}
+
+export const controllerLinks = (needs: readonly Need[], platform: Platform): readonly Link[] =>
+  needs.map((need) => ({
+    what: describeNeed(need),
+    providers: providersOf(need, platform).map(({ key }) => key),
+  }));
+
+export const registryLinks = (
+  registries: ReadonlyMap<string, string>,
+  routes: ReadonlyMap<string, KubeObject>,
+) =>
+  [...registries].flatMap(([host, by]) => {
+    const route = routes.get(host);
+    return route === undefined
+      ? []
+      : { what: `the registry ${host}`, providers: [objectKey(route)], host, by };
+  });
+
+/** The part of `status.platform` from which scenarios are ordered. */
+export function linkStatus(
+  links: readonly Link[],
+  own: readonly KubeObject[],
+  { controllers }: Platform,
+): Pick<PlatformStatus, 'needs' | 'serves'> {
+  const keys = new Set(own.map((object) => objectKey(object)));
+  const serves = [
+    ...controllers.map(({ key }) => key).filter((key) => keys.has(key)),
+    ...own.filter((object) => hostnamesRoutedBy(object).length > 0).map((route) => objectKey(route)),
+  ];
+  const needs = new Map(
+    links.flatMap(({ what, providers, host }) =>
+      providers.some((key) => keys.has(key))
+        ? []
+        : providers.map(
+            (key) =>
+              [key, { id: providerId(key), what, ...(host !== undefined && { registry: true }) }] as const,
+          ),
+    ),
+  );
+  return {
+    ...(needs.size > 0 && { needs: [...needs.values()].slice(0, MAX_CALLS) }),
+    ...(serves.length > 0 && { serves: serves.slice(0, MAX_CALLS).map(providerId) }),
+  };
+}
