@@ -57,6 +57,10 @@ export function controllerOf({ metadata }: KubeObject): OwnerReference | undefin
   return metadata.ownerReferences?.find(({ controller }) => controller === true);
 }
 
+/** The controller, or else the first owner. Some operators, such as Strimzi, do not mark themselves as the controller. */
+export const mainOwnerOf = (object: KubeObject): OwnerReference | undefined =>
+  controllerOf(object) ?? object.metadata.ownerReferences?.[0];
+
 /** Whether the object exists and is not being deleted. */
 export const isPresent = (object: KubeObject | undefined): boolean =>
   object !== undefined && object.metadata.deletionTimestamp === undefined;

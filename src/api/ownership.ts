@@ -23,6 +23,9 @@ export const DESIRED_DIGEST_ANNOTATION = 'antipode.dev/wished';
 /** Annotation on restored objects: the UID in the source, which shows that two scenarios restore the same object. */
 export const SOURCE_UID_ANNOTATION = 'antipode.dev/source-uid';
 
+/** Annotation on a restored custom resource until the identity in its status is written. */
+export const IDENTITY_PENDING_ANNOTATION = 'antipode.dev/identity-pending';
+
 /** Label on a fence's policy and binding. The value is the same as for {@link SCENARIO_LABEL}. */
 export const FENCE_LABEL = 'antipode.dev/gate';
 /** Label on a suspended deployer. It ends with the value of {@link SCENARIO_LABEL}. */

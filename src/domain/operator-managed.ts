@@ -3,10 +3,12 @@
  * recovery region the operator recreates them, and restored copies could come from another operator version and
  * conflict with it. If no operator runs there, those copies are all that is left of the application. Pure.
  */
-import { arrayAt, fieldsAt } from '../api/fields.ts';
+import { fieldsAt } from '../api/fields.ts';
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../api/object.ts';
 import { isCustom, kindOf } from './graph/kinds.ts';
+import { ownerByLabel } from './graph/operators/state.ts';
 import type { PointManifest } from './protection/point.ts';
+import { isIdentityField } from './status-identity.ts';
 import { type Millis, seconds } from './time.ts';
 
 interface Point {
@@ -23,13 +25,17 @@ const SEALED_SECRET = 'SealedSecret';
 /** @returns the key of the custom resource in the point that the object is created from, or undefined if there is none */
 export function owningCustomResource(object: KubeObject, point: Pick<Point, 'object'>): string | undefined {
   const { namespace } = object.metadata;
-  const owner = controllerOf(object);
+  const owner = controllerOf(object) ?? ownerByLabel(object);
   if (owner === undefined || !isCustom(groupOf(owner.apiVersion))) return undefined;
   if (STATEFUL_KINDS.has(kindOf(object)) && owner.kind !== SEALED_SECRET) return undefined;
   const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
   const keys = [refKey(namespace === undefined ? ref : { ...ref, namespace }), refKey(ref)];
   return keys.find((key) => point.object(key) !== undefined);
 }
+
+/** The identity in a status does not count, because a restore writes it. */
+export const hasOperatorStatus = (live: KubeObject): boolean =>
+  Object.keys(fieldsAt(live, 'status') ?? {}).some((field) => !isIdentityField(live, field));
 
 /** A running operator is expected to write a restored custom resource's status within this time. */
 export const OPERATOR_STATUS_TIMEOUT = seconds(20);
@@ -42,10 +48,9 @@ export const OPERATOR_STATUS_TIMEOUT = seconds(20);
  */
 export function hasNoRunningOperator(live: KubeObject, waited: Millis, point: Point): boolean {
   if (waited < OPERATOR_STATUS_TIMEOUT || !isCustom(groupOf(live.apiVersion))) return false;
-  if (Object.keys(fieldsAt(live, 'status') ?? {}).length > 0) return false;
+  if (hasOperatorStatus(live)) return false;
   return point.manifest.objects.some(({ key }) => {
     const owned = point.object(key);
-    if (owned === undefined || arrayAt(owned, 'metadata', 'ownerReferences').length === 0) return false;
-    return owningCustomResource(owned, point) === objectKey(live);
+    return owned !== undefined && owningCustomResource(owned, point) === objectKey(live);
   });
 }

@@ -4,7 +4,7 @@
  */
 
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, mainOwnerOf, objectKey, refKey } from '../../api/object.ts';
 import { COPY_LABEL, FENCE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { isImportHelper, isRevisionInUse } from '../kubevirt/generated-objects.ts';
@@ -13,7 +13,7 @@ import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { VOLSYNC_API } from '../volumes/volsync.ts';
 import { isAccountToken, isGeneratedToken, tokenServiceAccountOf } from './account-token.ts';
 import { aggregatedVersionOf, cachedInventory } from './inventory.ts';
-import { kindName, kindOf } from './kinds.ts';
+import { isCustom, kindName, kindOf } from './kinds.ts';
 import { hasPodEndpoints, isLeaderElection } from './leader-election.ts';
 import { isClusterSpecificKind } from './operators/cluster-specific.ts';
 import { type FinishSignal, runOnceKinds } from './operators/run-once.ts';
@@ -276,7 +276,7 @@ const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
 
 function isGenerated(object: KubeObject, kind: string): boolean {
   const ownerKinds = GENERATED.get(kind);
-  const controller = controllerOf(object);
+  const controller = isCustom(groupOf(object.apiVersion)) ? mainOwnerOf(object) : controllerOf(object);
   if (ownerKinds === undefined || controller === undefined) return false;
   return ownerKinds === 'any' || ownerKinds.has(kindName(groupOf(controller.apiVersion), controller.kind));
 }

@@ -3,7 +3,10 @@
  * produce, and which they recreate. infer/operators.ts and omitted-objects.ts read the tables, so supporting
  * another operator takes only a new row. Run-once kinds are in operators/run-once.ts.
  */
+
+import { groupOf, type KubeObject } from '../../api/object.ts';
 import { DATA_VOLUME, VM, VMI } from '../kubevirt/kinds.ts';
+import { isCustom } from './kinds.ts';
 import { dataReferences } from './operators/data.ts';
 import { deliveryReferences } from './operators/delivery.ts';
 import { kubevirtReferences } from './operators/kubevirt.ts';
@@ -58,6 +61,19 @@ export const operatorReferences: readonly OperatorReference[] = [
   ...kubevirtReferences,
   ...ANY_CUSTOM_KIND,
 ];
+
+const KNOWN_GROUPS: ReadonlySet<string> = new Set(
+  operatorReferences.flatMap(({ from }) => from.map((kind) => kind.slice(kind.indexOf('.') + 1))),
+);
+
+/**
+ * Whether no table covers a custom resource's API group. The state of such an operator is also guessed from generic
+ * labels and names, so the first row for a group needs rows for all the state that its operator does not own.
+ */
+export function isOfUnknownOperator({ apiVersion }: KubeObject): boolean {
+  const group = groupOf(apiVersion);
+  return isCustom(group) && !KNOWN_GROUPS.has(group) && !group.endsWith('.istio.io');
+}
 
 /** The cluster-scoped kinds in the tables. A reference does not show the scope of its target. */
 export const CLUSTER_WIDE_KINDS: ReadonlySet<string> = new Set([
@@ -118,7 +134,7 @@ export const operatorProducts: readonly OperatorProduct[] = [
   },
 ];
 
-/** Maps each kind that an operator recreates to the kinds of controlling owner that do so. */
+/** Maps each kind that an operator recreates to the kinds of owner that do so. */
 export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = new Map<
   string,
   readonly string[]
@@ -127,7 +143,10 @@ export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = ne
   ['Order.acme.cert-manager.io', ['CertificateRequest.cert-manager.io']],
   ['Challenge.acme.cert-manager.io', ['Order.acme.cert-manager.io']],
   ['HorizontalPodAutoscaler.autoscaling', ['ScaledObject.keda.sh']],
-  ['StrimziPodSet.core.strimzi.io', ['Kafka.kafka.strimzi.io', 'KafkaConnect.kafka.strimzi.io']],
+  [
+    'StrimziPodSet.core.strimzi.io',
+    ['Kafka', 'KafkaNodePool', 'KafkaConnect', 'KafkaMirrorMaker2'].map((kind) => `${kind}.kafka.strimzi.io`),
+  ],
   ['AnalysisRun.argoproj.io', ['Rollout.argoproj.io', 'Experiment.argoproj.io']],
   [VMI, [VM, 'VirtualMachineInstanceReplicaSet.kubevirt.io']],
   ...['Import', 'Upload', 'Clone'].map(

@@ -26,6 +26,7 @@ import { dryRunReadinessRules, keysWithReadinessRule } from './user-rules/readin
  * @param leftOut live objects that are not among `objects`; explicit edges may name them
  * @param rules the user's rules. Their edges are certain and so override likely ones. Objects that match a
  *   readiness rule become separate units, and those rules are also dry-run here, where the objects are available.
+ * @param live the source's objects, whose Pods show which state an operator uses
  * @returns sorted units and edges, each unit after its dependencies, or the first problem that prevents an order
  */
 export function buildGraph(
@@ -34,6 +35,7 @@ export function buildGraph(
   infer: boolean,
   leftOut: readonly LeftOut[],
   rules: UserRules = NO_RULES,
+  live: readonly KubeObject[] = [],
 ): GraphResult {
   const inventory = buildInventory(objects);
   const specified = explicitEdges(explicit, inventory.objects.keys(), leftOut, definedKinds(objects));
@@ -42,7 +44,7 @@ export function buildGraph(
   const findings = [...userRuleResult.findings, ...dryRunReadinessRules(rules.readiness, objects)];
   const refused = findings.filter(({ severity }) => severity === 'refused');
   if (refused.length > 0) return { kind: 'refused-rules', messages: refused.map(({ message }) => message) };
-  const inferred = edgesIn(inventory, infer);
+  const inferred = edgesIn(inventory, infer, live);
   const all = [...inferred, ...userRuleResult.edges, ...specified.edges];
   const result = graphOfEdges(inventory, all, infer, rules.readiness);
   if (result.kind !== 'graph') return result;

@@ -14,6 +14,7 @@ import { DATA_VOLUME, VM } from '../kubevirt/kinds.ts';
 import { isAccountToken } from './account-token.ts';
 import { WEBHOOK_KINDS } from './infer/extension.ts';
 import { isCustom, kindOf } from './kinds.ts';
+import { KAFKA_NODE_POOL } from './operators/state.ts';
 import { dataVolume, virtualMachine } from './readiness/kubevirt.ts';
 import { daemonSet, deployment, replicaSet, statefulSet } from './readiness/replicas.ts';
 import {
@@ -131,6 +132,11 @@ export const kindReadiness: readonly KindReadiness[] = [
     kinds: [DATA_VOLUME],
     rule: dataVolume,
     description: 'It exists; its PVC is waited for instead. A DataVolume in phase `Failed` has failed.',
+  },
+  {
+    kinds: [KAFKA_NODE_POOL],
+    rule: () => ready,
+    description: 'It exists. Its Kafka is restored after it, and is waited for instead.',
   },
 ];
 

@@ -34,9 +34,13 @@ export function references(
 }
 
 /** Returns the edges of {@link references} for objects that are already indexed. */
-export function edgesIn(inventory: Inventory, infer: boolean): readonly ObjectEdge[] {
+export function edgesIn(
+  inventory: Inventory,
+  infer: boolean,
+  live: readonly KubeObject[] = [],
+): readonly ObjectEdge[] {
   const matched = matchedEdges(inventory, infer, (match) => !isOnlySearched(match));
-  const state = stateEdges(inventory, matched);
+  const state = stateEdges(inventory, matched, infer, live);
   const inferred = [...matched, ...state];
   const admission = infer ? admissionEdges(inventory, inferred) : [];
   return state.length + admission.length === 0 ? matched : [...inferred, ...admission].toSorted(compareEdges);

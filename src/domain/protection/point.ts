@@ -61,6 +61,8 @@ const pointObject = z.object({
       running: z.boolean().optional(),
     })
     .optional(),
+  /** The digest of the identity in its status, so that a new identity causes a new point (domain/status-identity.ts). */
+  identity: z.string().optional(),
   /** The field managers that wrote it, excluding status writers. Absent in format 1. */
   makers: z.array(z.string()).optional(),
 });

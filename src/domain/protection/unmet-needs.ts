@@ -3,7 +3,7 @@
  * omitting an object is reported unless it is listed here as harmless. Pure.
  */
 import { fieldsAt, numberAt } from '../../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, type ObjectRef, refKey } from '../../api/object.ts';
+import { groupOf, type KubeObject, mainOwnerOf, type ObjectRef, refKey } from '../../api/object.ts';
 import { COPY_LABEL } from '../../api/ownership.ts';
 import { isSuppliedByCluster } from '../graph/cluster-supplied.ts';
 import { producerOf } from '../graph/infer/operators.ts';
@@ -115,7 +115,7 @@ const isLivePod = (object: KubeObject): boolean =>
 
 /** Nearest first. The depth is limited because owners can form a cycle. */
 function controllersOf(object: KubeObject | undefined, listed: Captured['listed'], depth = 4): string[] {
-  const owner = object && controllerOf(object);
+  const owner = object && mainOwnerOf(object);
   if (owner === undefined || depth === 0) return [];
   const { apiVersion, kind, name } = owner;
   const key = refKey({ group: groupOf(apiVersion), kind, name, namespace: object?.metadata.namespace ?? '' });

@@ -3,7 +3,7 @@
  * This notices software without a profile whose Pods are ready, but of which none has become the leader. Pure.
  */
 import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, objectKey, parseRefKey, refKey } from '../../api/object.ts';
+import { groupOf, type KubeObject, mainOwnerOf, objectKey, parseRefKey, refKey } from '../../api/object.ts';
 import { buildInventory } from '../graph/inventory.ts';
 import { keepsPodsRunning } from '../graph/pod-template.ts';
 import type { PointManifest, PointObject } from '../protection/point.ts';
@@ -36,7 +36,7 @@ export function backendOf(
     const chain = new Set(pod && [pod]);
     // Iteration also visits the owners that the loop adds.
     for (const object of chain) {
-      const controller = controllerOf(object);
+      const controller = mainOwnerOf(object);
       const owner = controller && find({ ...controller, group: groupOf(controller.apiVersion) });
       if (owner !== undefined) chain.add(owner);
     }

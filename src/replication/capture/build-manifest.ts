@@ -13,8 +13,9 @@ import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/protection/point.ts';
 import { unmetNeeds } from '../../domain/protection/unmet-needs.ts';
+import { identityOf } from '../../domain/status-identity.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
-import { objectDigest } from '../objects/digest.ts';
+import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';
 import type { Draft } from '../points/publish.ts';
 import type { CapturedScenario } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';
@@ -146,6 +147,7 @@ function leftOutOf({ leftOut, notChosen }: Collection): Pick<Draft, 'leftOut' | 
 }
 
 function pointObject(key: string, { object }: SourceObject, why: Inclusion | undefined): PointObject {
+  const identity = identityOf(object);
   const makers = fieldManagersOf(object);
   return {
     key,
@@ -154,6 +156,7 @@ function pointObject(key: string, { object }: SourceObject, why: Inclusion | und
     resourceVersion: object.metadata.resourceVersion ?? '',
     bytes: archivedBytes(object),
     ...(why?.kind === 'supports' ? { why: { by: why.by, rule: why.rule, field: why.field } } : {}),
+    ...(identity && { identity: sha256(canonicalJson(identity)) }),
     ...(makers.length === 0 ? {} : { makers: [...makers] }),
   };
 }

@@ -72,7 +72,7 @@ type Content = Omit<PointManifest, 'archive'>;
 
 /**
  * Whether restoring a new point would give the same result as restoring an earlier one. Capture times, object status
- * and excluded objects are ignored, with two exceptions: an object's readiness baseline, and a new readiness signal,
+ * and excluded objects are ignored, except for an object's identity, its readiness baseline, and a new readiness signal,
  * which a restore of the earlier point would not wait for. A signal that has disappeared is ignored, because the
  * object is known to have shown it once.
  */
@@ -95,11 +95,19 @@ function areSameObjects({ objects: now }: Content, { objects: earlier }: Content
         ran,
         instance,
         backend,
+        identity,
         shown = [],
       } = earlier[index] ?? {};
       const isSameMetadata = isSameJson(
-        JSON.stringify([object.why, object.stood, object.ran, object.instance, object.backend]),
-        JSON.stringify([why, stood, ran, instance, backend]),
+        JSON.stringify([
+          object.why,
+          object.stood,
+          object.ran,
+          object.instance,
+          object.backend,
+          object.identity,
+        ]),
+        JSON.stringify([why, stood, ran, instance, backend, identity]),
       );
       const isSame = object.key === key && object.apiVersion === apiVersion && object.digest === digest;
       const isKnown = (object.shown ?? []).every((sign) => shown.includes(sign));

@@ -9,12 +9,13 @@ export type Unorderable = Extract<CaptureResult, { kind: 'nothing-selected' | 'u
 type Order = Extract<ReturnType<typeof buildGraph>, { kind: 'graph' }> | Unorderable;
 
 export function restoreOrderOf(
-  { included, missingNamespaces, leftOut, support }: Collection,
+  { included, listed, missingNamespaces, leftOut, support }: Collection,
   spec: DRScenarioSpec,
 ): Order {
   const objects = [...included.values()].map(({ object }) => object);
   if (selectsNothing(objects, leftOut)) return { kind: 'nothing-selected', missingNamespaces };
   const { infer, edges } = spec.dependencies;
-  const order = buildGraph(objects, edges, infer, leftOut, support.rules);
+  const live = [...listed.values()].map(({ object }) => object);
+  const order = buildGraph(objects, edges, infer, leftOut, support.rules, live);
   return order.kind === 'graph' ? order : { kind: 'unorderable', problem: order };
 }

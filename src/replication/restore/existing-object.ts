@@ -8,6 +8,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
+import { isIdentityPending } from '../../domain/status-identity.ts';
 import { traitsOf } from '../../domain/volumes/methods.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
@@ -25,7 +26,8 @@ export async function restoreExisting(
 ): Promise<ApplyOutcome> {
   owners.learn(existing);
   const kind = kindOf(existing);
-  if (!isNamed || kind === 'Namespace') return { kind: 'applied', object: existing };
+  if (!isNamed || kind === 'Namespace' || isIdentityPending(existing))
+    return { kind: 'applied', object: existing };
   if (kind === 'PersistentVolumeClaim') return pvcAlreadyExists(key, cluster.name);
   const patch = mergePatchTo(contentOf(captured), contentOf(existing));
   if (patch === undefined) return { kind: 'applied', object: existing };

@@ -159,7 +159,7 @@ async function accept(
   return withNote({ kind: 'applied', object: completed.existing }, completed.note);
 }
 
-function withNote(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome {
+export function withNote(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome {
   if (outcome.kind !== 'applied' || note === undefined) return outcome;
   return { ...outcome, note: outcome.note === undefined ? note : `${outcome.note}; ${note}` };
 }

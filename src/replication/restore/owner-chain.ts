@@ -1,5 +1,5 @@
 /** Resolves owner chains in the target, and detects whether another application uses a namespace. */
-import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
+import { groupOf, type KubeObject, mainOwnerOf, type OwnerReference } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -17,8 +17,7 @@ export async function ownerChainOf(
   const chain: KubeObject[] = [];
   let last: KubeObject | undefined = object;
   while (last !== undefined && chain.length < MAX_OWNER_DEPTH) {
-    const owners: readonly OwnerReference[] = last.metadata.ownerReferences ?? [];
-    const owner = owners.find(({ controller }) => controller === true) ?? owners[0];
+    const owner = mainOwnerOf(last);
     last = owner && (await ownerIn(cluster, owner, object.metadata.namespace, signal));
     if (last !== undefined) chain.push(last);
   }

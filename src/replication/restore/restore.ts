@@ -9,6 +9,7 @@ import type { ApplyOutcome } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
 import { blockerFromError, type RestoreBlocker } from './blockers.ts';
 import type { RestoreContext } from './context.ts';
+import { restoreIdentity } from './identity.ts';
 import { startIfManual } from './kubevirt.ts';
 import { OBJECT_REFUSALS, restoreObject } from './object.ts';
 
@@ -51,7 +52,8 @@ async function restoreOne(replay: RestoreContext, key: string, signal: AbortSign
   const captured = replay.point.object(key);
   if (captured === undefined)
     return { kind: 'refused', key, message: `${key} is not part of ${replay.point.manifest.name}` };
-  const outcome = await restoreObject(replay, key, captured, signal);
+  const written = await restoreObject(replay, key, captured, signal);
+  const outcome = await restoreIdentity(replay, captured, written, signal);
   if (outcome.kind !== 'applied') return outcome;
   replay.operatorTimers?.begin(key);
   const object = await startIfManual(replay, key, outcome.object, signal);

@@ -2,7 +2,7 @@
 
 import { at, fieldsAt, numberAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { FIELD_MANAGER, isOurs, PARKED_ANNOTATION } from '../../api/ownership.ts';
+import { isOurs, PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { mayAdopt } from '../../domain/gitops/adoption.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import { isFinished } from '../../domain/graph/omitted-objects.ts';
@@ -12,21 +12,11 @@ import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { JOBS } from '../../kube/resource-types.ts';
 import { withSecondAttempt } from '../../request-outcome.ts';
+import { applyStatus } from './apply-status.ts';
 import type { DecisionContext } from './decide-in-target.ts';
 import { prepare } from './prepare.ts';
 
 const PARALLEL = 4;
-const STATUS_OPTIONS = { fieldManager: FIELD_MANAGER, force: true, subresource: 'status' } as const;
-
-const withStatus = (
-  { apiVersion, kind, metadata: { namespace = '', name } }: KubeObject,
-  status: unknown,
-): KubeObject => ({
-  apiVersion,
-  kind,
-  metadata: { namespace, name },
-  status,
-});
 
 /**
  * Kubernetes makes up for the last run that a CronJob missed while it was suspended, but that run was the source's.
@@ -48,7 +38,7 @@ export async function skipMissedRuns(
       `${cluster.name} does not report its time, so the missed runs of ${objectKey(existing)} cannot be skipped`,
       { cluster: cluster.name },
     );
-  await cluster.apply(withStatus(existing, { lastScheduleTime: toRfc3339(now) }), STATUS_OPTIONS, signal);
+  await applyStatus(cluster, existing, { lastScheduleTime: toRfc3339(now) }, signal);
 }
 
 /**
@@ -109,7 +99,7 @@ async function restoreFinished(
       return 'an unfinished Job with this name exists there';
     await setSuspended(true);
   }
-  await cluster.apply(withStatus(job, job['status']), STATUS_OPTIONS, signal);
+  await applyStatus(cluster, job, job['status'], signal);
   await setSuspended(false);
   return undefined;
 }

@@ -4,10 +4,9 @@
  * application down.
  */
 
-import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { fieldManagersOf, isUserManager } from '../../domain/gitops/field-managers.ts';
-import { OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../../domain/operator-managed.ts';
+import { hasOperatorStatus, OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../../domain/operator-managed.ts';
 import { isUnsealable } from '../../domain/secret-providers.ts';
 import { seconds } from '../../domain/time.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
@@ -50,7 +49,7 @@ export async function awaitOperator(
 function isOperated(live: KubeObject, captured: KubeObject | undefined): boolean {
   const restored = new Set(captured === undefined ? [] : normalize(captured).metadata.finalizers);
   return (
-    Object.keys(fieldsAt(live, 'status') ?? {}).length > 0 ||
+    hasOperatorStatus(live) ||
     (live.metadata.finalizers ?? []).some((finalizer) => !restored.has(finalizer)) ||
     fieldManagersOf(live).some((manager) => !isUserManager(manager))
   );

@@ -9,6 +9,7 @@
 
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { withPendingIdentity } from '../../domain/status-identity.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
@@ -129,7 +130,9 @@ async function prepared(
   const owners = await target.owners.of(captured, signal);
   const plan = prepare(captured, owners, scenario, point.manifest);
   const placed = await volumes?.placed(key, plan.object, existing, signal);
-  return { ...plan, ...placed, object: withDesiredDigest(placed?.object ?? plan.object) };
+  const wanted = withDesiredDigest(placed?.object ?? plan.object);
+  const object = withPendingIdentity(wanted, { key, captured, existing, manifest: point.manifest });
+  return { ...plan, ...placed, object };
 }
 
 /**

@@ -1,10 +1,11 @@
 /** The restore step. It applies one unit to the recovery cluster and waits until the unit is ready. */
 
 import { at } from '../../../api/fields.ts';
-import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
+import { isCustom } from '../../../domain/graph/kinds.ts';
 import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
@@ -12,6 +13,7 @@ import { describeSilentController } from '../../../domain/platform/needs.ts';
 import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
 import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
+import { describeLostIdentity } from '../../../domain/status-identity.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import { isParked, unpark } from '../../../fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
@@ -225,8 +227,17 @@ function objectState(
   const silence = state.kind === 'progressing' ? describeSilentController(object, age) : undefined;
   if (state.kind === 'progressing' && silence !== undefined)
     return { key, state: { ...state, message: `${state.message}; ${silence}` } };
-  const remarks = [remark, ran?.note].filter((text) => text !== undefined);
-  return { key, state, ...(remarks.length === 0 ? {} : { remark: remarks.join('; ') }) };
+  const captured = isCustom(groupOf(object.apiVersion)) ? point.object(key) : undefined;
+  const lost = captured && describeLostIdentity(captured, object);
+  if (lost !== undefined && state.kind !== 'ready')
+    return { key, state: { ...state, message: `${state.message}; it ${lost}` } };
+  const remarks = [remark, ran?.note, lost].filter((text) => text !== undefined);
+  return {
+    key,
+    state,
+    ...(remarks.length > 0 && { remark: remarks.join('; ') }),
+    ...(lost !== undefined && { needsAttention: true }),
+  };
 }
 
 const NO_OPERATOR_REMARK =

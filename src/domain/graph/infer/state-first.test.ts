@@ -2,6 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { graph, secret, using } from '../../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { objectKey } from '../../../api/object.ts';
+import { omissionChecker } from '../omitted-objects.ts';
+import { buildGraph } from '../order.ts';
+import { references } from '../references.ts';
 
 const database = anObject('Database', 'shop/db', { apiVersion: 'tools.example/v1' });
 const DATABASE = 'Database.tools.example/shop/db';
@@ -116,4 +120,104 @@ it('objects that control each other in a cycle are not treated as operator state
   const two = anObject('ConfigMap', 'shop/two', { metadata: controlledBy(one) });
 
   expect(appliedIn([one, two])).toHaveLength(2);
+});
+
+const PVC = 'PersistentVolumeClaim';
+const custom = (kind: string, group: string, more: object = {}) =>
+  anObject(kind, 'shop/db', { apiVersion: `${group}/v1`, ...more });
+const labelled = (kind: string, labels: Record<string, string>) =>
+  anObject(kind, 'shop/x', { metadata: { labels } });
+const ownedBy = ({ apiVersion, kind, metadata: { name } }: KubeObject) => ({
+  metadata: { ownerReferences: [{ apiVersion, kind, name, uid: 'owner', controller: false }] },
+});
+const awaitedBy = (first: KubeObject, ...others: readonly KubeObject[]) =>
+  references([first, ...others], { infer: true }).edges.flatMap(({ from, to }) =>
+    from === objectKey(first) ? to : [],
+  );
+
+describe('state without a controlling owner', () => {
+  const kafka = custom('Kafka', 'kafka.strimzi.io');
+  const inKafka = { 'strimzi.io/cluster': 'db' };
+  const pool = anObject('KafkaNodePool', 'shop/brokers', {
+    apiVersion: kafka.apiVersion,
+    metadata: { labels: inKafka },
+  });
+  const elastic = custom('Elasticsearch', 'elasticsearch.k8s.elastic.co');
+  const zalando = custom('postgresql', 'acid.zalan.do');
+  const spilo = { application: 'spilo', 'cluster-name': 'db' };
+  const release = {
+    'app.kubernetes.io/instance': 'db',
+    'app.kubernetes.io/managed-by': 'Helm',
+    'helm.sh/chart': 'db-1',
+  };
+  const percona = custom('PerconaXtraDBCluster', 'pxc.percona.com', { metadata: { labels: release } });
+
+  it.each<[string, KubeObject, KubeObject]>([
+    ["Strimzi's CA", kafka, anObject('Secret', 'shop/ca', ownedBy(kafka))],
+    ["Strimzi's PVC", kafka, labelled(PVC, inKafka)],
+    ["Strimzi's node pool", kafka, pool],
+    ["ECK's PVC", elastic, anObject(PVC, 'shop/x', ownedBy(elastic))],
+    ["ECK's password", elastic, labelled('Secret', { 'eck.k8s.elastic.co/owner-name': 'db' })],
+    ["Zalando's password", zalando, labelled('Secret', spilo)],
+    [
+      "Percona's labelled password",
+      percona,
+      labelled('Secret', { ...release, 'app.kubernetes.io/managed-by': 'percona' }),
+    ],
+    ["Percona's password with the default name", percona, secret('db-secrets')],
+    ['a Secret that the spec names', { ...database, spec: { secrets: { users: 'x' } } }, secret('x')],
+    [
+      "cert-manager's key",
+      custom('Certificate', 'cert-manager.io'),
+      anObject('Secret', 'shop/x', {
+        metadata: { annotations: { 'cert-manager.io/certificate-name': 'db' } },
+      }),
+    ],
+  ])('%s comes before the resource', (_, resource, state) => {
+    expect(awaitedBy(resource, state)).toEqual([objectKey(state)]);
+    expect(awaitedBy(state, resource)).toEqual([]);
+  });
+
+  it.each<[string, KubeObject, KubeObject]>([
+    ['another cluster', kafka, labelled(PVC, { 'strimzi.io/cluster': 'other' })],
+    ['another namespace', kafka, anObject(PVC, 'blog/x', { metadata: { labels: inKafka } })],
+    ['the same chart', percona, labelled(PVC, release)],
+    [
+      'a monitored application',
+      custom('ServiceMonitor', 'monitoring.coreos.com'),
+      labelled(PVC, { app: 'db' }),
+    ],
+    [
+      'a deployer',
+      custom('Kustomization', 'kustomize.toolkit.fluxcd.io'),
+      labelled(PVC, { 'kustomize.toolkit.fluxcd.io/name': 'db' }),
+    ],
+  ])('a PVC of %s is not waited for', (_, resource, pvc) => {
+    expect(awaitedBy(resource, pvc)).toEqual([]);
+  });
+
+  it('is found through an owner that only a label ties to the resource', () => {
+    const shard = anObject('Shard', 'shop/a', {
+      apiVersion: database.apiVersion,
+      metadata: { labels: { cluster: 'db' } },
+    });
+
+    expect(awaitedBy(database, shard, anObject(PVC, 'shop/x', ownedBy(shard)))).toEqual([`${PVC}/shop/x`]);
+  });
+
+  it('is found through a Pod that is not replicated', () => {
+    const spec = { containers: [{}], volumes: [{ persistentVolumeClaim: { claimName: 'x' } }] };
+    const pod = anObject('Pod', 'shop/db-0', { ...byDatabase, spec });
+
+    expect(buildGraph([database, anObject(PVC, 'shop/x')], [], true, [], undefined, [pod])).toMatchObject({
+      graph: { units: [{ objects: [`${PVC}/shop/x`, DATABASE] }] },
+    });
+  });
+
+  it('does not include the objects that the operator must create itself', () => {
+    const podSet = custom('StrimziPodSet', 'core.strimzi.io', ownedBy(pool));
+
+    expect(omissionChecker(new Map())(podSet)).toBe('GeneratedByController');
+    expect(awaitedBy(labelled('Service', spilo), zalando)).toEqual([objectKey(zalando)]);
+  });
 });

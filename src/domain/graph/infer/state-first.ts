@@ -5,11 +5,15 @@
  * edges to know what the operator's workloads use.
  */
 
-import { controllerOf, groupOf, type KubeObject, refKey } from '../../../api/object.ts';
-import { DATA_VOLUME } from '../../kubevirt/kinds.ts';
-import { type Inventory, perInventory } from '../inventory.ts';
+import { isFields } from '../../../api/fields.ts';
+import { groupOf, type KubeObject, mainOwnerOf, refKey } from '../../../api/object.ts';
+import type { Inventory } from '../inventory.ts';
 import { isCustom, kindOf } from '../kinds.ts';
+import { KAFKA_NODE_POOL } from '../operators/state.ts';
+import { isOfUnknownOperator } from '../operators.ts';
 import type { ObjectEdge } from '../types.ts';
+import { needsOf } from '../workload-needs.ts';
+import { managingResourcesOf, resourcesByName, resourcesByOwner } from './managing-resources.ts';
 import { CUSTOM, type RuleDescription } from './rule.ts';
 
 /** Edges of this rule are the first to be dropped when they lie on a cycle. See certain-order.ts. */
@@ -18,82 +22,98 @@ export const STATE_RULE = 'state-first';
 export const stateRule: RuleDescription = {
   name: STATE_RULE,
   kinds: [CUSTOM],
-  reads: 'metadata.ownerReferences of Secrets, ConfigMaps and PVCs, and of the workloads that use them',
+  reads: 'the owners, labels and names of Secrets, ConfigMaps, PVCs and their workloads, and names in spec',
   certainty: 'certain',
   description:
     'A custom resource comes after the Secrets, ConfigMaps and PVCs that its operator manages, so that the operator reuses them.',
 };
 
-const STATE_KINDS: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'PersistentVolumeClaim']);
+/** The kinds that hold state, with the words in the path of a field that names one. */
+const STATE_KINDS: ReadonlyMap<string, RegExp> = new Map([
+  ['Secret', /secret/i],
+  ['ConfigMap', /configmap/i],
+  ['PersistentVolumeClaim', /claim|pvc/i],
+]);
 
-/**
- * The Sealed Secrets controller rejects a Secret that it does not own yet and soon stops retrying. It recreates an
- * identical Secret anyway. A DataVolume comes before its PVC: see kubevirt.ts.
- */
-const OWNER_FIRST_KINDS: readonly string[] = ['SealedSecret.bitnami.com', DATA_VOLUME];
-
-/** @param inferred the edges of all rules, which show what the operator's workloads use */
-export function stateEdges(inventory: Inventory, inferred: readonly ObjectEdge[]): readonly ObjectEdge[] {
-  const edges = new Map<string, ObjectEdge>();
-  const add = (from: string | undefined, to: string, field: string) => {
-    if (from === undefined || from === to || edges.has(`${from} ${to}`)) return;
-    edges.set(`${from} ${to}`, { from, to, rule: STATE_RULE, field, certainty: 'certain' });
-  };
-  for (const [key, object] of inventory.objects) {
-    if (isState(object))
-      add(managingResourceOf(object, inventory), key, `metadata.ownerReferences of ${key}`);
-  }
-  for (const { from, to, field, certainty } of inferred) {
-    const [user, used] = [inventory.objects.get(from), inventory.objects.get(to)];
-    if (certainty === 'likely' || user === undefined || used === undefined || !isState(used)) continue;
-    add(managingResourceOf(user, inventory), to, `${field} of ${from}`);
-  }
-  return [...edges.values()];
-}
+const isState = (object: KubeObject): boolean =>
+  STATE_KINDS.has(kindOf(object)) || kindOf(object) === KAFKA_NODE_POOL;
 
 /** Whether an object is operator-managed state, and therefore comes before its owners. */
 export const isOperatorState = (object: KubeObject, inventory: Inventory): boolean =>
-  isState(object) && managingResourceOf(object, inventory) !== undefined;
+  isState(object) && resourcesByOwner(object, inventory).length > 0;
 
-const isState = (object: KubeObject): boolean => STATE_KINDS.has(kindOf(object));
+type Link = Pick<ObjectEdge, 'from' | 'to' | 'field'>;
 
-/** Returns the key of the topmost custom resource in an object's chain of controlling owners. */
-function managingResourceOf(object: KubeObject, inventory: Inventory): string | undefined {
-  const controller = controllerKey(object, inventory);
-  return controller === undefined ? undefined : topmostCustomResource(controller, inventory);
-}
-
-/** Caches, by object key, the topmost custom resource in the owner chain that ends with that object. */
-const topmostByKey = perInventory(() => new Map<string, string | undefined>());
-
-/** Visits each object once and avoids recursion, because anyone who can write ConfigMaps can make a chain long. */
-function topmostCustomResource(last: string, inventory: Inventory): string | undefined {
-  const known = topmostByKey(inventory);
-  const chain: string[] = [];
-  let next: string | undefined = last;
-  while (next !== undefined && !known.has(next)) {
-    // Objects may control each other in a cycle.
-    known.set(next, undefined);
-    chain.push(next);
-    const object = inventory.objects.get(next);
-    next = object === undefined ? undefined : controllerKey(object, inventory);
-  }
-  let first = next === undefined ? undefined : known.get(next);
-  for (const key of chain.toReversed()) {
+/**
+ * @param inferred the edges of all rules, which show what the operator's workloads use
+ * @param infer if false, only owners count
+ * @param live the source's objects, including those that are not replicated
+ */
+export function stateEdges(
+  inventory: Inventory,
+  inferred: readonly ObjectEdge[],
+  infer: boolean,
+  live: readonly KubeObject[],
+): readonly ObjectEdge[] {
+  const linksThrough = (key: string, to: string, find: typeof resourcesByOwner, field?: string): Link[] => {
     const object = inventory.objects.get(key);
-    if (object !== undefined && isCustom(groupOf(object.apiVersion))) first ??= key;
-    known.set(key, first);
-  }
-  return known.get(last);
+    return (object ? find(object, inventory) : []).map((resource) => ({
+      from: resource.key,
+      to,
+      field: `${field ?? resource.field} of ${key}`,
+    }));
+  };
+  const find = infer ? managingResourcesOf : resourcesByOwner;
+  const state = new Set([...inventory.objects].flatMap(([key, object]) => (isState(object) ? key : [])));
+  const uses = inferred.filter(({ to, certainty }) => certainty === 'certain' && state.has(to));
+  const links = [
+    ...[...state].flatMap((key) => linksThrough(key, key, find)),
+    ...uses.flatMap(({ from, to, field }) => linksThrough(from, to, find, field)),
+    ...(infer ? namedInSpecs(inventory) : []),
+  ];
+  const explained = new Set([...uses, ...links].map(({ to }) => to));
+  const lastResort = infer
+    ? [
+        ...[...state].flatMap((key) => (explained.has(key) ? [] : linksThrough(key, key, resourcesByName))),
+        ...usedByPods(live, inventory),
+      ]
+    : [];
+  const seen = new Set(uses.map(({ from, to }) => `${from} ${to}`));
+  return [...links, ...lastResort].flatMap(({ from, to, field }) => {
+    if (from === to || !state.has(to) || seen.has(`${from} ${to}`)) return [];
+    seen.add(`${from} ${to}`);
+    return { from, to, field, rule: STATE_RULE, certainty: 'certain' };
+  });
 }
 
-/** Returns the key of an object's controlling owner, if that owner is among the objects. */
-function controllerKey(object: KubeObject, inventory: Inventory): string | undefined {
-  const owner = controllerOf(object);
-  if (owner === undefined) return undefined;
-  const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-  const { namespace } = object.metadata;
-  const namespacedRef = namespace === undefined ? ref : { ...ref, namespace };
-  const key = [refKey(namespacedRef), refKey(ref)].find((candidate) => inventory.objects.has(candidate));
-  return OWNER_FIRST_KINDS.some((kind) => key?.startsWith(`${kind}/`)) ? undefined : key;
+/** Some operators create Pods directly. Those are not replicated, so the other rules do not see them. */
+function usedByPods(live: readonly KubeObject[], inventory: Inventory): readonly Link[] {
+  return live
+    .filter((pod) => kindOf(pod) === 'Pod' && isCustom(groupOf(mainOwnerOf(pod)?.apiVersion ?? '')))
+    .flatMap((pod) =>
+      managingResourcesOf(pod, inventory).flatMap(({ key: from }) =>
+        needsOf(pod, inventory).map(({ to }) => ({ from, to: refKey(to), field: 'spec of its Pods' })),
+      ),
+    );
+}
+
+const MAX_SPEC_DEPTH = 8;
+
+/** Finds names in fields such as `spec.secrets.users`. An operator may generate such an object if it is missing. */
+function namedInSpecs({ objects }: Inventory): readonly Link[] {
+  return [...objects].flatMap(([from, resource]) => {
+    const search = (value: unknown, field: string, depth: number): readonly Link[] => {
+      if (typeof value === 'string')
+        return [...STATE_KINDS]
+          .filter(([, words]) => words.test(field))
+          .map(([kind]) => ({ from, to: `${kind}/${resource.metadata.namespace}/${value}`, field }));
+      if (depth === MAX_SPEC_DEPTH) return [];
+      if (Array.isArray(value))
+        return value.flatMap((item, index) => search(item, `${field}[${index}]`, depth + 1));
+      return Object.entries(isFields(value) ? value : {}).flatMap(([name, item]) =>
+        search(item, `${field}.${name}`, depth + 1),
+      );
+    };
+    return isOfUnknownOperator(resource) ? search(resource['spec'], 'spec', 0) : [];
+  });
 }

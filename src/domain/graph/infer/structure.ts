@@ -4,8 +4,9 @@
  */
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import type { Inventory } from '../inventory.ts';
+import { ownerByLabel } from '../operators/state.ts';
 import { NAMESPACE_RULE } from './namespace-rule.ts';
-import { CUSTOM, clusterWide, type FoundReference, type Rule } from './rule.ts';
+import { CUSTOM, clusterWide, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 import { isOperatorState } from './state-first.ts';
 
 /** Edges of this rule are dropped when they lie on a cycle. See certain-order.ts. */
@@ -66,6 +67,13 @@ function definition(object: KubeObject, inventory: Inventory): readonly FoundRef
 }
 
 function owners(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
+  const labelled = object.metadata.ownerReferences === undefined ? ownerByLabel(object) : undefined;
+  if (labelled !== undefined) {
+    const { apiVersion, kind, name } = labelled;
+    return inSameNamespace(object, { group: groupOf(apiVersion), kind, name }, 'metadata.labels').filter(
+      ({ to }) => inventory.objects.has(refKey(to)),
+    );
+  }
   const comesBeforeOwner = isOperatorState(object, inventory);
   return (object.metadata.ownerReferences ?? []).map((owner, index) => {
     const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };

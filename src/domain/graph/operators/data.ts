@@ -182,6 +182,13 @@ export const dataReferences: readonly OperatorReference[] = [
     description: 'The volumes of Kafka are provisioned by a StorageClass.',
   },
   {
+    rule: 'strimzi-single-storage-class',
+    from: ['KafkaNodePool.kafka.strimzi.io'],
+    path: 'spec.storage.class',
+    to: ['StorageClass.storage.k8s.io'],
+    description: 'The only volume of a Kafka node is provisioned by a StorageClass.',
+  },
+  {
     rule: 'snapshot-class',
     from: ['VolumeSnapshot.snapshot.storage.k8s.io'],
     path: 'spec.volumeSnapshotClassName',

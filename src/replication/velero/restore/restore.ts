@@ -8,6 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { DATA_VOLUME } from '../../../domain/kubevirt/kinds.ts';
 import { owningCustomResource } from '../../../domain/operator-managed.ts';
+import { identityOf } from '../../../domain/status-identity.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { StoreError } from '../../../store/store.ts';
 import type { ApplyOutcome, RestoreOptions } from '../../apply-outcome.ts';
@@ -59,11 +60,14 @@ export async function restore(
 
 /**
  * Whether the object may need changes before it is created: an operator manages it, it is marked as a default and
- * the cluster may have another, or it is a DataVolume, which would import its disk again.
+ * the cluster may have another, its status has an identity, or it is a DataVolume, which would import its disk again.
  */
 const needsDecision = (object: KubeObject | undefined, point: OpenPoint): boolean =>
   object !== undefined &&
-  (owningCustomResource(object, point) !== undefined || isDefault(object) || kindOf(object) === DATA_VOLUME);
+  (owningCustomResource(object, point) !== undefined ||
+    identityOf(object) !== undefined ||
+    isDefault(object) ||
+    kindOf(object) === DATA_VOLUME);
 
 /** Limits the warnings reported per object. */
 const MAX_WARNINGS_PER_OBJECT = 3;
