@@ -22,6 +22,8 @@ const setupSchema = z.strictObject({
   replicator: z.enum(['none', 'webhook']).default('none'),
   /** Makes `login`, which must be the only application, a clustered database. */
   database: z.enum(['none', 'cluster']).default('none'),
+  /** An operator runs `login`. Its own scenario brings it to the recovery region, or it is prepared or missing there. */
+  addOn: z.enum(['none', 'scenario', 'prepared', 'missing']).default('none'),
 });
 export type Setup = z.infer<typeof setupSchema>;
 export const DEFAULT_SETUP: Setup = setupSchema.parse({});

@@ -18,7 +18,7 @@ const EXTRA_VOLUME = 'archive';
 
 export function deployApplication(world: World, application: Application, region = world.regions[0]): void {
   const { truth, setup } = world;
-  deploy(region, application, setup.applications.includes('login'));
+  deploy(region, application, setup);
   if (setup.database === 'cluster' && application === 'login') deployDatabase(region);
   truth.retired.delete(application);
   truth.deployedAt.set(application, world.now);

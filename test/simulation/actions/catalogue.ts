@@ -2,6 +2,7 @@
 
 import { disaster } from '../invariants/disaster.ts';
 import { type Actions, choice } from './action.ts';
+import { ADD_ON_ACTIONS } from './add-on.ts';
 import { ADMINISTRATION_ACTIONS } from './administration.ts';
 import { APPLICATION_ACTIONS } from './applications.ts';
 import { DAMAGE_ACTIONS } from './damage.ts';
@@ -22,6 +23,7 @@ export const ACTIONS: Actions = {
   ...MISTAKE_ACTIONS,
   ...RESCUE_ACTIONS,
   ...DATABASE_ACTIONS,
+  ...ADD_ON_ACTIONS,
   disaster: {
     weight: 3,
     choices: (world) =>

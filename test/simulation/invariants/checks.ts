@@ -14,6 +14,7 @@ export const CHECKS = {
   'history-not-restorable': 'Good data is kept',
   'listed-snapshot-deleted': 'Good data is kept',
   'primary-overwritten': 'Good data is kept',
+  'state-regenerated': 'Good data is kept',
   'served-while-down': 'Databases work',
   'outage-not-shown': 'Databases work',
   'members-diverged': 'Databases work',

@@ -10,8 +10,10 @@ import {
   ANTIPODE_CRDS,
   ANTIPODE_TYPES,
   BUILT_IN_TYPES,
+  type Crd,
   type ResourceType,
   SNAPSHOT_TYPES,
+  typesOf,
 } from './api/resource-types.ts';
 import { type HttpAnswer, type HttpRequest, type LogReader, Router } from './api/router.ts';
 import { type Backup, type Change, Storage } from './api/storage.ts';
@@ -33,6 +35,10 @@ export interface ApiServerOptions {
   readonly hasSnapshots?: boolean;
 }
 
+const ESTABLISHED = {
+  conditions: ['NamesAccepted', 'Established'].map((type) => ({ type, status: 'True' })),
+};
+
 export class ApiServer {
   readonly name: string;
   /** How far the clock of its timestamps is ahead. */
@@ -40,12 +46,12 @@ export class ApiServer {
   /** Set by the kubelet. */
   readLog: LogReader = () => undefined;
   readonly #scheduler: Scheduler;
-  readonly #types: ReadonlyMap<string, ResourceType>;
+  readonly #types: Map<string, ResourceType>;
   readonly #storage = new Storage();
   readonly #collections: Collections;
   readonly #policies: AdmissionPolicies;
   readonly #registry: Registry;
-  readonly #router: Router;
+  #router: Router;
 
   constructor({ name, scheduler, dice, hasAntipodeCrds, hasSnapshots }: ApiServerOptions) {
     const types = [
@@ -66,21 +72,14 @@ export class ApiServer {
       dice: dice.fork(`${name}/names`),
       now: () => this.now,
     });
-    this.#router = new Router({
-      types,
-      storage,
-      registry: this.#registry,
-      collections: this.#collections,
-      readLog: (pod, container) => this.readLog(pod, container),
-    });
+    this.#router = this.#route();
     for (const crd of hasAntipodeCrds ? ANTIPODE_CRDS : []) {
       const metadata = {
         uid: this.#registry.newUid(),
         generation: 1,
         creationTimestamp: timestamp(this.now),
       };
-      const conditions = ['NamesAccepted', 'Established'].map((type) => ({ type, status: 'True' }));
-      storage.commit(mergePatch(crd, { metadata, status: { conditions } }));
+      storage.commit(mergePatch(crd, { metadata, status: ESTABLISHED }));
     }
   }
 
@@ -164,6 +163,23 @@ export class ApiServer {
       bumpsRevision ? { ...backup, revision: Math.max(backup.revision, this.#storage.revision) + 1 } : backup,
     );
     this.#policies.load();
+  }
+
+  /** Starts serving the kind of a CRD. */
+  establish(crd: ApiObject): void {
+    for (const type of typesOf(crd as Crd)) this.#types.set(type.kind, type);
+    this.#router = this.#route();
+    this.patchSubresource(crd, { status: ESTABLISHED });
+  }
+
+  #route(): Router {
+    return new Router({
+      types: [...this.#types.values()],
+      storage: this.#storage,
+      registry: this.#registry,
+      collections: this.#collections,
+      readLog: (pod, container) => this.readLog(pod, container),
+    });
   }
 
   #existing(object: ObjectName): ApiObject {

@@ -46,6 +46,8 @@ export class ModelCluster implements StorageSystem {
     const manager = new Manager(this.api, scheduler, dice.fork(`${name}/controllers`));
     this.#manager = manager;
     runGarbageCollector(manager);
+    if (!options.hasAntipodeCrds)
+      manager.control('CustomResourceDefinition', (crd) => this.api.establish(crd));
     runNamespaces(manager);
     runDeployments(manager);
     runStatefulSets(manager);

@@ -1,4 +1,6 @@
 /** Chooses the setup and the steps of a random run. Each run enables only a few actions, so that rare pairs meet. */
+
+import { WITH_ADD_ON } from '../actions/add-on.ts';
 import { ACTIONS } from '../actions/catalogue.ts';
 import { WITH_DATABASE } from '../actions/database.ts';
 import { type Dice, dice } from '../kernel/random.ts';
@@ -22,6 +24,8 @@ const PAUSES = [
 const SEARCH_LIMIT = 50_000;
 /** Fresh seeds are smaller, so only `WITH=database=cluster` reaches these. */
 const FIRST_DATABASE_SEED = 10_000_000_000;
+/** Likewise for `WITH=addOn=…`. */
+const FIRST_ADD_ON_SEED = 2 * FIRST_DATABASE_SEED;
 
 export function randomSetup(seed: number): Setup {
   const random = dice(`setup ${seed}`);
@@ -53,7 +57,12 @@ export function randomSetup(seed: number): Setup {
     operators: random.chance(0.15) ? 'sharded' : 'one',
     replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
     database: 'none',
+    addOn: 'none',
     ...(seed >= FIRST_DATABASE_SEED && { applications: ['login'], replicator: 'none', database: 'cluster' }),
+    ...(seed >= FIRST_ADD_ON_SEED && {
+      database: 'none',
+      addOn: random.pick(['scenario', 'prepared', 'missing'] as const),
+    }),
   };
 }
 
@@ -66,6 +75,7 @@ function weighted<T>(random: Dice, items: readonly T[], weightOf: (item: T) => n
 function enabledActions(random: Dice, setup: Setup): string[] {
   const weightOf = (name: string): number => {
     if (setup.database === 'cluster' && !WITH_DATABASE.includes(name)) return 0;
+    if (setup.addOn !== 'none' && !WITH_ADD_ON.includes(name)) return 0;
     const weight = ACTIONS[name]?.weight ?? 1;
     return typeof weight === 'number' ? weight : weight(setup);
   };
@@ -85,7 +95,9 @@ function enabledActions(random: Dice, setup: Setup): string[] {
 export function seedsWith(wanted: readonly string[], from: number, count: number): number[] {
   const first = wanted.includes('database=cluster')
     ? FIRST_DATABASE_SEED + (from % FIRST_DATABASE_SEED)
-    : from;
+    : wanted.some((one) => /^addOn=(?!none)/.test(one))
+      ? FIRST_ADD_ON_SEED + (from % FIRST_DATABASE_SEED)
+      : from;
   const seeds: number[] = [];
   for (let seed = first; seeds.length < count; seed++) {
     if (seed - (seeds.at(-1) ?? first) > SEARCH_LIMIT)

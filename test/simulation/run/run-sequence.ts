@@ -9,9 +9,10 @@ import { releaseExecutions } from '../invariants/on-call.ts';
 import { expectProtection, expectUnattended, troubledApplications } from '../invariants/protection.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
+import { ADD_ON, installAddOn } from '../world/add-on.ts';
 import { TEAM_OF } from '../world/applications.ts';
 import { WRITE_FAULTS } from '../world/faults.ts';
-import { ADMIN_NAMESPACE, install } from '../world/installation.ts';
+import { ADMIN_NAMESPACE, addOnScenarioSpec, install } from '../world/installation.ts';
 import { narrate } from '../world/narration.ts';
 import { scenarios, unfinished } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
@@ -75,8 +76,13 @@ async function perform(world: World, step: string): Promise<(() => boolean) | un
 }
 
 async function setUp(world: World): Promise<void> {
-  const { applications, protection } = world.setup;
+  const { applications, protection, addOn } = world.setup;
   install(world);
+  if (addOn !== 'none') {
+    for (const region of world.regions.slice(0, addOn === 'prepared' ? 2 : 1)) installAddOn(region);
+    // Its webhook rejects the Queue until its Pod is ready.
+    await world.wait(15);
+  }
   for (const application of applications) deployApplication(world, application);
   await perform(world, 'create-key');
   await world.until(60, () => applications.every((application) => runsWhole(world.regions[0], application)));
@@ -86,6 +92,12 @@ async function setUp(world: World): Promise<void> {
   const handwritten = { scenarios: applications, both: applications.slice(0, 1), policy: [] }[protection];
   for (const name of handwritten) await perform(world, `create-scenario ${TEAM_OF[name]}/${name}`);
   if (protection !== 'scenarios') await perform(world, `create-policy ${ADMIN_NAMESPACE}/cluster`);
+  else if (addOn === 'scenario')
+    world.objective.api.create({
+      kind: 'DRScenario',
+      metadata: { namespace: ADMIN_NAMESPACE, name: ADD_ON },
+      spec: addOnScenarioSpec(world.setup),
+    });
   await expectUnattended(world);
   await perform(world, 'back-up-etcd');
 }
@@ -117,6 +129,7 @@ export async function runSequence({ input, detail = 'steps' }: Job): Promise<Res
     }
     writes = [...world.faults.writes];
     world.timeline.note('steps', 'STEP all faults end');
+    if (setup.addOn === 'missing') installAddOn(world.regions[1]);
     await expectProtection(world);
     for (const scenario of scenarios(world))
       for (const oldest of usablePoints(world, scenario).slice(0, 1))

@@ -9,7 +9,7 @@
 import { arrayAt, at, type Fields, textAt } from '../../../src/api/fields.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
-import { APPLICATIONS, type Application } from '../sequence.ts';
+import { APPLICATIONS, type Application, type Setup } from '../sequence.ts';
 
 export const TEAMS = ['team-a', 'team-b'] as const;
 export const TEAM_OF = { shop: 'team-a', login: 'team-a', blog: 'team-b', site: 'team-b' } as const;
@@ -29,7 +29,7 @@ export const PORT = 8080;
 export const applicationNamed = (name: string | undefined): Application | undefined =>
   APPLICATIONS.find((application) => application === name);
 
-const CLAIM_SPEC = {
+export const CLAIM_SPEC = {
   storageClassName: 'disk',
   accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage: '1Gi' } },
@@ -52,36 +52,43 @@ export const podSpec = (claims: ReadonlyMap<string, string>): Fields => ({
   volumes: [...claims].map(([name, claimName]) => ({ name, persistentVolumeClaim: { claimName } })),
 });
 
+const workloadSpec = (app: string, pod: Fields): Fields => ({
+  replicas: 1,
+  selector: { matchLabels: { app } },
+  template: { metadata: { labels: { app } }, spec: pod },
+});
+
+const mounting = (volumes: readonly string[]): Fields =>
+  podSpec(new Map(volumes.map((volume) => [volume, volume])));
+
+export const statefulSetSpec = (name: string, volumes: readonly string[]): Fields => ({
+  ...workloadSpec(name, { containers: mounting(volumes)['containers'] }),
+  serviceName: name,
+  volumeClaimTemplates: volumes.map((volume) => ({ metadata: { name: volume }, spec: CLAIM_SPEC })),
+});
+
 export function createWorkload(
   region: ModelCluster,
   namespace: Application,
   name: string,
   volumes: readonly string[],
 ): void {
-  const [metadata, labels] = [{ namespace, name }, { app: name }];
-  const pod = podSpec(new Map(volumes.map((volume) => [volume, volume])));
-  const spec = {
-    replicas: 1,
-    selector: { matchLabels: labels },
-    template: { metadata: { labels }, spec: pod },
-  };
+  const metadata = { namespace, name };
   if (namespace === 'login' && volumes.length > 0) {
-    const template = { ...spec.template, spec: { containers: pod['containers'] } };
-    const volumeClaimTemplates = volumes.map((volume) => ({ metadata: { name: volume }, spec: CLAIM_SPEC }));
-    region.api.create({
-      kind: 'StatefulSet',
-      metadata,
-      spec: { ...spec, serviceName: name, template, volumeClaimTemplates },
-    });
+    region.api.create({ kind: 'StatefulSet', metadata, spec: statefulSetSpec(name, volumes) });
     return;
   }
   for (const volume of volumes) createClaim(region, namespace, volume);
-  region.api.create({ kind: 'Deployment', metadata, spec: { ...spec, strategy: { type: 'Recreate' } } });
+  const spec = { ...workloadSpec(name, mounting(volumes)), strategy: { type: 'Recreate' } };
+  region.api.create({ kind: 'Deployment', metadata, spec });
 }
 
-export function deploy(region: ModelCluster, namespace: Application, hasLogin: boolean): void {
+export function deploy(region: ModelCluster, namespace: Application, setup: Setup): void {
   const { api } = region;
-  const calls = namespace === 'shop' && hasLogin ? { LOGIN: `http://web.login.svc:${PORT}` } : {};
+  const calls =
+    namespace === 'shop' && setup.applications.includes('login')
+      ? { LOGIN: `http://web.login.svc:${PORT}` }
+      : {};
   api.create({ kind: 'Namespace', metadata: { name: namespace } });
   api.create({
     kind: 'ConfigMap',
@@ -99,7 +106,9 @@ export function deploy(region: ModelCluster, namespace: Application, hasLogin: b
       metadata: { namespace, name: 'deny-all' },
       spec: { podSelector: {}, policyTypes: ['Ingress'] },
     });
-  createWorkload(region, namespace, 'web', VOLUMES_OF[namespace]);
+  if (namespace === 'login' && setup.addOn !== 'none')
+    api.create({ kind: 'Queue', metadata: { namespace, name: 'main' }, spec: { size: 1 } });
+  else createWorkload(region, namespace, 'web', VOLUMES_OF[namespace]);
 }
 
 /** A move scales the workloads that its point lacks to zero. They no longer count. */

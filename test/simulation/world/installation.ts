@@ -2,6 +2,7 @@
 import type { Fields } from '../../../src/api/fields.ts';
 import { webhookReplication } from '../data/replicator.ts';
 import { APPLICATIONS, type Application, type Setup } from '../sequence.ts';
+import { ADD_ON } from './add-on.ts';
 import { TEAM_OF, TEAMS } from './applications.ts';
 import { PROFILE } from './database.ts';
 import type { World } from './world.ts';
@@ -143,4 +144,12 @@ export const policySpec = (setup: Setup): Fields => ({
   ...REGIONS,
   tiers: [{ name: 'all', objectives: OBJECTIVES }],
   template: template(setup, APPLICATIONS),
+  ...(setup.addOn === 'missing' && { namespaces: { ignore: [ADD_ON] } }),
+});
+
+export const addOnScenarioSpec = (setup: Setup): Fields => ({
+  ...REGIONS,
+  ...template(setup, []),
+  objectives: OBJECTIVES,
+  resources: { namespaces: [ADD_ON] },
 });

@@ -10,6 +10,7 @@ import { type Detail, Timeline } from '../kernel/timeline.ts';
 import { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Application, Setup } from '../sequence.ts';
+import { ADD_ON, ModelAddOn } from './add-on.ts';
 import { APPLICATION_IMAGE, applicationNamed, runningWorkloads } from './applications.ts';
 import { ModelDatabase } from './database.ts';
 import { type Dns, modelDns } from './dns.ts';
@@ -46,6 +47,7 @@ export class World {
   readonly operatorVolume = new Bucket(() => this.scheduler.now);
   readonly replicator = new ModelReplicator();
   readonly database = new ModelDatabase(this);
+  readonly addOn = new ModelAddOn(this);
   readonly dns: Dns;
   readonly operators: readonly Operator[];
   /** Indexed by port, from 1. */
@@ -180,6 +182,7 @@ export class World {
             exit: () => undefined,
           });
       if (container.image === 'mover') return mover(container);
+      if (container.image === ADD_ON) return this.addOn.run(cluster, container);
       if (container.image !== APPLICATION_IMAGE) throw new NotModelled(`the image ${container.image}`);
       timeline.note('steps', `${name}: Pod ${container.namespace}/${container.podName} starts`);
       (setup.database === 'cluster' ? this.database : truth).run(cluster, container);

@@ -12,6 +12,7 @@ import type { ResourceType } from './resource-types.ts';
 import { conform } from './schema.ts';
 import type { Storage } from './storage.ts';
 import { validate, validateUpdate } from './validation.ts';
+import { callWebhooks } from './webhooks.ts';
 
 export interface Write {
   readonly type: ResourceType;
@@ -40,13 +41,11 @@ export const PROPAGATION_FINALIZERS = { Foreground: 'foregroundDeletion', Orphan
 
 /** They can be listed. Storing one without its effects would give wrong results. */
 const WITHOUT_BEHAVIOUR = [
-  'CustomResourceDefinition',
   'DaemonSet',
   'LimitRange',
   'MutatingWebhookConfiguration',
   'ReplicationController',
   'ResourceQuota',
-  'ValidatingWebhookConfiguration',
 ];
 
 /** Whether a deleted object has to stay. */
@@ -114,6 +113,7 @@ export class Registry {
   remove(old: ApiObject, options: DeleteOptions, write: Write): ApiObject {
     const { storage, policies, now } = this.#parts;
     const { metadata } = old;
+    if (old.kind === 'CustomResourceDefinition' && !write.isDryRun) throw new NotModelled('deleting a CRD');
     checkPreconditions(old, options.preconditions, write);
     if (old.kind === 'Namespace' && ['default', 'kube-system'].includes(metadata.name))
       throw forbidden('namespaces', metadata.name, 'this namespace may not be deleted');
@@ -168,6 +168,7 @@ export class Registry {
     if (is('Service', object)) object = allocate(object, undefined, storage, dice);
     validate(object);
     policies.admit({ ...write, operation: 'CREATE', object });
+    callWebhooks(storage, type, 'CREATE');
     const existing = storage.latest(object);
     if (existing !== undefined) {
       const prefix = isTerminating(existing) ? 'object is being deleted: ' : '';
@@ -207,6 +208,7 @@ export class Registry {
       validateUpdate(old, next, storage);
     }
     policies.admit({ ...write, operation: 'UPDATE', object: next, old });
+    if (write.subresource === undefined) callWebhooks(storage, write.type, 'UPDATE');
     if (isUnchanged(old, next)) return old;
     if (generation !== null && isNewGeneration(old, next))
       next = mergePatch(next, { metadata: { generation: generation + 1 } });

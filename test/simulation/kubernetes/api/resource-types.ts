@@ -107,7 +107,7 @@ export const SNAPSHOT_TYPES: readonly ResourceType[] = [
   served('snapshot.storage.k8s.io/v1', ['VolumeSnapshotClass'], 'custom', 'cluster'),
 ].flat();
 
-interface Crd extends ApiObject {
+export interface Crd extends ApiObject {
   readonly spec: {
     group: string;
     scope: string;
@@ -125,34 +125,34 @@ export const ANTIPODE_CRDS: readonly Crd[] = readdirSync('crds')
   .toSorted()
   .map((file) => load(readFileSync(`crds/${file}`, 'utf8')) as Crd);
 
-export const ANTIPODE_TYPES: readonly ResourceType[] = ANTIPODE_CRDS.flatMap(
-  ({ spec: { group, scope, names, versions } }) =>
-    versions.map(({ name, schema: { openAPIV3Schema: schema }, subresources, selectableFields = [] }) => ({
-      apiVersion: `${group}/${name}`,
-      group,
-      kind: names.kind,
-      resource: names.plural,
-      shortNames: names.shortNames ?? [],
-      isNamespaced: scope === 'Namespaced',
-      isCustom: true,
-      hasStatus: subresources?.status !== undefined,
-      hasScale: false,
-      hasGeneration: true,
-      selectableFields: selectableFields.map(({ jsonPath }) => jsonPath.slice(1)),
-      schema: {
-        ...schema,
-        properties: {
-          ...schema.properties,
-          apiVersion: {},
-          kind: {},
-          metadata: {
-            ...METADATA,
-            properties: { ...METADATA.properties, ...schema.properties?.['metadata']?.properties },
-          },
+export const typesOf = ({ spec: { group, scope, names, versions } }: Crd): ResourceType[] =>
+  versions.map(({ name, schema: { openAPIV3Schema: schema }, subresources, selectableFields = [] }) => ({
+    apiVersion: `${group}/${name}`,
+    group,
+    kind: names.kind,
+    resource: names.plural,
+    shortNames: names.shortNames ?? [],
+    isNamespaced: scope === 'Namespaced',
+    isCustom: true,
+    hasStatus: subresources?.status !== undefined,
+    hasScale: false,
+    hasGeneration: true,
+    selectableFields: selectableFields.map(({ jsonPath }) => jsonPath.slice(1)),
+    schema: {
+      ...schema,
+      properties: {
+        ...schema.properties,
+        apiVersion: {},
+        kind: {},
+        metadata: {
+          ...METADATA,
+          properties: { ...METADATA.properties, ...schema.properties?.['metadata']?.properties },
         },
       },
-    })),
-);
+    },
+  }));
+
+export const ANTIPODE_TYPES: readonly ResourceType[] = ANTIPODE_CRDS.flatMap(typesOf);
 
 /** With their subdomains. A request for any other group that is not served is a gap in the model. */
 const ADD_ON_GROUPS = [
@@ -169,6 +169,7 @@ const ADD_ON_GROUPS = [
   'kubevirt.io',
   'monitoring.coreos.com',
   'openshift.io',
+  'queues.example',
   'snapshot.storage.k8s.io',
   'cbt.storage.k8s.io',
   'velero.io',

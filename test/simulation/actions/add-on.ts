@@ -1,0 +1,20 @@
+/** An administrator installs the missing operator. Also lists the other actions that runs with an operator may use. */
+import { hasAddOn, installAddOn } from '../world/add-on.ts';
+import { type Actions, choice } from './action.ts';
+
+export const ADD_ON_ACTIONS: Actions = {
+  'install-add-on': {
+    weight: ({ addOn }) => (addOn === 'missing' ? 5 : 0),
+    choices: ({ setup, regions: [, north] }) =>
+      setup.addOn === 'missing' && !north.isDown && !hasAddOn(north)
+        ? choice('', () => installAddOn(north))
+        : [],
+  },
+};
+
+/** The others edit workloads behind the operator's back, or do not concern it. */
+export const WITH_ADD_ON: readonly string[] = [
+  ...Object.keys(ADD_ON_ACTIONS),
+  ...'capture test restore-in-place failback region-failover region-switchover'.split(' '),
+  ...'outage partition flaky kill freeze fail-a-write disaster'.split(' '),
+];

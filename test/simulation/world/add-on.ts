@@ -1,0 +1,164 @@
+/**
+ * An operator that Antipode has no rules for, with a webhook, in its own namespace. It runs `login` from a Queue, and
+ * creates a new PVC, password and cluster ID unless it finds them. It never marks itself as a controller, and only a
+ * label ties the password to the Queue.
+ */
+import { at, textAt } from '../../../src/api/fields.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { refusalOf, truth } from '../kubernetes/controllers/manager.ts';
+import { referenceTo } from '../kubernetes/controllers/owned-objects.ts';
+import { type ApiObject, isTerminating, type Manifest, namespaceOf } from '../kubernetes/objects.ts';
+import type { Container } from '../kubernetes/program.ts';
+import { CLAIM_SPEC, statefulSetSpec } from './applications.ts';
+import type { World } from './world.ts';
+
+/** The name of its namespace, workload, image and field manager. */
+export const ADD_ON = 'queue-operator';
+const GROUP = 'queues.example';
+const RETRY_MILLIS = 1000;
+
+function manifests(): Manifest[] {
+  const [metadata, shared, labels] = [{ namespace: ADD_ON, name: ADD_ON }, { name: ADD_ON }, { app: ADD_ON }];
+  const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+  const schema = { openAPIV3Schema: { type: 'object', properties: { spec: open, status: open } } };
+  const pod = { serviceAccountName: ADD_ON, containers: [{ name: 'main', image: ADD_ON }] };
+  return [
+    {
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `queues.${GROUP}` },
+      spec: {
+        group: GROUP,
+        scope: 'Namespaced',
+        names: { kind: 'Queue', plural: 'queues' },
+        versions: [{ name: 'v1', served: true, storage: true, subresources: { status: {} }, schema }],
+      },
+    },
+    { kind: 'Namespace', metadata: shared },
+    { kind: 'ServiceAccount', metadata },
+    {
+      kind: 'ClusterRole',
+      metadata: shared,
+      rules: [
+        { apiGroups: [GROUP], resources: ['queues', 'queues/status'], verbs: ['list', 'watch', 'patch'] },
+      ],
+    },
+    {
+      kind: 'ClusterRoleBinding',
+      metadata: shared,
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: ADD_ON },
+      subjects: [{ kind: 'ServiceAccount', ...metadata }],
+    },
+    { kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 443 }] } },
+    {
+      kind: 'Deployment',
+      metadata,
+      spec: { replicas: 1, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+    },
+    {
+      kind: 'ValidatingWebhookConfiguration',
+      metadata: shared,
+      webhooks: [
+        {
+          name: `validate.${GROUP}`,
+          admissionReviewVersions: ['v1'],
+          sideEffects: 'None',
+          failurePolicy: 'Fail',
+          clientConfig: { service: metadata },
+          rules: [
+            {
+              apiGroups: [GROUP],
+              apiVersions: ['v1'],
+              resources: ['queues'],
+              operations: ['CREATE', 'UPDATE'],
+            },
+          ],
+        },
+      ],
+    },
+  ];
+}
+
+export const hasAddOn = ({ api }: ModelCluster): boolean =>
+  api.get('Deployment', ADD_ON, ADD_ON) !== undefined;
+
+/** Keeps the objects that exist, such as a restored CRD. */
+export function installAddOn({ api }: ModelCluster): void {
+  for (const manifest of manifests()) {
+    const { namespace = '', name = '' } = manifest.metadata;
+    if (api.get(manifest.kind, namespace, name) === undefined) api.create(manifest);
+  }
+}
+
+export class ModelAddOn {
+  readonly #world: World;
+  /** The ID with which the volume was formatted. With any other, a Queue does not become ready. */
+  #clusterId: string | undefined;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** The operator's program. It reacts faster than Antipode can send its next request. */
+  run(region: ModelCluster, container: Container): void {
+    // A copy in a DR test has no permissions.
+    if (container.namespace !== ADD_ON) return;
+    let isRetrying = false;
+    const reconcileAll = (): void => {
+      const refusals = region.api
+        .all('Queue')
+        .flatMap((queue) => refusalOf(() => this.#reconcile(region, queue)) ?? []);
+      if (refusals.length === 0 || isRetrying) return;
+      isRetrying = true;
+      container.after(RETRY_MILLIS, () => {
+        isRetrying = false;
+        reconcileAll();
+      });
+    };
+    region.api.onChange(({ object }) => {
+      if (object.kind === 'Queue' || object.metadata.labels?.['queue'] !== undefined)
+        container.after(1, reconcileAll);
+    });
+    container.after(1, reconcileAll);
+  }
+
+  #reconcile({ api, name: region }: ModelCluster, queue: ApiObject): void {
+    if (isTerminating(queue)) return;
+    const [namespace, labels] = [namespaceOf(queue), { queue: queue.metadata.name }];
+    const clusterId = textAt(queue, 'status', 'clusterId') ?? queue.metadata.uid;
+    const state = [
+      {
+        kind: 'Secret',
+        metadata: { namespace, name: 'password', labels },
+        stringData: { password: clusterId },
+      },
+      {
+        kind: 'PersistentVolumeClaim',
+        metadata: { namespace, name: 'data-web-0', labels },
+        spec: CLAIM_SPEC,
+      },
+    ];
+    const missing = state.filter(
+      ({ kind, metadata }) => api.get(kind, namespace, metadata.name) === undefined,
+    );
+    for (const object of missing) api.create(object, ADD_ON);
+    if (this.#clusterId !== undefined)
+      this.#world.judge(
+        'state-regenerated',
+        missing[0] && `${ADD_ON} created a new ${missing[0].kind} for ${namespace} in ${region}`,
+      );
+    this.#clusterId ??= clusterId;
+    const metadata = {
+      namespace,
+      name: 'web',
+      labels,
+      ownerReferences: [{ ...referenceTo(queue), controller: false }],
+    };
+    const set =
+      api.get('StatefulSet', namespace, 'web') ??
+      api.create({ kind: 'StatefulSet', metadata, spec: statefulSetSpec('web', ['data']) }, ADD_ON);
+    const isReady = clusterId === this.#clusterId && at(set, 'status', 'readyReplicas') === 1;
+    api.patchSubresource(queue, {
+      status: { clusterId, conditions: [{ type: 'Ready', status: truth(isReady) }] },
+    });
+  }
+}
