@@ -4,9 +4,12 @@
  * conflict with it. If no operator runs there, those copies are all that is left of the application. Pure.
  */
 import { fieldsAt } from '../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, parseRefKey, refKey } from '../api/object.ts';
+import { groupBy } from './graph/group-by.ts';
+import { OWNER_RULE } from './graph/infer/structure.ts';
 import { isCustom, kindOf } from './graph/kinds.ts';
 import { ownerByLabel } from './graph/operators/state.ts';
+import { keepsPodsRunning, podTemplatesOf } from './graph/pod-template.ts';
 import type { PointManifest } from './protection/point.ts';
 import { isIdentityField } from './status-identity.ts';
 import { type Millis, seconds } from './time.ts';
@@ -52,5 +55,31 @@ export function hasNoRunningOperator(live: KubeObject, waited: Millis, point: Po
   return point.manifest.objects.some(({ key }) => {
     const owned = point.object(key);
     return owned !== undefined && owningCustomResource(owned, point) === objectKey(live);
+  });
+}
+
+/** Cached, because the step of every custom resource needs it. */
+const ownerEdges = new WeakMap<PointManifest, ReadonlyMap<string, readonly { readonly from: string }[]>>();
+
+/** Returns the workloads that come after a custom resource because it owns them, directly or through other objects. */
+export function workloadsOwnedBy(
+  resource: string,
+  point: Point & { readonly manifest: PointManifest },
+): readonly string[] {
+  if (!isCustom(parseRefKey(resource)?.group ?? '')) return [];
+  const { manifest } = point;
+  const byOwner =
+    ownerEdges.get(manifest) ??
+    groupBy(
+      manifest.edges.flatMap(({ because }) => because.filter(({ rule }) => rule === OWNER_RULE)),
+      ({ to }) => to,
+    );
+  ownerEdges.set(manifest, byOwner);
+  const owned = new Set([resource]);
+  // Iteration also visits the keys that the loop adds.
+  for (const key of owned) for (const { from } of byOwner.get(key) ?? []) owned.add(from);
+  return [...owned].slice(1).filter((key) => {
+    const object = point.object(key);
+    return object !== undefined && podTemplatesOf(object).length > 0 && keepsPodsRunning(object);
   });
 }

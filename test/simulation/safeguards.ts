@@ -18,6 +18,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'state-first': {
+    description: "Restoring an operator's state before its resource",
+    edits: [
+      {
+        file: 'src/domain/graph/references.ts',
+        from: 'stateEdges(inventory, matched, infer, live)',
+        to: '[]',
+      },
+    ],
+  },
   'health-check': {
     description: 'Waiting for restored databases to work',
     edits: [{ file: 'src/domain/execution/verify.ts', from: 'awaited.length > 0', to: 'false' }],

@@ -154,7 +154,7 @@ describe('units', () => {
     ]);
   });
 
-  it('a workload waits for the custom resource that owns its Secret', () => {
+  it('a Secret comes before its workload and the custom resource that owns it', () => {
     const certificate = anObject('Certificate', 'shop/tls', { apiVersion: 'cert.example/v1' });
     const owned = {
       ...secret('tls'),
@@ -163,8 +163,11 @@ describe('units', () => {
 
     const { units, edges } = graph([web(using('tls')), owned, certificate]);
 
-    expect(units.map(({ id }) => id)).toEqual(['Certificate.cert.example/shop/tls', WEB]);
-    expect(edges.map(({ from, to }) => [from, to])).toEqual([[WEB, 'Certificate.cert.example/shop/tls']]);
+    expect(units.map(({ id }) => id)).toEqual(['Secret/shop/tls', WEB, 'Certificate.cert.example/shop/tls']);
+    expect(edges.map(({ from, to }) => [from, to])).toEqual([
+      ['Certificate.cert.example/shop/tls', 'Secret/shop/tls'],
+      [WEB, 'Secret/shop/tls'],
+    ]);
   });
 
   it('without inference every object is on its own, after its namespace', () => {

@@ -30,13 +30,15 @@ export async function restoreIdentity(
   const type = await cluster.typeFor(live, signal);
   if (type === undefined) return notServed(objectKey(live), live.apiVersion, cluster.name);
   const status = identityOf(captured) ?? {};
-  const written = await applyStatus(cluster, live, status, signal).catch((error: unknown) => {
-    if (!(error instanceof KubeError)) throw error;
-    // Without the subresource, the status is an ordinary field.
-    if (error.code === 'NotFound') return cluster.mergePatch(type, live.metadata, { status }, signal);
-    if (requiresIdentity(live) || (error.code !== 'Invalid' && error.code !== 'Forbidden')) throw error;
-    return `its identity could not be written to its status: ${error.message}`;
-  });
+  const written = await applyStatus(cluster, live, status, signal).catch<KubeObject | string>(
+    (error: unknown) => {
+      if (!(error instanceof KubeError)) throw error;
+      // Without the subresource, the status is an ordinary field.
+      if (error.code === 'NotFound') return cluster.mergePatch(type, live.metadata, { status }, signal);
+      if (requiresIdentity(live) || (error.code !== 'Invalid' && error.code !== 'Forbidden')) throw error;
+      return `its identity could not be written to its status: ${error.message}`;
+    },
+  );
   const isRefused = typeof written === 'string';
   // If the operator has replaced the status meanwhile, this conflicts, and the next attempt writes it again.
   const unchanged = !isRefused &&

@@ -6,7 +6,11 @@
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { fieldManagersOf, isUserManager } from '../../domain/gitops/field-managers.ts';
-import { hasOperatorStatus, OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../../domain/operator-managed.ts';
+import {
+  hasOperatorStatus,
+  OPERATOR_STATUS_TIMEOUT,
+  owningCustomResource,
+} from '../../domain/operator-managed.ts';
 import { isUnsealable } from '../../domain/secret-providers.ts';
 import { seconds } from '../../domain/time.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';

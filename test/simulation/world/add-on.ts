@@ -17,10 +17,16 @@ export const ADD_ON = 'queue-operator';
 const GROUP = 'queues.example';
 const RETRY_MILLIS = 1000;
 
+const struct = (properties: object) => ({ type: 'object', properties });
+
 function manifests(): Manifest[] {
   const [metadata, shared, labels] = [{ namespace: ADD_ON, name: ADD_ON }, { name: ADD_ON }, { app: ADD_ON }];
-  const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-  const schema = { openAPIV3Schema: { type: 'object', properties: { spec: open, status: open } } };
+  const text = { type: 'string' };
+  const status = struct({
+    clusterId: text,
+    conditions: { type: 'array', items: struct({ type: text, status: text }) },
+  });
+  const schema = { openAPIV3Schema: struct({ spec: struct({ size: { type: 'integer' } }), status }) };
   const pod = { serviceAccountName: ADD_ON, containers: [{ name: 'main', image: ADD_ON }] };
   return [
     {

@@ -22,6 +22,7 @@ import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { afterRestore } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
+import { startOwnedWorkloads } from './owned-workloads.ts';
 import { manifestEntry, readinessContext } from './readiness-context.ts';
 import { verifyPvcs } from './restored-pvcs.ts';
 import { finishUnit, prepareUnit } from './startup.ts';
@@ -104,6 +105,8 @@ async function applyUnit(
   );
   const observation = await finishUnit(unit, await conclude(unit, states, context, signal), context, signal);
   if (observation.kind === 'failed') return observation;
+  const owned = observation.kind === 'waiting' ? await startOwnedWorkloads(unit, context, signal) : [];
+  if (owned.some(isUnapplied)) return observeUnapplied(owned.filter(isUnapplied));
   if (observation.kind === 'done') notes.push(...(observation.notes ?? []));
   const withNotes = notes.length === 0 ? {} : { notes };
   return {

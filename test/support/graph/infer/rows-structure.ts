@@ -47,7 +47,7 @@ export const structureRows: readonly Row[] = [
   },
   ...[[], [campaign]].map((otherObjects) => ({
     rule: 'owner',
-    from: anObject('ConfigMap', 'shop/cfg', {
+    from: anObject('Service', 'shop/cfg', {
       metadata: { ownerReferences: [ownedBy(anObject('ConfigMap', 'shop/first')), ownedBy(campaign)] },
     }),
     otherObjects,
