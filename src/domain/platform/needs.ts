@@ -1,6 +1,6 @@
 /** Lists what an application needs from the platform, and finds who provides that in a cluster. Pure. */
 import { createHash } from 'node:crypto';
-import { fieldsAt, textAt } from '../../api/fields.ts';
+import { textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../api/v1alpha1/dr-scenario-region.ts';
@@ -8,7 +8,7 @@ import { definedKinds, pluralOf } from '../graph/kind-names.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { containersOf, podTemplatesOf } from '../graph/pod-template.ts';
 import { hostnamesRoutedBy } from '../graph/routed-hostnames.ts';
-import { OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../operator-managed.ts';
+import { hasOperatorStatus, OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../operator-managed.ts';
 import type { PointManifest, PointObject } from '../protection/point.ts';
 import { mayUseCopiedSecrets } from '../secret-providers.ts';
 import { type Millis } from '../time.ts';
@@ -63,7 +63,7 @@ export function describeSilentController(live: KubeObject, waited: Millis): stri
   if (waited < OPERATOR_STATUS_TIMEOUT) return undefined;
   if (kindOf(live) === 'Ingress.networking.k8s.io')
     return `check that the ingress controller of class ${ingressClassNameOf(live) ?? '(default)'} runs in this region`;
-  return isCustom(groupOf(live.apiVersion)) && Object.keys(fieldsAt(live, 'status') ?? {}).length === 0
+  return isCustom(groupOf(live.apiVersion)) && !hasOperatorStatus(live)
     ? `it has no status: install or start the controller of ${kindOf(live)} in this region`
     : undefined;
 }

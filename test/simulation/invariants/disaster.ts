@@ -35,7 +35,7 @@ const RECOVERY_SECONDS = 400;
 /**
  * All other faults end, and the region stays down until the end of the run or the next disaster.
  * @param mayLoseStore the store is lost too, if status says that no failover needs it
- * @returns false if nothing was green or retired
+ * @returns false if nothing was green or retired, and no operator is missing
  */
 export async function disaster(world: World, region: ModelCluster, mayLoseStore: boolean): Promise<boolean> {
   // Status needs a moment to show what a user has just done.
@@ -44,7 +44,8 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   const promises = (await readPromises(world, region)).filter(
     ({ application }) => world.recentHarms(application).length < 2,
   );
-  if (promises.length + world.truth.retired.size === 0 || region.isDown) return false;
+  const isInformative = promises.length + world.truth.retired.size > 0 || world.setup.addOn === 'missing';
+  if (!isInformative || region.isDown) return false;
   const losesStore =
     mayLoseStore &&
     promises.length > 0 &&
