@@ -12,6 +12,7 @@ import { routesByHost } from '../../../domain/platform/needs.ts';
 import { between, type Clock, millis, minutes, type Tick } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 
 const LIFETIME = { forEachObject: millis(10), longest: minutes(2) };
@@ -31,8 +32,16 @@ export async function listEverywhere(
   const types = (await cluster.discover(signal)).filter(({ group, kind }) =>
     kinds.includes(kindName(group, kind)),
   );
-  const lists = await inParallel(types, 3, (type) => sharedClient(cluster).list(type, { transform }, signal));
-  return lists.flatMap(({ items }) => items);
+  const lists = await inParallel(types, 3, async (type) => {
+    try {
+      return (await sharedClient(cluster).list(type, { transform }, signal)).items;
+    } catch (error) {
+      // Discovery is cached, and the CRD may have been deleted since.
+      if (error instanceof KubeError && error.code === 'NotFound') return [];
+      throw error;
+    }
+  });
+  return lists.flat();
 }
 
 function withoutHistory({
