@@ -76,6 +76,9 @@ export function isCreatedDuring(
   return createdAt !== undefined && createdAt >= since && createdAt <= until;
 }
 
+const isRetired = (scenario: ScenarioObject): boolean =>
+  scenario.status.ownership?.state === 'NamespaceDeleted' && !runsInRecovery(scenario);
+
 export interface Newcomer {
   readonly namespace: SourceNamespace;
   /** Why it gets no scenario, and the remedy. */
@@ -102,6 +105,8 @@ export function newcomersAmong(
   const obstacleOf = ({ name, hasMoved }: SourceNamespace): string | undefined => {
     if (hasMoved === true)
       return 'it was moved and may run in both regions: get its scenario from the store with kubectl dr export, and apply it';
+    if (here(name).some(isRetired))
+      return `a deleted namespace of ${source.region} had the same name: delete its scenario`;
     if (used.has(name) || hasScenario(atHome(name)))
       return `its name is in use in both regions: write a DRScenario with the region that serves it as the source, or add it to namespaces.ignore`;
     if (template?.failover.reprotect === 'Manual') return 'set template.failover.reprotect to Automatic';
@@ -112,7 +117,10 @@ export function newcomersAmong(
   return created
     .filter(
       (one) =>
-        !one.isEmpty && !one.isFenced && tierIndexOf(one, policy.spec) >= 0 && !hasScenario(here(one.name)),
+        !one.isEmpty &&
+        !one.isFenced &&
+        tierIndexOf(one, policy.spec) >= 0 &&
+        !hasScenario(here(one.name).filter((scenario) => !isRetired(scenario))),
     )
     .map((namespace) => ({ namespace, obstacle: obstacleOf(namespace) }));
 }

@@ -245,11 +245,17 @@ test('a failed application blocks only its dependents, across an operator kill, 
   await expect.poll(async () => conditionIn(await policy(), 'Covered')?.status, POLLING).toBe('Unknown');
 });
 
-test('all fail back in order', async () => {
+test('all fail back in order, with a namespace that was created during the outage', async () => {
+  estate.calls.set('app-late', [IDENTITY]);
+  await apply(lab.recovery, anApplication('app-late', [IDENTITY]));
+  await expect
+    .poll(async () => conditionIn((await scenario('app-late'))?.status ?? {}, 'Protected')?.status, POLLING)
+    .toBe('True');
+
   await failBack();
 
   expect(await estate.startedEarly(lab.source)).toEqual([]);
-});
+}, 400_000);
 
 test('a manifest that is created again moves nothing', async () => {
   const spec = {
@@ -288,7 +294,7 @@ test('automatic failovers follow dependencies before priorities', async () => {
 
 test('scenarios outlive their policy, and are recovered in order from the bucket alone', async () => {
   await estate.kubectl('delete', 'drp', 'cluster', '--cascade=foreground');
-  expect(await estate.scenarios()).toHaveLength(6);
+  expect(await estate.scenarios()).toHaveLength(7);
   await antipode.operator().kill();
   await lab.source.kill();
 

@@ -69,11 +69,21 @@ export const APPLICATION_ACTIONS: Actions = {
         ),
       ).flatMap((name) => choice(name, () => deployApplication(world, name))),
   },
+  // Only for stored sequences in which a policy's applications have moved.
   'create-namespace-after-move': {
     weight: 0,
     choices: (world) =>
       APPLICATIONS.filter((name) => !world.truth.deployedAt.has(name)).flatMap((name) =>
-        choice(name, () => deployApplication(world, name, world.regions[1])),
+        choice(name, async () => {
+          deployApplication(world, name, world.regions[1]);
+          const hasPoint = await world.until(90, () =>
+            scenariosOf(world, name).some(({ status }) => status?.recoveryPoint !== undefined),
+          );
+          world.judge(
+            'not-protected-again',
+            !hasPoint && `no policy has protected the new namespace ${name}`,
+          );
+        }),
       ),
   },
   'delete-namespace': {
