@@ -273,6 +273,22 @@ describe('ten minutes after a failover', () => {
     expect(await pass()).toMatchObject({ names: ['shop'], reason: 'SourceLeft' });
   });
 
+  it('names the retired scenario that keeps a new namespace from getting its own', async () => {
+    const { pass, objective, source, status } = await failedOver(true, ['new']);
+    source.remove('Namespace/new');
+    objective.setStatus('DRScenario.antipode.dev/dr/new', {
+      ownership: { state: 'NamespaceDeleted', message: 'deleted', since: minutesAgo(99) },
+    });
+    expect((await pass()).reason).toBe('SourceLeft');
+    expect(status()?.recoveryCoverage?.entries).toContainEqual(
+      expect.objectContaining({ name: 'new', state: 'Unprotected' }),
+    );
+
+    objective.remove('DRScenario.antipode.dev/dr/new');
+
+    expect(await pass()).toMatchObject({ names: ['shop', 'new'], reason: 'Generated' });
+  });
+
   it('leaves a namespace to a policy of the recovery region', async () => {
     const { pass, objective } = await failedOver();
     const spec = {

@@ -20,6 +20,7 @@ import {
   tierIndexOf,
   whyIgnored,
 } from '../../domain/policy/generate.ts';
+import { isProvided } from '../../domain/region/order.ts';
 import { type PolicyObject, parsedPolicies } from '../../domain/region/plan.ts';
 import { type Clock } from '../../domain/time.ts';
 import { FENCE_READ_TIMEOUT } from '../../fencing/fence.ts';
@@ -60,7 +61,7 @@ export interface Gathered {
   readonly recovery: PolicySource | undefined;
   readonly following: Following | undefined;
   /** The namespaces to generate scenarios from. */
-  readonly inSource: readonly SourceNamespace[] | undefined;
+  readonly inSource: readonly SourceNamespace[];
   readonly inRecovery: readonly SourceNamespace[];
   readonly problems: readonly Cause[];
 }
@@ -82,12 +83,21 @@ export async function gatherPolicy(
     isSourceDown,
     deps.clock.now(),
   );
-  const { used, ...followed } = await follow(period, source?.namespaces ?? [], inputs, deps, signal);
   const hasLeft = period !== undefined && period.until === undefined;
+  const moved = await findMoved(hasLeft ? undefined : source?.namespaces, policy, scenarios, deps, signal);
+  const regenerated = new Set(moved.map(({ name }) => name));
+  const { used, ...followed } = await follow(
+    period,
+    { inSource: source?.namespaces ?? [], regenerated },
+    inputs,
+    deps,
+    signal,
+  );
   const naming = scenariosByNamespace(region, scenarios);
   // A namespace in both regions may be the outdated copy of an application that has moved and lost its scenario.
   const isDoubtful = (one: SourceNamespace): boolean =>
     hasLeft &&
+    !regenerated.has(one.name) &&
     used?.has(one.name) !== false &&
     !one.isEmpty &&
     tierIndexOf(one, policy.spec) >= 0 &&
@@ -101,9 +111,7 @@ export async function gatherPolicy(
         `no scenario for ${firstFew(doubtful, 10)} in ${region}, which may run in both regions: write one or, if it has moved, get it from the store with kubectl dr export`,
       ),
     );
-  const inSource = hasLeft
-    ? [...(certain ?? []), ...((await withMoved(undefined, policy, scenarios, deps, signal)) ?? [])]
-    : await withMoved(certain, policy, scenarios, deps, signal);
+  const inSource = [...(certain ?? []), ...moved];
   return { ...followed, source, inSource, problems };
 }
 
@@ -118,7 +126,10 @@ const NOT_FOLLOWING: Followed = { following: undefined, recovery: undefined, inR
 
 async function follow(
   following: Following | undefined,
-  inSource: readonly SourceNamespace[],
+  {
+    inSource,
+    regenerated,
+  }: { readonly inSource: readonly SourceNamespace[]; readonly regenerated: ReadonlySet<string> },
   inputs: PolicyInputs,
   deps: GatherDeps,
   signal: AbortSignal,
@@ -145,7 +156,12 @@ async function follow(
     (one) =>
       isCreatedDuring(following, one) &&
       !isClaimed(one) &&
-      !hasScenario(naming(one.name).filter((scenario) => !own.has(scenario))),
+      !regenerated.has(one.name) &&
+      !hasScenario(
+        naming(one.name).filter(
+          (scenario) => !own.has(scenario) || (isProvided(scenario) && !runsInRecovery(scenario)),
+        ),
+      ),
   );
   const newcomers = newcomersAmong(created, inSource, policy, scenarios);
   const adopted = newcomers.flatMap(({ namespace, obstacle }) => (obstacle === undefined ? namespace : []));
@@ -210,29 +226,29 @@ async function trustedSource(
       };
 }
 
-/** Adds the applications that have lost their scenario after a move. @param inSource undefined if it is not trusted */
-async function withMoved(
+/** Finds the applications that have lost their scenario after a move. @param inSource undefined if it is not trusted */
+async function findMoved(
   inSource: readonly SourceNamespace[] | undefined,
   policy: PolicyObject,
   scenarios: readonly ScenarioObject[],
   { clusters, clock }: GatherDeps,
   signal: AbortSignal,
-): Promise<readonly SourceNamespace[] | undefined> {
+): Promise<readonly SourceNamespace[]> {
   const { namespace, name, spec, status } = policy;
   const access = clusters.region(spec.recovery.region, { namespace, name });
   // A policy that has never read its region may be in a new objective cluster, whose scenarios are yet to be applied.
-  if (status.sourceCluster === undefined || access.kind === 'unavailable') return inSource;
+  if (status.sourceCluster === undefined || access.kind === 'unavailable') return [];
   const naming = scenariosByNamespace(spec.source.region, scenarios);
   const fenced =
     inSource &&
     new Set(inSource.flatMap((one) => (one.isFenced && tierIndexOf(one, spec) >= 0 ? one.name : [])));
   const isWanted = (one: string): boolean => fenced?.has(one) !== false && !hasScenario(naming(one));
-  if (fenced !== undefined && ![...fenced].some(isWanted)) return inSource;
+  if (fenced !== undefined && ![...fenced].some(isWanted)) return [];
   // The RegionHealth reports why a region does not answer.
   const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
     readMoved(access.cluster, policy, isWanted, bounded),
   );
-  return answer.kind === 'answered' ? [...(inSource ?? []), ...answer.value] : inSource;
+  return answer.kind === 'answered' ? answer.value : [];
 }
 
 async function downVerdict(
