@@ -28,6 +28,10 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  prediction: {
+    description: 'Predicting a failure from the findings of the preflight checks',
+    edits: [{ file: 'src/domain/overview/prediction.ts', from: 'failsRecovery(one)', to: 'false' }],
+  },
   'health-check': {
     description: 'Waiting for restored databases to work',
     edits: [{ file: 'src/domain/execution/verify.ts', from: 'awaited.length > 0', to: 'false' }],

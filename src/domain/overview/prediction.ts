@@ -45,10 +45,17 @@ export function plannedPoint(facts: ScenarioFacts, request: Request): PointStatu
 /** These matter only while the source region is down. */
 const OUTAGE_FINDINGS: readonly FindingReason[] = ['StoreInSourceRegion', 'DependsOnSourceRegion'];
 
+/** A test leaves out the objects that need a controller. */
+const affects = (kind: Request['kind'], reason: FindingReason): boolean =>
+  OUTAGE_FINDINGS.includes(reason) ? kind === 'Failover' : kind !== 'Test' || reason !== 'ControllerMissing';
+
 const fails = (basis: string): Prediction => ({ outcome: 'WillNotReturn', basis });
 
-/** Disregards the scenarios that it depends on. The operator decides on its own checks. */
-export function predict(facts: ScenarioFacts, wanted: Request): Prediction {
+/** The operator decides on its own checks. In a group, other scenarios may bring the controllers that it needs. */
+export function predict(
+  facts: ScenarioFacts,
+  { isInGroup = false, ...wanted }: Request & { readonly isInGroup?: boolean },
+): Prediction {
   const { scenario, recovery, now } = facts;
   const { feasibility, recoveryPoint: newest } = scenario.status;
   const request = { ...wanted, from: activeRegionOf(scenario) };
@@ -59,16 +66,19 @@ export function predict(facts: ScenarioFacts, wanted: Request): Prediction {
   if (refusal !== undefined) return fails(refusal.message);
   if (point.unmetNeeds !== undefined && request.skipPreflight !== true) return fails(point.unmetNeeds);
   const finding = feasibility?.findings.find(
-    (one) => failsRecovery(one) && (request.kind === 'Failover' || !OUTAGE_FINDINGS.includes(one.reason)),
+    (one) => failsRecovery(one) && affects(request.kind, one.reason),
   );
   // Going back in time may be the way around the object that the finding is about.
   if (finding !== undefined && (hasSameObjects(point, newest) || finding.reason === 'StoreInSourceRegion'))
     return fails(describeFinding(finding));
   const steps = manualStepWarnings(scenario);
   if (steps.length > 0) return { outcome: 'NeedsAction', basis: steps.join('; ') };
+  const [need] = isInGroup ? [] : (scenario.status.platform?.needs ?? []);
   const doubt =
     finding === undefined
-      ? (point.unmetNeeds ?? whyUnchecked(facts))
+      ? (point.unmetNeeds ??
+        (need && `the recovery region lacked ${need.what} at the last check`) ??
+        whyUnchecked(facts))
       : `only the newest point was checked, and it would fail: ${describeFinding(finding)}`;
   return doubt === undefined ? testEvidence(facts, point) : { outcome: 'Uncertain', basis: doubt };
 }

@@ -153,3 +153,23 @@ it('counts a scenario as lost if its points from the chosen time were pruned', (
 
   expect(scenarios.map(({ outcome }) => outcome)).toEqual(['WillNotReturn', 'WillNotReturn']);
 });
+
+it('counts on a controller only if the scenario that brings it is included and returns', () => {
+  const shop = app('shop', [], {}, { platform: { needs: [{ id: 'a', what: 'an ingress controller' }] } });
+  const outcomeWith = (status: ScenarioObject['status'], group = {}) =>
+    plan([shop, app('traefik', [], {}, { platform: { serves: ['a'] }, ...status })], group).scenarios.at(-1)
+      ?.outcome;
+
+  expect(outcomeWith({})).toBe('Expected');
+  expect(outcomeWith({}, { except: ['traefik'] })).toBe('Uncertain');
+  expect(outcomeWith({ recoveryPoint: undefined })).toBe('Uncertain');
+});
+
+it('does not miss an add-on of which the recovery region has its own', () => {
+  const { scenarios } = plan([
+    app('shop', ['mesh']),
+    app('mesh', [], {}, { platform: { addOn: 'Provided' } }),
+  ]);
+
+  expect(scenarios).toMatchObject([{ key: 'dr/shop', outcome: 'Expected', warnings: [] }]);
+});

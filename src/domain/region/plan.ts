@@ -28,10 +28,8 @@ import { OF_NEWEST_POINT, previewFailover } from '../overview/failover-preview.t
 import {
   type DataPrediction,
   emptyPvcWarnings,
-  OUTCOMES,
   type Prediction,
   plannedPoint,
-  predict,
   predictData,
 } from '../overview/prediction.ts';
 import { isDown } from '../overview/returned-region.ts';
@@ -41,7 +39,6 @@ import type { LeftOutScenario } from '../ownership/states.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
 import { isOutdated } from '../policy/coverage-age.ts';
 import { type Instant, type Millis, millis } from '../time.ts';
-import { heldByRefusals } from './connected.ts';
 import { whyTooNew } from './earlier-time.ts';
 import {
   DEFAULT_AT_ONCE,
@@ -51,7 +48,15 @@ import {
   selectOwners,
   slotTimeOf,
 } from './group.ts';
-import { currentNamespaces, type Dependency, type Ordered, orderScenarios, scenarioKeyOf } from './order.ts';
+import { memberPredictor, memberRequest } from './member-predictions.ts';
+import {
+  currentNamespaces,
+  type Dependency,
+  isProvided,
+  type Ordered,
+  orderScenarios,
+  scenarioKeyOf,
+} from './order.ts';
 import { summarizePlan } from './summary.ts';
 import { uncopiedPvcFinder } from './uncopied-pvcs.ts';
 
@@ -92,31 +97,16 @@ export function planRegion(
   facts: OverviewFacts,
   policies: readonly PolicyObject[],
 ): RegionPlan {
-  const { kind, group } = request;
+  const { group } = request;
   const { owners, leftOut } = selectOwners(request, facts.scenarios);
   const members = orderScenarios(owners);
   const ready = readyTimes(members, request);
   const warningsOf = warningFinder(members, facts.scenarios, request);
-  const held = isPlannedMove(kind)
-    ? heldByRefusals(members, refusedMoves(members, facts, request))
-    : undefined;
   const uncopiedPvcs = uncopiedPvcFinder(coverageEntries(group.region, policies), facts.scenarios);
-  const predictions = new Map(
-    members.map(({ key, scenario }) => [
-      key,
-      predict(gatherScenarioFacts(scenario, facts), memberRequest(request)),
-    ]),
-  );
-  const scenarios = members.map(({ key, scenario, after, dependencies }): PlannedScenario => {
-    const stays = held?.get(key);
-    const prediction = worstOf([
-      predictions.get(key),
-      stays === undefined ? undefined : { outcome: 'WillNotReturn', basis: stays },
-      ...[...after, ...dependencies.map((one) => one.key)].map((other) =>
-        inherited(other, predictions.get(other), after.includes(other)),
-      ),
-    ]);
-    predictions.set(key, prediction);
+  const predictionOf = memberPredictor(members, facts, request);
+  const scenarios = members.map((member): PlannedScenario => {
+    const { key, scenario, after, dependencies } = member;
+    const prediction = predictionOf(member);
     const blocker = prediction.outcome === 'WillNotReturn' ? prediction.basis : undefined;
     const { warnings, ...ofPoint } = planPoint(
       gatherScenarioFacts(scenario, facts),
@@ -146,30 +136,6 @@ export function planRegion(
   return { summary: summarizePlan(request, plan, untested), ...plan };
 }
 
-const memberRequest = ({ kind, skipPreflight, recoveryPoint = 'latest' }: GroupRequest) => ({
-  kind,
-  skipPreflight,
-  recoveryPoint,
-});
-
-const rankOf = ({ outcome }: Prediction): number => Object.keys(OUTCOMES).indexOf(outcome);
-
-const worstOf = (predictions: readonly (Prediction | undefined)[]): Prediction =>
-  predictions
-    .filter((one) => one !== undefined)
-    .reduce((worst, one) => (rankOf(one) > rankOf(worst) ? one : worst));
-
-/** No application is more certain than its dependencies. Within a cycle, it starts without them, and may not work. */
-const inherited = (
-  key: string,
-  prediction: Prediction | undefined,
-  isAwaited: boolean,
-): Prediction | undefined =>
-  prediction && {
-    outcome: !isAwaited && prediction.outcome === 'WillNotReturn' ? 'Uncertain' : prediction.outcome,
-    basis: `it depends on ${key}`,
-  };
-
 /** @param uncopied warnings about the PVCs that no capture has seen */
 function planPoint(
   facts: ScenarioFacts,
@@ -188,22 +154,6 @@ function planPoint(
     : { ...known, warnings: [...emptyPvcWarnings(point), ...gapWarnings(facts, ...OF_NEWEST_POINT)] };
 }
 
-/** The keys of the scenarios that are not expected to pass the checks before a planned move. */
-function refusedMoves(
-  members: readonly Ordered[],
-  facts: OverviewFacts,
-  request: GroupRequest,
-): ReadonlySet<string> {
-  const isRefused = ({ scenario }: Ordered): boolean => {
-    const checked =
-      request.skipPreflight === true
-        ? { ...scenario, status: { ...scenario.status, feasibility: undefined } }
-        : scenario;
-    return predict(gatherScenarioFacts(checked, facts), memberRequest(request)).outcome === 'WillNotReturn';
-  };
-  return new Set(members.filter(isRefused).map(({ key }) => key));
-}
-
 function warningFinder(
   members: readonly Ordered[],
   all: readonly ScenarioObject[],
@@ -214,8 +164,11 @@ function warningFinder(
     all
       .filter((scenario) => isDueFor(request, scenario) && scenario.status.ownership === undefined)
       .filter((scenario) => whyTooNew(scenario, request.recoveryPoint) === undefined),
-  ).filter(({ key }) => !chosen.has(key));
-  const arrived = request.kind === 'Test' ? [] : all.filter((scenario) => !isDueFor(request, scenario));
+  ).filter(({ key, scenario }) => !chosen.has(key) && !isProvided(scenario));
+  const arrived =
+    request.kind === 'Test'
+      ? []
+      : all.filter((scenario) => !isDueFor(request, scenario) || isProvided(scenario));
   const present = new Set(
     [...members.map(({ scenario }) => scenario), ...arrived].flatMap(currentNamespaces),
   );

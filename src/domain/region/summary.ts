@@ -1,6 +1,7 @@
 /** Sums up the plan of a region in one sentence. A namespace counts as its worst scenario does. Pure. */
 import { counted } from '../counted.ts';
 import type { DataPrediction, Prediction } from '../overview/prediction.ts';
+import type { LeftOutScenario } from '../ownership/states.ts';
 import { formatDuration, type Millis, seconds } from '../time.ts';
 import type { GroupRequest } from './group.ts';
 
@@ -13,6 +14,7 @@ interface Counted extends Prediction {
 interface Plan {
   readonly scenarios: readonly Counted[];
   readonly unprotected: readonly { readonly name: string }[];
+  readonly leftOut: readonly LeftOutScenario[];
   readonly totalMillis: Millis;
 }
 
@@ -24,7 +26,7 @@ const listed = (counts: Readonly<Record<string, number>>): string =>
 /** @param unmeasured the number of scenarios whose time is estimated */
 export function summarizePlan(
   { kind, group }: GroupRequest,
-  { scenarios, unprotected, totalMillis }: Plan,
+  { scenarios, unprotected, leftOut, totalMillis }: Plan,
   unmeasured: number,
 ): string {
   const namespacesOf = (is: (scenario: Counted) => boolean) =>
@@ -57,6 +59,7 @@ export function summarizePlan(
     'will need a person': remove('NeedsAction'),
     uncertain: remove('Uncertain'),
     'will not return': lost,
+    'left out as newer than the chosen time': leftOut.filter(({ isTooNew }) => isTooNew).length,
   });
   const expected = count(({ outcome }) => outcome === 'Expected');
   const details = [listed({ tested: rest.size - expected, expected }), caveats()].filter(Boolean).join('; ');
