@@ -105,7 +105,7 @@ spec:
                   type: object
                   properties:
                     include:
-                      description: 'Names to protect; `*` matches any text. Default: all. With an empty list, the policy only reports coverage.'
+                      description: 'Names to protect; `*` matches any text. Default: all. A system namespace must be named in full. With an empty list, the policy only reports coverage.'
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -174,6 +174,36 @@ spec:
                         maxLength: 63
                       maxItems: 1024
                       x-kubernetes-list-type: atomic
+                objects:
+                  description: Cluster-scoped objects, and objects in system namespaces. The cluster's own components are never copied.
+                  type: object
+                  properties:
+                    include:
+                      description: Objects to protect. The scenario `kube-system` holds the cluster-scoped ones.
+                      type: array
+                      items:
+                        description: '`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
+                            message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
+                        type: string
+                        minLength: 3
+                        maxLength: 512
+                      maxItems: 256
+                      x-kubernetes-list-type: set
+                    ignore:
+                      description: Objects that are unprotected on purpose.
+                      type: array
+                      items:
+                        description: '`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
+                            message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
+                        type: string
+                        minLength: 3
+                        maxLength: 512
+                      maxItems: 256
+                      x-kubernetes-list-type: set
                 tiers:
                   description: Objectives by label. The first match applies, and a namespace without a match is not protected.
                   type: array
@@ -2613,6 +2643,64 @@ spec:
                           - message
                       maxItems: 1000
                       x-kubernetes-list-type: atomic
+                    objects:
+                      description: What users have added to the source at cluster scope and in system namespaces. Absent until that has been listed.
+                      type: object
+                      properties:
+                        counts:
+                          description: Numbers of objects.
+                          type: object
+                          properties:
+                            protected:
+                              description: Protected now.
+                              type: integer
+                              format: int64
+                            ignored:
+                              description: Unprotected on purpose, or empty.
+                              type: integer
+                              format: int64
+                            unprotected:
+                              description: Neither.
+                              type: integer
+                              format: int64
+                            present:
+                              description: The recovery region has an object of the same name.
+                              type: integer
+                              format: int64
+                          required:
+                            - protected
+                            - ignored
+                            - unprotected
+                            - present
+                        entries:
+                          description: What is not protected, with the ignored ones last.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: '`Kind/name` or `Kind/namespace/name`.'
+                                type: string
+                                maxLength: 512
+                              state:
+                                description: Its state.
+                                type: string
+                                enum:
+                                  - Unprotected
+                                  - Ignored
+                              message:
+                                description: The cause.
+                                type: string
+                                maxLength: 400
+                            required:
+                              - name
+                              - state
+                              - message
+                          maxItems: 300
+                          x-kubernetes-list-type: atomic
+                      required:
+                        - counts
+                        - entries
                   required:
                     - namespaces
                     - pvcs
@@ -2712,6 +2800,64 @@ spec:
                           - message
                       maxItems: 1000
                       x-kubernetes-list-type: atomic
+                    objects:
+                      description: What users have added to the source at cluster scope and in system namespaces. Absent until that has been listed.
+                      type: object
+                      properties:
+                        counts:
+                          description: Numbers of objects.
+                          type: object
+                          properties:
+                            protected:
+                              description: Protected now.
+                              type: integer
+                              format: int64
+                            ignored:
+                              description: Unprotected on purpose, or empty.
+                              type: integer
+                              format: int64
+                            unprotected:
+                              description: Neither.
+                              type: integer
+                              format: int64
+                            present:
+                              description: The recovery region has an object of the same name.
+                              type: integer
+                              format: int64
+                          required:
+                            - protected
+                            - ignored
+                            - unprotected
+                            - present
+                        entries:
+                          description: What is not protected, with the ignored ones last.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: '`Kind/name` or `Kind/namespace/name`.'
+                                type: string
+                                maxLength: 512
+                              state:
+                                description: Its state.
+                                type: string
+                                enum:
+                                  - Unprotected
+                                  - Ignored
+                              message:
+                                description: The cause.
+                                type: string
+                                maxLength: 400
+                            required:
+                              - name
+                              - state
+                              - message
+                          maxItems: 300
+                          x-kubernetes-list-type: atomic
+                      required:
+                        - counts
+                        - entries
                   required:
                     - namespaces
                     - pvcs

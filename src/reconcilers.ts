@@ -204,7 +204,10 @@ export function createReconcilers(
       owners,
       isForeign: foreign?.scenario,
     }),
-    policies: unless(foreign?.shared, drPolicyReconciler({ ...common, watched, metrics })),
+    policies: unless(
+      foreign?.shared,
+      drPolicyReconciler({ ...common, watched, metrics, lifetime: leadership.signal }),
+    ),
     capacity: regionOrder.reconcile,
     points: unless(foreign?.point, recoveryPointReconciler(common)),
     drills: unless(foreign?.region, drTestCleanupReconciler({ ...common, clusters, objectiveUid })),

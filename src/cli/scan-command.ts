@@ -4,14 +4,18 @@ import { fieldsAt } from '../api/fields.ts';
 import { controllerOf, type KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { counted } from '../domain/counted.ts';
+import { firstFew } from '../domain/first-few.ts';
+import { isClusterLevel } from '../domain/graph/cluster-components.ts';
 import { MAX_SCANNED_LENGTH } from '../domain/graph/infer/host-names.ts';
+import { isFinished } from '../domain/graph/omitted-objects.ts';
 import { formatBytes } from '../domain/mover/progress.ts';
 import { hasTerminated } from '../domain/pod-phase.ts';
+import { type UnheldObjects, unheldObjects } from '../domain/policy/added-objects.ts';
 import { type Scan, type ScannedApplication, scanCluster } from '../domain/policy/scan.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { inParallel } from '../kube/parallel.ts';
-import { withoutKeys } from '../replication/objects/editing.ts';
+import { briefMetadata, listInventory } from '../replication/source/inventory.ts';
 import type { Read } from './read-overview.ts';
 import { section } from './table.ts';
 import { json } from './terminal-escape.ts';
@@ -22,6 +26,9 @@ import {
   withObjective,
 } from './with-objective.ts';
 
+type Scanned = Scan & { readonly objects: UnheldObjects };
+
+/** These are read with their settings, and whoever owns them. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   '': [
     'Namespace',
@@ -60,7 +67,9 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
           { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
           async (cluster) => {
             const { value, notes } = await readObjects(cluster, cli.signal);
-            const scan = scanCluster(value);
+            const found = scanCluster(value);
+            const applications = new Set(found.applications.flatMap(({ namespaces }) => namespaces));
+            const scan = { ...found, objects: unheldObjects(value, applications, found.addOns) };
             const text = { text: scanText, policy: startingPolicy, json: () => json({ ...scan, notes }) }[
               options.output
             ](scan);
@@ -73,7 +82,8 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
 
 /** @throws KubeError, also if the namespaces cannot be listed */
 async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<readonly KubeObject[]>> {
-  const types = (await cluster.discover(signal)).filter(({ group, kind }) => KINDS[group]?.includes(kind));
+  const all = await cluster.discover(signal);
+  const types = all.filter(({ group, kind }) => KINDS[group]?.includes(kind));
   const notes: string[] = [];
   const lists = await inParallel(types, 3, async (type) => {
     // Helm's release records are large, and name no host in plain text.
@@ -88,7 +98,20 @@ async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<
       return [];
     }
   });
-  return { value: lists.flat(), notes: notes.toSorted() };
+  const keep = (object: KubeObject): boolean =>
+    isClusterLevel(object) || (object.metadata.ownerReferences === undefined && !isFinished(object));
+  const others = all.filter((type) => !types.includes(type));
+  const { objects, unread } = await listInventory(
+    cluster,
+    others,
+    { namespaces: [], isConfined: false, keep },
+    signal,
+  );
+  if (unread.size > 0)
+    notes.push(
+      `the result lacks these kinds, which could not be listed: ${firstFew([...unread.keys()].toSorted(), 10)}`,
+    );
+  return { value: [...lists.flat(), ...objects], notes: notes.toSorted() };
 }
 
 /** Only bare Pods and those of operators are not described by a workload. */
@@ -97,20 +120,14 @@ const isInformative = (object: KubeObject): boolean =>
   !(hasTerminated(object) || /^(apps|batch)\//.test(controllerOf(object)?.apiVersion ?? ''));
 
 /** Longer values are data, not settings. */
-function trimmed({
-  metadata: { managedFields: _managed, ...metadata },
-  binaryData: _binary,
-  ...object
-}: KubeObject): KubeObject {
+function trimmed({ binaryData: _binary, ...object }: KubeObject): KubeObject {
   const data = Object.entries(fieldsAt(object, 'data') ?? {}).filter(
     ([, value]) => String(value).length <= MAX_SCANNED_LENGTH,
   );
-  const annotations =
-    withoutKeys(metadata.annotations, ['kubectl.kubernetes.io/last-applied-configuration']) ?? {};
-  return { ...object, metadata: { ...metadata, annotations }, data: Object.fromEntries(data) };
+  return { ...object, metadata: briefMetadata(object), data: Object.fromEntries(data) };
 }
 
-function scanText({ applications, addOnReasons }: Scan): string {
+function scanText({ applications, addOnReasons, objects }: Scanned): string {
   const rows = applications.map(({ name, workloads, pvcs, databases, calls }) => [
     name,
     String(workloads),
@@ -137,6 +154,10 @@ function scanText({ applications, addOnReasons }: Scan): string {
       each(({ gaps }) => gaps),
     ),
     section(
+      "Cluster-scoped and system objects that need the policy's objects.include, unless the recovery cluster has them",
+      objects.keys.map((key) => [key]),
+    ),
+    section(
       'Writes that each capture would pause',
       each(({ pauses }) => pauses),
     ),
@@ -151,10 +172,19 @@ function scanText({ applications, addOnReasons }: Scan): string {
     .trimStart();
 }
 
+const objectsBlock = ({ include }: UnheldObjects): string =>
+  include.length === 0
+    ? ''
+    : `  objects:
+    # No application holds these. Move those that suit only this cluster to a list named ignore.
+    include:
+${include.map((pattern) => `      - ${json(pattern).trim()}\n`).join('')}`;
+
 const startingPolicy = ({
   applications,
   addOns,
-}: Scan): string => `# Replace the values in capital letters. The regions are the names that you give to kubectl dr region add.
+  objects,
+}: Scanned): string => `# Replace the values in capital letters. The regions are the names that you give to kubectl dr region add.
 apiVersion: ${API_VERSION}
 kind: DRPolicy
 metadata: { name: cluster, namespace: dr }
@@ -164,7 +194,7 @@ spec:
   namespaces:
     # Each region needs its own of these. Other add-ons are recovered only if the recovery cluster lacks them.
     ignore: ${JSON.stringify(addOns)}
-  tiers:
+${objectsBlock(objects)}  tiers:
     - { name: critical, matchLabels: { tier: critical }, objectives: { rpo: 5m, rto: 15m }, priority: 100 }
     - { name: standard, objectives: { rpo: 1h, rto: 4h } }
   template:

@@ -30,6 +30,7 @@ export const SECRETS = namespaced('', 'Secret');
 export const SERVICE_ACCOUNTS = namespaced('', 'ServiceAccount');
 export const SERVICES = namespaced('', 'Service');
 export const DEPLOYMENTS = namespaced('apps', 'Deployment');
+export const DAEMON_SETS = namespaced('apps', 'DaemonSet');
 export const STATEFUL_SETS = namespaced('apps', 'StatefulSet');
 export const CRON_JOBS = namespaced('batch', 'CronJob');
 export const JOBS = namespaced('batch', 'Job');
@@ -51,6 +52,6 @@ export const VALIDATING_WEBHOOKS = clusterScoped(ADMISSION, 'ValidatingWebhookCo
 export const POD_CONTROLLERS = [
   namespaced('apps', 'ReplicaSet'),
   STATEFUL_SETS,
-  namespaced('apps', 'DaemonSet'),
+  DAEMON_SETS,
   namespaced('', 'ReplicationController'),
 ];

@@ -14,12 +14,18 @@ export function policyMetrics(
   const known = new Map<string, RegionCoverage>();
   collectedGauges(registry)(
     'antipode_coverage',
-    "Namespaces and PVCs of a policy's region, by whether they are protected.",
+    "Namespaces, PVCs and added objects of a policy's region, by whether they are protected.",
     ['policy', 'kind', 'state'],
     (set) => {
-      for (const [policy, coverage] of [...known].filter(([, one]) => !isOutdated(one, clock.now())))
-        for (const kind of ['namespaces', 'pvcs'] as const)
-          for (const [state, count] of Object.entries(coverage[kind])) set({ policy, kind, state }, count);
+      for (const [policy, { namespaces, pvcs, objects }] of [...known].filter(
+        ([, one]) => !isOutdated(one, clock.now()),
+      ))
+        for (const [kind, counts] of Object.entries({
+          namespaces,
+          pvcs,
+          ...(objects && { objects: objects.counts }),
+        }))
+          for (const [state, count] of Object.entries(counts)) set({ policy, kind, state }, count);
     },
   );
   const conditions = conditionMetrics(registry, 'antipode_policy_condition', 'policy');

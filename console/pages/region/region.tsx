@@ -44,7 +44,7 @@ export function Region({ name }: { name: string }) {
       (kind === 'Failover' || !isDown) &&
       world.scenarios.some((scenario) => isDueFor(requestOf(kind), scenario)),
   );
-  const entries = coverageEntries(name, policies);
+  const entries = [...coverageEntries(name, policies), ...coverageEntries(name, policies, 'objects')];
   const executions = world.executions
     .filter(({ spec }) => spec.group?.region === name)
     .toSorted((a, b) => b.createdAt - a.createdAt);
@@ -76,7 +76,7 @@ export function Region({ name }: { name: string }) {
           <Table
             label="Namespaces and PVCs that are not protected"
             class="compact"
-            head={['Namespace or PVC', 'State', 'Cause']}
+            head={['Name', 'State', 'Cause']}
           >
             <Body>
               {entries.map((entry) => (

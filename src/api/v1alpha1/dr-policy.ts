@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { conditions, dnsLabel, timestamp } from './common.ts';
 import { drScenarioKind, drScenarioSpec } from './dr-scenario.ts';
-import { labelSelector, resources } from './dr-scenario-selection.ts';
+import { labelSelector, objectPatterns, resources } from './dr-scenario-selection.ts';
 import type { KindDefinition } from './kind-definition.ts';
 import { textMatching } from './text.ts';
 
@@ -38,13 +38,24 @@ export const drPolicySpec = z.object({
       include: patterns
         .optional()
         .describe(
-          'Names to protect; `*` matches any text. Default: all. With an empty list, the policy only reports coverage.',
+          'Names to protect; `*` matches any text. Default: all. A system namespace must be named in full. With an empty list, the policy only reports coverage.',
         ),
       selector: labelSelector.optional().describe('Labels that they must also have.'),
       ignore: patterns.optional().describe('Names that are unprotected on purpose.'),
     })
     .optional()
     .describe('The namespaces to protect. Default: all, except those of Kubernetes and Antipode.'),
+  objects: z
+    .object({
+      include: objectPatterns
+        .optional()
+        .describe('Objects to protect. The scenario `kube-system` holds the cluster-scoped ones.'),
+      ignore: objectPatterns.optional().describe('Objects that are unprotected on purpose.'),
+    })
+    .optional()
+    .describe(
+      "Cluster-scoped objects, and objects in system namespaces. The cluster's own components are never copied.",
+    ),
   tiers: z
     .array(tier)
     .min(1)
@@ -81,21 +92,45 @@ const counts = z.object({
   unprotected: z.int().describe('Neither.'),
 });
 
-const coverage = z.object({
-  observedAt: timestamp.optional().describe('When the region was last read, to the minute.'),
-  namespaces: counts.describe('Numbers of namespaces.'),
-  pvcs: counts.describe('Numbers of PVCs.'),
-  entries: z
+const entriesOf = (name: z.ZodString, max: number) =>
+  z
     .array(
       z.object({
-        name: z.string().max(317).describe('A namespace, or a PVC as `namespace/name`.'),
+        name,
         state: z.enum(['Unprotected', 'Ignored']).describe('Its state.'),
         message: z.string().max(400).describe('The cause.'),
       }),
     )
-    .max(MAX_COVERAGE_ENTRIES)
+    .max(max)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('What is not protected, with the ignored ones last.'),
+    .describe('What is not protected, with the ignored ones last.');
+
+export const MAX_OBJECT_ENTRIES = 300;
+
+const objectCoverage = z.object({
+  counts: counts
+    .extend({ present: z.int().describe('The recovery region has an object of the same name.') })
+    .describe('Numbers of objects.'),
+  entries: entriesOf(
+    z.string().max(512).describe('`Kind/name` or `Kind/namespace/name`.'),
+    MAX_OBJECT_ENTRIES,
+  ),
+});
+export type ObjectCoverage = z.infer<typeof objectCoverage>;
+
+const coverage = z.object({
+  observedAt: timestamp.optional().describe('When the region was last read, to the minute.'),
+  namespaces: counts.describe('Numbers of namespaces.'),
+  pvcs: counts.describe('Numbers of PVCs.'),
+  entries: entriesOf(
+    z.string().max(317).describe('A namespace, or a PVC as `namespace/name`.'),
+    MAX_COVERAGE_ENTRIES,
+  ),
+  objects: objectCoverage
+    .optional()
+    .describe(
+      'What users have added to the source at cluster scope and in system namespaces. Absent until that has been listed.',
+    ),
 });
 export type RegionCoverage = z.infer<typeof coverage>;
 

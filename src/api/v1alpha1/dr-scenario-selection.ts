@@ -19,9 +19,11 @@ const objectKey = textMatching(
   '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.',
 );
 
+export const MAX_OBJECT_PATTERNS = 256;
+
 export const objectPatterns = z
   .array(objectKey.describe('`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'))
-  .max(256)
+  .max(MAX_OBJECT_PATTERNS)
   .meta({ 'x-kubernetes-list-type': 'set' });
 
 export const labelSelector = z.object({

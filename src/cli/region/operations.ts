@@ -42,7 +42,7 @@ import {
   withAnswerOptions,
   withObjective,
 } from '../with-objective.ts';
-import { auditText, coverageText, leftOutText, planText } from './text.ts';
+import { auditText, coverageText, leftBehindText, leftOutText, planText } from './text.ts';
 
 interface RegionOptions
   extends StartOptions,
@@ -87,7 +87,11 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
           const plan = planRegion(request, facts, policies);
           const text =
             options.output === 'json'
-              ? json({ ...plan, coverage: coverageEntries(region, policies) })
+              ? json({
+                  ...plan,
+                  coverage: coverageEntries(region, policies),
+                  objects: coverageEntries(region, policies, 'objects'),
+                })
               : `${planText(plan)}${coverageText(region, policies, cli.clock.now())}`;
           return { kind: 'done', text, notes: [] };
         }),
@@ -108,7 +112,11 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
           const audit = auditOf(region, facts, options.since ?? parseTime('90d', facts.now));
           const text =
             options.output === 'json'
-              ? json({ ...audit, coverage: coverageEntries(region, policies) })
+              ? json({
+                  ...audit,
+                  coverage: coverageEntries(region, policies),
+                  objects: coverageEntries(region, policies, 'objects'),
+                })
               : `${auditText(audit)}${coverageText(region, policies, cli.clock.now())}`;
           return { kind: 'done', text, notes: [] };
         }),
@@ -252,7 +260,7 @@ async function operate(
     options.output,
     cli,
   )(
-    `${planText(plan)}\n${announcement(`${kind} of ${counted(plan.scenarios.length, 'scenario')}`, [groupConsequence(request, facts), ...point])}`,
+    `${planText(plan)}${kind === 'Failover' || kind === 'Switchover' ? leftBehindText(request.group.region, policies) : ''}\n${announcement(`${kind} of ${counted(plan.scenarios.length, 'scenario')}`, [groupConsequence(request, facts), ...point])}`,
   );
   const declined = moves(kind)
     ? await promptForName(region, 'move the applications', options, cli)

@@ -80,11 +80,34 @@ export function leftOutText(leftOut: readonly LeftOutScenario[]): string {
   return section('Left out', [...leftOut.map(({ key, message }) => [`${key}: ${message}`]), ...choice]);
 }
 
+/** An add-on has dozens of ignored objects, which share a row. */
+function objectRows(region: string, policies: readonly PolicyObject[], wanted: string): string[][] {
+  const entries = coverageEntries(region, policies, 'objects').filter(({ state }) => state === wanted);
+  if (wanted !== 'Ignored') return entries.map(({ name, message }) => [name, message]);
+  return [...groupBy(entries, ({ message }) => message)].map(([message, all]) => [
+    firstFew(
+      all.map(({ name }) => name),
+      1,
+    ),
+    message,
+  ]);
+}
+
+/** For the preview of a move, which has no coverage section. */
+export function leftBehindText(region: string, policies: readonly PolicyObject[]): string {
+  const names = objectRows(region, policies, 'Unprotected').flatMap(([name]) => name ?? []);
+  return names.length === 0
+    ? ''
+    : `${line(`No scenario holds these cluster-scoped or system objects, so create those that you need manually: ${firstFew(names, 10)}`)}.\n`;
+}
+
 export function coverageText(region: string, policies: readonly PolicyObject[], now: Instant): string {
-  const rows = (wanted: string) =>
-    coverageEntries(region, policies)
+  const rows = (wanted: string) => [
+    ...coverageEntries(region, policies)
       .filter(({ state }) => state === wanted)
-      .map(({ name, message }) => [`${name.includes('/') ? 'PVC' : 'namespace'} ${name}`, message]);
+      .map(({ name, message }) => [`${name.includes('/') ? 'PVC' : 'namespace'} ${name}`, message]),
+    ...objectRows(region, policies, wanted),
+  ];
   return `${section(
     'Coverage',
     describeCoverageOf(region, policies, now).map((text) => [text]),

@@ -49,6 +49,7 @@ function setup(...objects: KubeObject[]) {
   const reconcile = drPolicyReconciler({
     objective: objective.cluster,
     cachedObjective: objective.cluster,
+    lifetime: new AbortController().signal,
     watched: { executions: () => [] },
     clusters: {
       objective: objective.cluster,

@@ -18,6 +18,7 @@ import { type RegionObject } from '../../domain/overview/facts.ts';
 import { coverageOf } from '../../domain/policy/coverage.ts';
 import { dated } from '../../domain/policy/coverage-age.ts';
 import { generateScenarios, isGeneratedBy, POLICY_FIELD_MANAGER } from '../../domain/policy/generate.ts';
+import { objectCoverageOf, withInventory } from '../../domain/policy/object-coverage.ts';
 import { describeProblems, scenariosCondition } from '../../domain/policy/scenario-problems.ts';
 import { retentionProblem } from '../../domain/protection/retention.ts';
 import { type PolicyObject } from '../../domain/region/plan.ts';
@@ -27,14 +28,16 @@ import { KubeError } from '../../kube/errors.ts';
 import { after, done, keyText, type Reconcile } from '../../kube/reconciler.ts';
 import { createSlots } from '../../kube/slots.ts';
 import { type Metrics } from '../../metrics/metrics.ts';
+import { type ReadDeps } from '../background-read.ts';
 import { type Watched } from '../notifications/audience.ts';
 import { parsedScenarios } from '../region-order.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import { queuedToMove } from '../scenario-owners.ts';
 import { type Cause, type GatherDeps, gatherPolicy, type PolicyInputs } from './gather.ts';
+import { createInventoryCache, currentInventory, heldKeys, type InventoryCache } from './inventory.ts';
 import { type PolicySource } from './read-source.ts';
 
-export interface DRPolicyDeps extends GatherDeps {
+export interface DRPolicyDeps extends GatherDeps, ReadDeps {
   readonly objective: Cluster;
   readonly clusters: ScenarioClusters;
   readonly watched: Pick<Watched, 'executions'>;
@@ -48,6 +51,7 @@ interface PolicyCache {
   /** By scenario name: the manifest that was applied, and the version of the spec that resulted. */
   readonly applied: Map<string, string>;
   readonly inUse: PolicyInputs['inUse'];
+  readonly inventory: InventoryCache;
 }
 
 /** The policies of a region take turns, so that two do not both take a new namespace. */
@@ -61,7 +65,11 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
       deps.metrics.policy(keyText(key), undefined);
       return done;
     }
-    const cache = caches.get(keyText(key)) ?? { applied: new Map(), inUse: new Map() };
+    const cache = caches.get(keyText(key)) ?? {
+      applied: new Map(),
+      inUse: new Map(),
+      inventory: createInventoryCache(),
+    };
     caches.set(keyText(key), cache);
     const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
     const { updates, ...observed }: Result =
@@ -106,22 +114,27 @@ async function enforcePolicy(
 ): Promise<Result> {
   const list = async (): Promise<readonly KubeObject[]> =>
     (await deps.cachedObjective.list(resourceOf(drScenarioKind), {}, signal)).items;
+  const known = parsedScenarios(await list());
   const { source, recovery, following, inSource, inRecovery, problems } = await gatherPolicy(
     {
       policy,
       annotations: metadata.annotations,
-      scenarios: parsedScenarios(await list()),
+      scenarios: known,
       inUse: cache.inUse,
     },
     deps,
     signal,
   );
+  const inventory =
+    source && (await currentInventory(cache.inventory, policy, source.namespaces, known, deps, signal));
+  // What is left in a source that the applications have left may be outdated.
+  const selectable = inSource && withInventory(inSource, policy.spec, following ? undefined : inventory);
   const objects = await list();
   const scenarios = parsedScenarios(objects);
   const live = new Map(objects.map((one) => [keyText(one.metadata), one.metadata]));
   const rejections: string[] = [];
   const queued = queuedToMove(deps.watched.executions());
-  const manifests = generateScenarios(policy, inSource, scenarios, queued, inRecovery);
+  const manifests = generateScenarios(policy, selectable, scenarios, queued, inRecovery);
   for (const manifest of manifests) {
     const { name } = manifest.metadata;
     const before = live.get(keyText(manifest.metadata));
@@ -146,7 +159,15 @@ async function enforcePolicy(
   const [now, regions] = [deps.clock.now(), await readRegions(deps.cachedObjective, signal)];
   const coverageIn = (spec: PolicyObject['spec'], { namespaces, pvcs }: PolicySource): RegionCoverage =>
     dated(coverageOf({ ...policy, spec }, namespaces, pvcs, scenarios, now, regions), now);
-  const coverage = source && coverageIn(policy.spec, source);
+  const holders = inventory?.added.length ? scenarios : [];
+  const held = await heldKeys(cache.inventory, policy.spec.source.region, holders, deps.objective, signal);
+  const coverage = source && {
+    ...coverageIn(policy.spec, {
+      ...source,
+      namespaces: withInventory(source.namespaces, policy.spec, inventory),
+    }),
+    ...(inventory && { objects: objectCoverageOf(policy.spec, inventory, held, source.namespaces) }),
+  };
   const recoveryCoverage =
     recovery &&
     coverageIn({ ...policy.spec, source: policy.spec.recovery, recovery: policy.spec.source }, recovery);
@@ -165,6 +186,7 @@ async function enforcePolicy(
         [...rejected, ...problems],
         following ? [coverage, recoveryCoverage] : [coverage],
         note,
+        inventory ? undefined : (cache.inventory.failure?.message ?? 'they are being listed'),
       ),
       scenariosCondition(own, manifests.length - own.length, now),
     ],
@@ -188,11 +210,15 @@ function retentionConditions({ template, tiers }: PolicyObject['spec']): readonl
   return message === undefined ? [] : [{ type: 'RetentionValid', status: 'False', reason, message }];
 }
 
-/** @param coverages one for each region that the policy reports on; undefined if it was not read */
+/**
+ * @param coverages one for each region that the policy reports on; undefined if it was not read
+ * @param unread why the source has no recent inventory
+ */
 function conditionsOf(
   problems: readonly Cause[],
   coverages: readonly (RegionCoverage | undefined)[],
   notes: readonly string[] = [],
+  unread?: string,
 ): readonly ConditionUpdate[] {
   const [problem] = problems;
   const messages = problem
@@ -202,11 +228,26 @@ function conditionsOf(
     reason: problem?.reason ?? 'Generated',
     message: [...messages, ...notes].join('; '),
   };
-  const entries = coverages.flatMap((coverage) => coverage?.entries ?? []);
+  const entries = coverages.flatMap((coverage) => [
+    ...(coverage?.entries ?? []),
+    ...(coverage?.objects?.entries ?? []),
+  ]);
   const gaps = [...new Set(entries.filter(({ state }) => state === 'Unprotected').map(({ name }) => name))];
-  const covered: Cause & Pick<ConditionUpdate, 'status'> =
+  const withoutGaps: Cause & Pick<ConditionUpdate, 'status'> =
+    unread === undefined
+      ? {
+          status: 'True',
+          reason: 'Covered',
+          message: 'every namespace, PVC and added object is protected or ignored',
+        }
+      : {
+          status: 'Unknown',
+          reason: 'ObjectsUnread',
+          message: `cluster-scoped and system objects are not known: ${unread}`,
+        };
+  const covered: typeof withoutGaps =
     gaps.length === 0
-      ? { status: 'True', reason: 'Covered', message: 'every namespace and PVC is protected or ignored' }
+      ? withoutGaps
       : { status: 'False', reason: 'NotCovered', message: `not protected: ${firstFew(gaps, 10)}` };
   return [
     { type: 'Ready', status: problem === undefined ? 'True' : 'False', ...ready },

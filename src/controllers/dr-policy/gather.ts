@@ -4,6 +4,7 @@ import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import { type DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
 import { allows, toUse } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../../domain/overview/facts.ts';
 import {
@@ -98,6 +99,7 @@ export async function gatherPolicy(
   const isDoubtful = (one: SourceNamespace): boolean =>
     hasLeft &&
     !regenerated.has(one.name) &&
+    !isSystemNamespace(one.name) &&
     used?.has(one.name) !== false &&
     !one.isEmpty &&
     tierIndexOf(one, policy.spec) >= 0 &&

@@ -4,6 +4,7 @@ import { COPY_LABEL, FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../ap
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { allows, toUse } from '../../domain/access/grant.ts';
 import { isOpenIn } from '../../domain/fencing/epochs.ts';
+import { isClusterPlugin } from '../../domain/graph/cluster-components.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { areStarting, type SourceNamespace, scenarioNameOf } from '../../domain/policy/generate.ts';
@@ -19,6 +20,7 @@ import {
   ADMISSION_POLICIES,
   CONFIG_MAPS,
   CRON_JOBS,
+  DAEMON_SETS,
   DEPLOYMENTS,
   NAMESPACES,
   PODS,
@@ -131,13 +133,14 @@ async function contentOf(
   cluster: Cluster,
   now: Instant,
   signal: AbortSignal,
-): Promise<Pick<SourceNamespace, 'isEmpty' | 'isStarting'>> {
+): Promise<Pick<SourceNamespace, 'isEmpty' | 'isStarting' | 'hasPlugin'>> {
   const lists = await Promise.all(
-    [DEPLOYMENTS, STATEFUL_SETS].map((type) => cluster.list(type, { namespace }, signal)),
+    [DEPLOYMENTS, STATEFUL_SETS, DAEMON_SETS].map((type) => cluster.list(type, { namespace }, signal)),
   );
   const workloads = lists.flatMap(({ items }) => items);
   return {
     isEmpty: workloads.length === 0 && (await isEmpty(namespace, cluster, signal)),
+    hasPlugin: workloads.some(isClusterPlugin),
     isStarting: areStarting(workloads, now),
   };
 }

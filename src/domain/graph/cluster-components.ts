@@ -5,6 +5,7 @@
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refOf } from '../../api/object.ts';
+import { FIELD_MANAGER, SOURCE_UID_ANNOTATION } from '../../api/ownership.ts';
 import { fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
 import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
 import { isSuppliedByCluster, isSystemNamespace } from './cluster-supplied.ts';
@@ -12,6 +13,7 @@ import { inclusions } from './inclusions.ts';
 import { inferenceRules } from './infer/rules.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { podTemplatesOf } from './pod-template.ts';
+import { type Inclusion } from './types.ts';
 
 /** Whether the objects of a kind describe nodes, disks or addresses. Those that an application uses are its dependencies. */
 export const isInfrastructureKind = (kind: string): boolean =>
@@ -29,6 +31,8 @@ const DISTRIBUTION_NAME =
 const DISTRIBUTION_MANAGER =
   /^(kubeadm|kubelet|kube-apiserver|kube-controller-manager|kube-addon-manager|eks|k3s|rke2|k0s|talos|cluster-version-operator)([-@]|$)|^deploy@/;
 
+const EDITOR = /^kubectl-(annotate|edit|label|patch|rollout|set)$/;
+
 export const isWrittenByUser = (object: KubeObject): boolean => fieldManagersOf(object).some(isUserManager);
 
 /** Whether no application's namespace holds the object. */
@@ -37,7 +41,10 @@ export const isClusterLevel = ({ metadata: { namespace } }: KubeObject): boolean
 
 function isOfDistribution(object: KubeObject): boolean {
   const { name, labels, annotations, ownerReferences = [] } = object.metadata;
-  const managers = fieldManagersOf(object);
+  // An edit does not change who created the object.
+  const managers = fieldManagersOf(object).filter(
+    (manager) => manager !== FIELD_MANAGER && !EDITOR.test(manager),
+  );
   const urls = arrayAt(object, 'webhooks').map((webhook) => textAt(webhook, 'clientConfig', 'url') ?? '');
   return (
     isSuppliedByCluster(refOf(object)) ||
@@ -45,7 +52,9 @@ function isOfDistribution(object: KubeObject): boolean {
     DISTRIBUTION_NAME.test(name) ||
     Object.keys({ ...labels, ...annotations }).some((key) => DISTRIBUTION_LABEL.test(key)) ||
     annotations?.['objectset.rio.cattle.io/owner-gvk']?.startsWith('k3s.cattle.io/') === true ||
-    (managers.length > 0 && managers.every((manager) => DISTRIBUTION_MANAGER.test(manager))) ||
+    (managers.length > 0 &&
+      managers.every((manager) => DISTRIBUTION_MANAGER.test(manager)) &&
+      annotations?.[SOURCE_UID_ANNOTATION] === undefined) ||
     ownerReferences.some(({ kind }) => kind === 'Node') ||
     urls.some((url) => /^https:\/\/(127\.0\.0\.1|localhost)[:/]/.test(url)) ||
     bindsControlPlane(object) ||
@@ -85,15 +94,15 @@ const USE_RULES: ReadonlySet<string> = new Set(
   inferenceRules.map(({ name }) => name).filter((name) => name !== 'binding-subject'),
 );
 
-/** Returns the keys of the roots, of the objects that they use, and of those that serve them. */
+/** Finds the roots, the objects that they use, and those that serve them, by key. */
 export function withSupport(
   roots: readonly KubeObject[],
   others: readonly KubeObject[],
-): ReadonlySet<string> {
+): ReadonlyMap<string, Inclusion> {
   const keys = new Set(roots.map((root) => objectKey(root)));
   const rest = others.filter((object) => !keys.has(objectKey(object)) && !isSuppliedByCluster(refOf(object)));
   const follows = (rule: string): boolean => USE_RULES.has(rule);
-  return new Set(inclusions([...roots, ...rest], keys, { infer: true, follows }).keys());
+  return inclusions([...roots, ...rest], keys, { infer: true, follows });
 }
 
 /** k3s and RKE2 install their add-ons through HelmCharts. */

@@ -173,6 +173,10 @@ function withoutScenario(namespace: SourceNamespace, spec: DRPolicySpec): Verdic
     return unprotected(
       'it is fenced and has no scenario: get that from the store with kubectl dr export, and apply it',
     );
+  if (namespace.hasPlugin === true && tierIndexOf(namespace, spec) < 0)
+    return unprotected(
+      'it runs a network, storage or cloud plugin, which each cluster needs for itself: add it to namespaces.ignore, or name it in namespaces.include to copy and fence it anyway',
+    );
   return unprotected(
     tierIndexOf(namespace, spec) < 0
       ? 'no scenario or tier selects it: label it, or add it to namespaces.ignore'

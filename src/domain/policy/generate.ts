@@ -12,6 +12,7 @@ import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../ap
 import { covers } from '../access/grant.ts';
 import { DR_TEST_LABEL } from '../dr-test/network-policies.ts';
 import { STARTS_IN_RECOVERY_LABEL } from '../fencing/initial-placement.ts';
+import { isSystemNamespace, KUBE_SYSTEM } from '../graph/cluster-supplied.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { type Labels, matches, selectorAt } from '../graph/labels.ts';
 import { replicasOf } from '../graph/readiness/replicas.ts';
@@ -30,16 +31,7 @@ const TIER_LABEL = 'antipode.dev/tier';
 const APPLICATION_LABEL = 'antipode.dev/application';
 const IGNORE_LABEL = 'antipode.dev/ignore';
 
-const SYSTEM_NAMESPACES = [
-  'kube-system',
-  'kube-public',
-  'kube-node-lease',
-  'openshift',
-  'openshift-*',
-  'gke-managed-*',
-  'antipode-system',
-  MOVER_NAMESPACE,
-];
+const ANTIPODE_NAMESPACES = ['antipode-system', MOVER_NAMESPACE];
 
 export interface SourceNamespace {
   readonly name: string;
@@ -48,6 +40,8 @@ export interface SourceNamespace {
   readonly isEmpty: boolean;
   readonly isFenced: boolean;
   readonly isStarting?: boolean;
+  /** It runs one of the cluster's plugins, so a wildcard does not select it. */
+  readonly hasPlugin?: boolean;
   readonly createdAt?: Instant | undefined;
   /** A scenario has restored it, or has moved an application into it. */
   readonly hasMoved?: boolean;
@@ -64,28 +58,51 @@ export const areStarting = (workloads: readonly KubeObject[], now: Instant): boo
     .flatMap((workload) => replicasOf(workload) ?? [])
     .some(({ available, wanted }) => available < wanted);
 
-type NamedAndLabelled = Pick<SourceNamespace, 'name' | 'labels'>;
+type NamedAndLabelled = Pick<SourceNamespace, 'name' | 'labels' | 'hasPlugin'>;
 
 export function whyIgnored(
   { name, labels }: NamedAndLabelled,
   ignore: readonly string[] = [],
 ): string | undefined {
-  if (covers(SYSTEM_NAMESPACES, name) || labels[DR_TEST_LABEL] !== undefined)
+  if (isSystemNamespace(name) || ANTIPODE_NAMESPACES.includes(name) || labels[DR_TEST_LABEL] !== undefined)
     return 'it belongs to the cluster or to Antipode';
   if (labels[IGNORE_LABEL] === 'true') return `it has the label ${IGNORE_LABEL}`;
   return covers(ignore, name) ? 'it is listed in namespaces.ignore' : undefined;
 }
 
 /** @returns the index of its tier, or -1 if the policy does not select the namespace */
-export function tierIndexOf(namespace: NamedAndLabelled, { namespaces = {}, tiers }: DRPolicySpec): number {
+export function tierIndexOf(namespace: NamedAndLabelled, spec: DRPolicySpec): number {
+  const { namespaces = {}, tiers } = spec;
   const { include = ['*'], ignore } = namespaces;
+  const index = tiers.findIndex(({ matchLabels = {} }) => matches({ matchLabels }, namespace.labels));
+  if (isSystemNamespace(namespace.name)) {
+    if (!include.includes(namespace.name) && patternsIn(namespace.name, spec.objects?.include).length === 0)
+      return -1;
+    return index < 0 ? tiers.length - 1 : index;
+  }
   const isSelected =
     whyIgnored(namespace, ignore) === undefined &&
-    covers(include, namespace.name) &&
+    (namespace.hasPlugin === true ? include.includes(namespace.name) : covers(include, namespace.name)) &&
     matches(selectorAt(namespaces, 'selector') ?? {}, namespace.labels);
-  return isSelected
-    ? tiers.findIndex(({ matchLabels = {} }) => matches({ matchLabels }, namespace.labels))
-    : -1;
+  return isSelected ? index : -1;
+}
+
+/** Every cluster has kube-system, so its scenario holds the cluster-scoped objects too. */
+const patternsIn = (namespace: string, patterns: readonly string[] = []): readonly string[] =>
+  patterns.filter((pattern) => (pattern.split('/').slice(1).at(-2) ?? KUBE_SYSTEM) === namespace);
+
+function resourcesOf(namespaces: readonly string[], spec: DRPolicySpec): Fields {
+  const common = { ...spec.template?.resources, namespaces };
+  const system = namespaces.find(isSystemNamespace);
+  if (system === undefined) return common;
+  const include = patternsIn(system, spec.objects?.include);
+  const exclude = [...new Set([...(common.exclude ?? []), ...patternsIn(system, spec.objects?.ignore)])];
+  return {
+    ...common,
+    ...(spec.namespaces?.include?.includes(system) !== true && { includeKinds: ['Namespace'] }),
+    ...(include.length > 0 && { include }),
+    ...(exclude.length > 0 && { exclude }),
+  };
 }
 
 export const isGeneratedBy =
@@ -219,8 +236,14 @@ export function generateScenarios(
   return [...existing, ...created, ...followed].map((application) => manifestOf(application, policy));
 }
 
+/** A system namespace shares its scenario with no application. */
 export const applicationOf = ({ name, labels }: NamedAndLabelled): string =>
-  (labels[APPLICATION_LABEL] || name).toLowerCase().replaceAll(/[_.]/g, '-');
+  (isSystemNamespace(name) || isSystemNamespace(labels[APPLICATION_LABEL])
+    ? name
+    : labels[APPLICATION_LABEL] || name
+  )
+    .toLowerCase()
+    .replaceAll(/[_.]/g, '-');
 
 export const scenarioNameOf = (namespace: NamedAndLabelled): string =>
   boundedName(applicationOf(namespace), MAX_SCENARIO_NAME);
@@ -247,7 +270,7 @@ function manifestOf(
       recovery,
       objectives: tier.objectives,
       priority: tier.priority,
-      resources: { ...template?.resources, namespaces },
+      resources: resourcesOf(namespaces, policy.spec),
       ...(suspendedBecause !== undefined && { suspend: true }),
     },
   };

@@ -204,12 +204,15 @@ const reportsOn = (region: string, policies: readonly PolicyObject[]) =>
       : [];
   });
 
-/** Lists each namespace and PVC once, although several policies may report on a region. */
+/** Lists each namespace and PVC, or each object, once, although several policies may report on a region. */
 export function coverageEntries(
   region: string,
   policies: readonly PolicyObject[],
+  part?: 'objects',
 ): RegionCoverage['entries'] {
-  const entries = reportsOn(region, policies).flatMap(({ coverage }) => coverage?.entries ?? []);
+  const entries = reportsOn(region, policies).flatMap(
+    ({ coverage }) => (part ? coverage?.[part] : coverage)?.entries ?? [],
+  );
   return [...groupBy(entries, ({ name }) => name).values()].flatMap(
     (same) => same.find(({ state }) => state === 'Unprotected') ?? same.slice(0, 1),
   );
@@ -349,11 +352,15 @@ export function describeCoverageOf(
     const covered = spec.source.region === region ? findCondition(status.conditions, 'Covered') : undefined;
     if (coverage !== undefined && covered?.status !== 'Unknown' && isOutdated(coverage, now))
       return `DRPolicy ${namespace}/${name}: unknown (not updated since ${coverage.observedAt}: run kubectl dr doctor)`;
+    const objects = coverage?.objects?.counts;
+    const added = objects
+      ? `; ${counts(objects, 'cluster-scoped or system object')}, ${objects.present} in both regions`
+      : '';
     const stale =
       covered?.status === 'Unknown'
         ? ` (not read since ${covered.lastTransitionTime}: ${covered.message})`
         : '';
-    return `DRPolicy ${namespace}/${name}: ${coverage === undefined ? 'unknown' : `${counts(coverage.namespaces, 'namespace')}; ${counts(coverage.pvcs, 'PVC')}`}${stale}`;
+    return `DRPolicy ${namespace}/${name}: ${coverage === undefined ? 'unknown' : `${counts(coverage.namespaces, 'namespace')}; ${counts(coverage.pvcs, 'PVC')}`}${added}${stale}`;
   });
   return sentences.length === 0
     ? [`No DRPolicy reports on ${region}, so namespaces without a scenario are not known`]

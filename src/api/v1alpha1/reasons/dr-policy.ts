@@ -11,8 +11,11 @@ export const drPolicyReasons = {
     'Applications have left the source region, and the policy cannot protect some new namespaces. The message has the remedy.',
   SourceRebuilt: 'The source cluster was replaced. No scenario is added until you confirm the new one.',
   // Covered
-  Covered: 'Every namespace and PVC is protected, or ignored on purpose.',
-  NotCovered: 'Some namespaces or PVCs are not protected. See status.coverage and status.recoveryCoverage.',
+  Covered: 'Every namespace, PVC and added object is protected, or ignored on purpose.',
+  ObjectsUnread:
+    'The cluster-scoped objects and those in system namespaces have not been listed recently. The message has the cause.',
+  NotCovered:
+    'Some namespaces, PVCs or objects are not protected. See status.coverage and status.recoveryCoverage.',
   // ScenariosHealthy
   NoScenarioProblems:
     'Every generated scenario is protected and reports no problem, or is suspended or retired.',

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { ADDED, aBinding, COMPONENTS, SEALER } from '../../../test/support/cluster-level.ts';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
+import { objectKey } from '../../api/object.ts';
+import { unheldObjects } from './added-objects.ts';
+
+it('suggests what no application or ignored add-on holds, without dependencies and admission rules', () => {
+  const webhook = anObject('ValidatingWebhookConfiguration', 'audit', {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+  });
+  const accounted = [
+    aWorkload('Deployment', 'shop/web'),
+    aBinding('kube-system/web', 'reader', 'shop/default'),
+    aBinding('ci', 'admin', 'ci/runner'),
+  ];
+
+  const { keys, include } = unheldObjects(
+    [...COMPONENTS, ...SEALER, ...ADDED, webhook, ...accounted],
+    new Set(['shop']),
+    ['ci'],
+  );
+
+  expect(keys).toEqual([...SEALER, ...ADDED, webhook].map((object) => objectKey(object)).toSorted());
+  expect(include).toEqual([
+    'ClusterRoleBinding.rbac.authorization.k8s.io/on-call',
+    'Deployment.apps/kube-system/sealer',
+    'GlobalPolicy.net.example/deny',
+    'Secret/kube-system/key*',
+    'Tenant.teams.example/acme',
+  ]);
+});

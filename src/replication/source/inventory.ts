@@ -1,0 +1,73 @@
+/** Lists every kind of a cluster once, for `scan` and a policy's coverage. It keeps no data of Secrets or ConfigMaps. */
+import { arrayAt, fieldsAt, isFields } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
+import { isInfrastructureKind } from '../../domain/graph/cluster-components.ts';
+import { kindName } from '../../domain/graph/kinds.ts';
+import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { omit, withoutKeys } from '../objects/editing.ts';
+import { isCopyable } from './source.ts';
+
+export interface InventoryScope {
+  /** The kinds that are numerous are listed only in these namespaces. */
+  readonly namespaces: readonly string[];
+  /** Whether to read nothing outside those namespaces. */
+  readonly isConfined: boolean;
+  readonly keep: (object: KubeObject) => boolean;
+}
+
+const NUMEROUS: ReadonlySet<string> = new Set(['ConfigMap', 'Pod', 'Secret']);
+/** A workload or a Service stands for these. */
+const DERIVED: ReadonlySet<string> = new Set([
+  'ControllerRevision.apps',
+  'ReplicaSet.apps',
+  'Endpoints',
+  'EndpointSlice.discovery.k8s.io',
+]);
+
+/** @returns the objects, and why a kind could not be listed, by its name. @throws KubeError if the cluster does not answer */
+export async function listInventory(
+  cluster: Cluster,
+  types: readonly ResourceType[],
+  { namespaces, isConfined, keep }: InventoryScope,
+  signal: AbortSignal,
+): Promise<{ readonly objects: readonly KubeObject[]; readonly unread: ReadonlyMap<string, string> }> {
+  const requests = types.filter(isCopyable).flatMap((type) => {
+    const kind = kindName(type.group, type.kind);
+    if (DERIVED.has(kind) || isInfrastructureKind(kind) || (isConfined && !type.namespaced)) return [];
+    const places = isConfined || NUMEROUS.has(kind) ? namespaces.map((namespace) => ({ namespace })) : [{}];
+    return places.map((place) => ({ type, kind, place }));
+  });
+  const unread = new Map<string, string>();
+  const lists = await inParallel(requests, 3, async ({ type, kind, place }) => {
+    try {
+      return (await cluster.list(type, { ...place, keep, transform: outline }, signal)).items;
+    } catch (error) {
+      if (!(error instanceof KubeError) || (error.status === undefined && error.retry !== 'never'))
+        throw error;
+      // The kind has been removed, or was never listable.
+      if (error.code !== 'NotFound' && error.status !== 405) unread.set(kind, error.message);
+      return [];
+    }
+  });
+  return { objects: lists.flat(), unread };
+}
+
+/** Drops the bulk of the metadata, but keeps who wrote the object. */
+export const briefMetadata = (object: KubeObject): KubeObject['metadata'] => ({
+  ...object.metadata,
+  annotations:
+    withoutKeys(object.metadata.annotations, ['kubectl.kubernetes.io/last-applied-configuration']) ?? {},
+  managedFields: fieldManagersOf(object).map((manager) => ({ manager })),
+});
+
+function outline({ data: _data, binaryData: _binary, ...object }: KubeObject): KubeObject {
+  const brief = { ...object, metadata: briefMetadata(object) };
+  if (object.kind !== 'CustomResourceDefinition') return brief;
+  const versions = arrayAt(object, 'spec', 'versions')
+    .filter(isFields)
+    .map((version) => omit(version, ['schema']));
+  return { ...brief, spec: { ...fieldsAt(object, 'spec'), versions } };
+}
