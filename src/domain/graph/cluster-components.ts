@@ -10,7 +10,10 @@ import { fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
 import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
 import { isSuppliedByCluster, isSystemNamespace } from './cluster-supplied.ts';
 import { inclusions } from './inclusions.ts';
+import { affinityRule } from './infer/affinity.ts';
+import { controllerKeyRule } from './infer/controller-keys.ts';
 import { inferenceRules } from './infer/rules.ts';
+import { waveRule } from './infer/waves.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { podTemplatesOf } from './pod-template.ts';
 import { type Inclusion } from './types.ts';
@@ -91,7 +94,10 @@ export const isEvidentComponent = (object: KubeObject): boolean =>
 
 /** A binding's other subjects, and objects that only come earlier in a restore, belong to others. */
 const USE_RULES: ReadonlySet<string> = new Set(
-  inferenceRules.map(({ name }) => name).filter((name) => name !== 'binding-subject'),
+  inferenceRules
+    .filter((rule) => ![affinityRule, controllerKeyRule, waveRule].includes(rule))
+    .map(({ name }) => name)
+    .filter((name) => name !== 'binding-subject'),
 );
 
 /** Finds the roots, the objects that they use, and those that serve them, by key. */

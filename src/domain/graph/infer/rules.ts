@@ -5,6 +5,7 @@ import { isCustom, kindOf } from '../kinds.ts';
 import { accessRules } from './access.ts';
 import { admissionRule } from './admission.ts';
 import { affinityRule } from './affinity.ts';
+import { controllerKeyRule } from './controller-keys.ts';
 import { extensionRules } from './extension.ts';
 import { istioRules } from './istio.ts';
 import { kubevirtRules } from './kubevirt.ts';
@@ -30,6 +31,7 @@ export const inferenceRules: readonly Rule[] = [
   ...scalingRules,
   ...extensionRules,
   affinityRule,
+  controllerKeyRule,
   ...serviceNameRules,
   ...settingRules,
   ...operatorRules,

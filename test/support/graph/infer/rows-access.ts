@@ -87,6 +87,17 @@ export const rbacRows: readonly Row[] = [
     field: 'secrets[0].name',
   },
   {
+    rule: 'controller-key',
+    from: anObject('Deployment', 'shop/sealer'),
+    otherObjects: [
+      anObject('CustomResourceDefinition', 'seals.example.com'),
+      anObject('Secret', 'shop/key', { metadata: { labels: { 'seals.example.com/key': 'active' } } }),
+      anObject('Secret', 'shop/other', { metadata: { labels: { 'example.com/key': 'active' } } }),
+    ],
+    to: 'Secret/shop/key',
+    field: 'metadata.namespace',
+  },
+  {
     rule: 'token-account',
     from: accountToken('web'),
     to: 'ServiceAccount/shop/web',
