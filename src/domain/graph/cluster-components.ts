@@ -156,7 +156,7 @@ export function clusterComponents(objects: readonly KubeObject[]): ReadonlySet<s
 }
 
 /** The custom API groups that a role may change, without those that Kubernetes defines for many controllers. */
-const writtenGroupsOf = (role: KubeObject): readonly string[] =>
+export const writtenGroupsOf = (role: KubeObject): readonly string[] =>
   arrayAt(role, 'rules')
     .filter((rule) => arrayAt(rule, 'verbs').some((verb) => !['get', 'list', 'watch'].includes(String(verb))))
     .flatMap((rule) => arrayAt(rule, 'apiGroups').map(String))

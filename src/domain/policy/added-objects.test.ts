@@ -4,23 +4,25 @@ import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { objectKey } from '../../api/object.ts';
 import { unheldObjects } from './added-objects.ts';
 
-it('suggests what no application or ignored add-on holds, without dependencies and admission rules', () => {
+it('suggests what no application or ignored add-on holds, without dependencies, admission rules and regional settings', () => {
   const webhook = anObject('ValidatingWebhookConfiguration', 'audit', {
     apiVersion: 'admissionregistration.k8s.io/v1',
   });
+  const pool = anObject('RunnerPool', 'west', { apiVersion: 'ci.example/v1' });
   const accounted = [
     aWorkload('Deployment', 'shop/web'),
     aBinding('kube-system/web', 'reader', 'shop/default'),
-    aBinding('ci', 'admin', 'ci/runner'),
+    aBinding('ci', 'ci', 'ci/runner'),
+    anObject('ClusterRole', 'ci', { rules: [{ apiGroups: ['ci.example'], verbs: ['*'] }] }),
   ];
 
   const { keys, include } = unheldObjects(
-    [...COMPONENTS, ...SEALER, ...ADDED, webhook, ...accounted],
+    [...COMPONENTS, ...SEALER, ...ADDED, webhook, pool, ...accounted],
     new Set(['shop']),
     ['ci'],
   );
 
-  expect(keys).toEqual([...SEALER, ...ADDED, webhook].map((object) => objectKey(object)).toSorted());
+  expect(keys).toEqual([...SEALER, ...ADDED, webhook, pool].map((object) => objectKey(object)).toSorted());
   expect(include).toEqual([
     'ClusterRoleBinding.rbac.authorization.k8s.io/on-call',
     'Deployment.apps/kube-system/sealer',

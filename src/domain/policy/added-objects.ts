@@ -9,6 +9,7 @@ import {
   isWrittenByUser,
   releaseOf,
   withSupport,
+  writtenGroupsOf,
 } from '../graph/cluster-components.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { backendsOf } from '../graph/infer/extension.ts';
@@ -112,9 +113,11 @@ export function unheldObjects(
     objects.filter(({ metadata }) => applications.has(metadata.namespace ?? '')),
     shared,
   );
+  const added = addedObjects(objects);
+  const ofIgnored = new Set(added.filter(({ home = '' }) => ignored.includes(home)).map(({ key }) => key));
   const keys = new Set(
-    addedObjects(objects)
-      .filter(({ key, isComponent, home = '' }) => !isComponent && !held.has(key) && !ignored.includes(home))
+    added
+      .filter(({ key, isComponent }) => !isComponent && !held.has(key) && !ofIgnored.has(key))
       .map(({ key }) => key),
   );
   const gaps = shared.filter((object) => keys.has(objectKey(object)));
@@ -122,11 +125,14 @@ export function unheldObjects(
     gaps.filter((object) => podTemplatesOf(object).length > 0),
     gaps,
   );
-  // An admission rule that arrives early could reject the applications, so the user decides about those.
+  // The user decides about admission rules, which could reject the applications, and a regional add-on's settings.
+  const risky = new Set([
+    'admissionregistration.k8s.io',
+    ...shared.filter((object) => ofIgnored.has(objectKey(object))).flatMap(writtenGroupsOf),
+  ]);
   const roots = gaps.filter(
     (object) =>
-      groupOf(object.apiVersion) !== 'admissionregistration.k8s.io' &&
-      withWorkloads.get(objectKey(object))?.kind !== 'supports',
+      !risky.has(groupOf(object.apiVersion)) && withWorkloads.get(objectKey(object))?.kind !== 'supports',
   );
   const places = groupBy(roots, (object) => objectKey(object).slice(0, -object.metadata.name.length));
   const include = [...places].flatMap(([place, all]) => {
