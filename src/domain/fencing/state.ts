@@ -9,6 +9,7 @@ import {
 } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../conditions.ts';
+import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { isInitial } from './initial-placement.ts';
 import { abandonedTarget } from './unfenced-regions.ts';
 
@@ -67,6 +68,11 @@ export const undecided = ({ namespace, name }: Named, why: string): FencingState
 export const FORMER_REGION_ADVICE =
   'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
 
+export function systemNote({ namespaces }: Placement['active']): string {
+  const system = namespaces.filter(isSystemNamespace);
+  return system.length === 0 ? '' : `, except in ${system.join(', ')}, where nothing is stopped`;
+}
+
 /** The state once the fences match the placement. */
 export function stateAtRest(scenario: Named, placement: Placement): FencingState {
   const { active, left, state, settled } = placement;
@@ -86,7 +92,7 @@ export function stateAtRest(scenario: Named, placement: Placement): FencingState
       message: `${left.region} is fenced. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
     };
   const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
-  return { kind: 'Fenced', message };
+  return { kind: 'Fenced', message: `${message}${systemNote(active)}` };
 }
 
 export interface StateFacts {

@@ -17,6 +17,7 @@ import {
   scalesDown,
   staleRecords,
 } from '../../domain/gitops/helm-releases.ts';
+import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -61,7 +62,7 @@ export async function restoreHelmRecord(
 }
 
 async function readHistory(
-  { target: { cluster }, point }: RestoreContext,
+  { target: { cluster }, point, scenario }: RestoreContext,
   { key, captured, type }: DesiredObject,
   signal: AbortSignal,
 ): Promise<History> {
@@ -73,6 +74,9 @@ async function readHistory(
   const incoming = point.manifest.objects.flatMap((entry) =>
     isSibling(entry.key) ? (point.object(entry.key) ?? []) : [],
   );
+  // A release that a system namespace already has is left unchanged, so its history is too.
+  if (isSystemNamespace(namespace) && live.some((record) => !isOurs(record, scenario)))
+    return { live, incoming, kept: {} };
   return { live, incoming, kept: keptFor(newestRecord(live), newestRecord(incoming) ?? captured, point) };
 }
 
