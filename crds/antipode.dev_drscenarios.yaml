@@ -7151,6 +7151,9 @@ spec:
                         description: The object and field that name it.
                         type: string
                         maxLength: 512
+                      isOptional:
+                        description: Only a controller calls it.
+                        type: boolean
                     required:
                       - namespace
                       - evidence

@@ -4,13 +4,15 @@ import { dnsLabel, timestamp } from './common.ts';
 
 export const MAX_CALLS = 64;
 export const MAX_CALL_CHANGES = 16;
+export const MAX_EVIDENCE = 512;
 export const MAX_BREACHES = 32;
 
 export const callsStatus = z
   .array(
     z.object({
       namespace: dnsLabel.describe('The namespace that is called.'),
-      evidence: z.string().max(512).describe('The object and field that name it.'),
+      evidence: z.string().max(MAX_EVIDENCE).describe('The object and field that name it.'),
+      isOptional: z.boolean().optional().describe('Only a controller calls it.'),
     }),
   )
   .max(MAX_CALLS)

@@ -4,7 +4,14 @@
  */
 import { activeRegionOf } from '../overview/facts.ts';
 import { isActive } from '../ownership/owners.ts';
-import { type Dependency, isProvided, lacksRoom, MAX_PLATFORM_WAIT, type Ordered } from './order.ts';
+import {
+  type Dependency,
+  isProvided,
+  isRequired,
+  lacksRoom,
+  MAX_PLATFORM_WAIT,
+  type Ordered,
+} from './order.ts';
 
 interface WaitFacts {
   readonly order: ReadonlyMap<string, Ordered>;
@@ -38,7 +45,7 @@ export function awaitedScenario(
           isDeclared: false,
         },
     )
-    .filter(({ isPlatform }) => isPlatform !== true || waitedMillis < MAX_PLATFORM_WAIT)
+    .filter((one) => isRequired(one) || waitedMillis < MAX_PLATFORM_WAIT)
     .find((one) => isRecovering(one.key) || (isAutomatic && one.isDeclared && isStillHere(one.key)));
   if (needed !== undefined || !isAutomatic || !lacksRoom(scenario)) return needed;
   const all = [...order.values()];

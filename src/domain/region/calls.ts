@@ -1,9 +1,12 @@
 /** The dependencies of an application on other namespaces. Pure. */
+
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { MAX_CALLS } from '../../api/v1alpha1/dr-scenario-region.ts';
+import { MAX_CALLS, MAX_EVIDENCE } from '../../api/v1alpha1/dr-scenario-region.ts';
 import { type OutsideCall, outsideCalls } from '../graph/infer/service-names.ts';
+import { compareText } from '../graph/sorting.ts';
 import type { PointManifest } from '../protection/point.ts';
+import { optionalFirst } from './order.ts';
 
 export function callsOfPoint(
   {
@@ -33,13 +36,14 @@ export function confirmedCalls(
   calls: readonly OutsideCall[],
   exists: (namespace: string) => boolean,
 ): NonNullable<DRScenarioStatus['calls']> {
-  const evidence = new Map(
-    calls
-      .filter((call) => call.isCertain || exists(call.namespace))
-      .map((call) => [call.namespace, call.evidence]),
-  );
-  return [...evidence.keys()]
-    .toSorted()
-    .slice(0, MAX_CALLS)
-    .map((namespace) => ({ namespace, evidence: evidence.get(namespace) ?? '' }));
+  const confirmed = calls.filter((call) => call.isCertain || exists(call.namespace));
+  const strongest = new Map(optionalFirst(confirmed).map((call) => [call.namespace, call]));
+  return optionalFirst([...strongest.values()])
+    .slice(-MAX_CALLS)
+    .toSorted((a, b) => compareText(a.namespace, b.namespace))
+    .map(({ namespace, evidence, isOptional }) => ({
+      namespace,
+      evidence: evidence.slice(0, MAX_EVIDENCE),
+      ...(isOptional === true && { isOptional }),
+    }));
 }

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { app } from '../../../test/support/overview/region.ts';
-import { describeDependents, orderScenarios } from './order.ts';
+import { confirmedCalls } from './calls.ts';
+import { describeDependents, orderScenarios, requiredBefore } from './order.ts';
 
 it('puts a dependency before its important dependent, and both before the rest', () => {
   const order = orderScenarios([
@@ -73,4 +74,20 @@ it("counts another team's dependents without naming them", () => {
   ]);
 
   expect(describeDependents(order).get('dr/login')).toBe('shop, and 1 scenario in other namespaces');
+});
+
+it('waits for a scenario that only a controller calls, but does not require it', () => {
+  const call = { service: 'api', evidence: 'a field', isCertain: true };
+  const calls = confirmedCalls(
+    [
+      { ...call, namespace: 'db' },
+      ...['db', 'metrics'].map((namespace) => ({ ...call, namespace, isOptional: true })),
+    ],
+    () => true,
+  );
+
+  const shop = orderScenarios([app('shop', [], {}, { calls }), app('db'), app('metrics')]).at(-1);
+
+  expect(shop?.after.toSorted()).toEqual(['dr/db', 'dr/metrics']);
+  expect(shop && requiredBefore(shop, () => undefined)).toEqual(['dr/db']);
 });

@@ -18,7 +18,20 @@ export interface Dependency {
   readonly isDeclared: boolean;
   /** It only brings a controller. That may run although its scenario fails, and keeps running in the source. */
   readonly isPlatform?: boolean;
+  /** Only a controller calls it, for example to read the metric of an autoscaler. */
+  readonly isOptional?: boolean | undefined;
 }
+
+/** Whether a failover cannot start without it. */
+export const isRequired = ({ isPlatform, isOptional }: Dependency): boolean =>
+  isPlatform !== true && isOptional !== true;
+
+/** Of several entries for one target, a Map then keeps a required one. */
+export const optionalFirst = <
+  T extends { readonly evidence: string; readonly isOptional?: boolean | undefined },
+>(
+  all: readonly T[],
+): readonly T[] => all.toSorted((a, b) => Number(b.isOptional ?? false) - Number(a.isOptional ?? false));
 
 /** Its scenario may wait for a person or for DNS long after the controller has started. */
 export const MAX_PLATFORM_WAIT = minutes(5);
@@ -51,7 +64,7 @@ export const requiredBefore = (
   find: (key: string) => Ordered | undefined,
 ): readonly string[] => {
   const all = cycle.length === 1 ? dependencies : cycle.flatMap((key) => find(key)?.dependencies ?? []);
-  const required = new Set(all.flatMap(({ key, isPlatform }) => (isPlatform === true ? [] : key)));
+  const required = new Set(all.flatMap((one) => (isRequired(one) ? one.key : [])));
   return after.filter((key) => required.has(key));
 };
 
@@ -123,19 +136,17 @@ function dependencyFinder(
         owners.get(`${activeRegionOf(scenario)}/${namespace}`) ??
         owners.get(`${source.region}/${namespace}`) ??
         []
-      ).map(({ key }) => [key, { key, ...rest }] as const),
+      ).map(({ key }) => ({ key, ...rest })),
     );
     const platform = (infer ? (scenario.status.platform?.needs ?? []) : []).flatMap(
       ({ id, what, registry }) =>
         (providers.get(`${source.region}/${id}`) ?? [])
           .filter((one) => !currentNamespaces(one.scenario).some((name) => ignore.includes(name)))
           .map((one) => scenarioKeyOf(one.scenario))
-          .map(
-            (key) =>
-              [key, { key, evidence: what, isDeclared: false, isPlatform: registry !== true }] as const,
-          ),
+          .map((key) => ({ key, evidence: what, isDeclared: false, isPlatform: registry !== true })),
     );
-    return [...new Map<string, Dependency>([...platform, ...found]).values()].filter(
+    const all = optionalFirst<Dependency>([...platform, ...found]);
+    return [...new Map(all.map((one) => [one.key, one])).values()].filter(
       ({ key }) => key !== scenarioKeyOf(scenario),
     );
   };

@@ -22,7 +22,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   Pick<DRScenarioStatus, 'acceptedSpec'> = {
   observedGeneration: 1,
   phase: 'Protected',
-  calls: [{ namespace: 'identity', evidence: 'Deployment.apps/shop/web: env' }],
+  calls: [{ namespace: 'identity', evidence: 'Deployment.apps/shop/web: env', isOptional: true }],
   platform: {
     needs: [{ id: 'a', what: 'the registry hub.example', registry: true }],
     serves: ['b'],
