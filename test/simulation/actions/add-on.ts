@@ -15,6 +15,6 @@ export const ADD_ON_ACTIONS: Actions = {
 /** The others edit workloads behind the operator's back, or do not concern it. */
 export const WITH_ADD_ON: readonly string[] = [
   ...Object.keys(ADD_ON_ACTIONS),
-  ...'capture test restore-in-place failback region-failover region-switchover'.split(' '),
+  ...'capture test restore-in-place failback region-failover region-switchover region-failback'.split(' '),
   ...'outage partition flaky kill freeze fail-a-write disaster'.split(' '),
 ];
