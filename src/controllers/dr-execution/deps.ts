@@ -143,7 +143,7 @@ export interface Cache {
   /** The progress of a planned move's dry run, which may take several passes. */
   dryRun: DryRunProgress | undefined;
   /** When the preflight checks of a planned move passed: those of the store and permissions, and those of each region. */
-  readonly preflightPassed: Map<'access' | 'target' | 'source', Tick>;
+  readonly preflightPassed: Map<'access' | 'target' | 'source' | 'platform', Tick>;
   /** By step ID: when the requests of a planned move began to fail. */
   readonly failingSince: Map<string, Tick>;
   /** When the verify step last saw a broken database. */

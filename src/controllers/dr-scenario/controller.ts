@@ -33,7 +33,7 @@ import type { ReplicationDeps } from './deps.ts';
 import { dnsCheckRequestOf } from './dns/dns-checks.ts';
 import { startDueTest } from './dr-test/schedule.ts';
 import { startFailover } from './failover/start-failover.ts';
-import { platformStatusOf } from './feasibility/platform-view.ts';
+import { publishedPlatform } from './feasibility/platform-view.ts';
 import { feasibilityRequestOf } from './feasibility/request.ts';
 import { feasibilityView } from './feasibility/view.ts';
 import { finalizeScenario } from './fencing/finalize.ts';
@@ -312,7 +312,7 @@ function startJobs(
     announcements: ended?.announcements,
     feasibility: feasibilityView(inputs, decision, durations, feasibility, standing),
     calls: calls && standing && confirmedCalls(calls, standing.isProtected),
-    platform: platformStatusOf(feasibility, inputs.parsed.status),
+    platform: publishedPlatform(feasibility, inputs.parsed.status, decision),
     neededBy: standing?.neededBy,
     callsAsOf: feasibility?.footprint?.capturedAt,
     standby: standbyView(inputs, decision, standby),

@@ -9,6 +9,7 @@ import { mountsPvcs } from '../dr-test/changed-names.ts';
 import { missingInjectors } from '../feasibility/missing-dependencies/injectors.ts';
 import { kindName, kindOf } from '../graph/kinds.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../graph/pod-template.ts';
+import { applicationMatcher } from './clients.ts';
 import {
   type Controller,
   controllersOfKind,
@@ -34,19 +35,36 @@ export interface AddOnFacts {
   readonly kinds: readonly Kind[];
 }
 
+const homeOf = ({ workload }: Controller): string | undefined => workload.metadata.namespace;
+
 /** Lists the scenario's controllers, each with the kinds that it serves beyond its own namespace. */
 export function ownControllers({ own, source, kinds }: AddOnFacts): ReadonlyMap<Controller, readonly Kind[]> {
   const keys = new Set(own.map((object) => objectKey(object)));
   const serves = (one: Controller, kind: Kind): boolean =>
     [...one.rules.keys()].some(
       (scope) =>
-        scope !== one.workload.metadata.namespace &&
+        scope !== homeOf(one) &&
         evidenceFor(one, kind, scope) > EVIDENCE.possible &&
-        controllersOfKind(source, kind, scope).includes(one),
+        isForemost(one, kind, scope),
     );
+  // A client may write the status of the kinds that it submits, but their operator serves more of the API group.
+  const isForemost = (one: Controller, kind: Kind, scope: string | undefined): boolean => {
+    const rivals = controllersOfKind(source, kind, scope);
+    const reach = (other: Controller): number =>
+      kinds.filter((each) => each.group === kind.group && evidenceFor(other, each, scope) > EVIDENCE.possible)
+        .length;
+    return (
+      rivals.includes(one) &&
+      (kind.group.endsWith(INGRESSES.group) ||
+        rivals.every((other) => homeOf(other) === homeOf(one) || reach(other) <= reach(one)))
+    );
+  };
+  const candidates = source.controllers.filter(({ key, workload }) => keys.has(key) && !mountsPvcs(workload));
+  if (candidates.length === 0) return new Map();
+  const isApplication = applicationMatcher(own);
   return new Map(
-    source.controllers
-      .filter(({ key, workload }) => keys.has(key) && !mountsPvcs(workload))
+    candidates
+      .filter((one) => !isApplication(one))
       .map((one) => [one, kinds.filter((kind) => serves(one, kind))] as const)
       .filter(([one, served]) => served.length > 0 || supportsExtensions(one)),
   );
@@ -80,18 +98,22 @@ export function addOnStatus(
   const rest = own.filter(
     (one) => podTemplatesOf(one).length > 0 && !keys.has(objectKey(one)) && one.kind !== 'Job',
   );
-  const homes = new Set([...controllers.keys()].map(({ workload }) => workload.metadata.namespace));
+  const homes = new Set([...controllers.keys()].map(homeOf));
   const hasData = own.some(
     ({ kind, metadata }) => kind === 'PersistentVolumeClaim' || !homes.has(metadata.namespace),
   );
   const isOnlyControllers = main.length > 0 && rest.length === 0 && !hasData;
   // An operator whose only resources are beside it is a part of that application.
-  const isShared =
-    used.some((one) => one.metadata.namespace !== undefined && isOthers(one)) ||
-    main.some(([one]) => extendsOthers(one)) ||
-    (isOnlyControllers && used.every(isOthers));
-  if (!isShared) return {};
+  const ofOthers = used.filter((one) => one.metadata.namespace !== undefined && isOthers(one));
+  const needed = main.filter(
+    ([one, kinds]) => ofOthers.some((object) => isServedBy(object, one, kinds, source)) || extendsOthers(one),
+  );
+  // The webhooks of a controller run beside it.
+  const sharedHomes =
+    isOnlyControllers && used.every(isOthers) ? homes : new Set(needed.map(([one]) => homeOf(one)));
+  if (sharedHomes.size === 0) return {};
   const shared = [...controllers.keys()]
+    .filter((one) => sharedHomes.has(homeOf(one)))
     .slice(0, MAX_CALLS)
     .map(({ workload: { kind, metadata } }) => `${kind}/${metadata.namespace}/${metadata.name}`);
   const isProvided =
@@ -139,6 +161,11 @@ function hasEquivalent(
   return installed.some(
     (other) =>
       other.extensions.some((one) => extensions.has(objectKey(one))) ||
-      telling.filter((kind) => evidenceFor(other, kind) > EVIDENCE.possible).length * 2 > telling.length,
+      // A dashboard may change every kind of a group, without being its operator.
+      telling.filter(
+        (kind) => evidenceFor(other, kind) >= Math.max(EVIDENCE.likely, evidenceFor(controller, kind)),
+      ).length *
+        2 >
+        telling.length,
   );
 }

@@ -177,7 +177,7 @@ export function dueMembers(
   ).length;
   const due = new Set<string>();
   const fitting: string[] = [];
-  const earlier = new Set<string>();
+  const earlier = new Map<string, StepStatus>();
   for (const step of open) {
     const key = subjectOf(step);
     const { scenario, cycle = [key], after = [] } = order.get(key) ?? {};
@@ -185,9 +185,9 @@ export function dueMembers(
     // One that does not fit would take the nodes of those before it.
     const mayStart = isQueuedMember(step) && (fits || fitting.every((other) => cycle.includes(other)));
     // The order may have changed since the plan, so only earlier steps are awaited.
-    const awaitsPlatform = kind === 'Failover' && after.some((other) => earlier.has(other));
-    if (step.appliedAt === undefined || now - Date.parse(step.appliedAt) < MAX_PLATFORM_WAIT)
-      earlier.add(key);
+    const awaitsPlatform =
+      kind === 'Failover' && after.some((other) => isAwaited(earlier.get(other), step, now));
+    earlier.set(key, step);
     if (mayStart && !awaitsPlatform && busy + due.size < atOnce) for (const member of cycle) due.add(member);
     if (fits) fitting.push(key);
   }
@@ -211,4 +211,11 @@ export function isStartingOthers(
     steps.some((step) => subjectOf(step) === key) &&
     steps.some(({ appliedAt = '' }) => now - Date.parse(appliedAt) < 2 * SLOT_TIME)
   );
+}
+
+/** An add-on that is still waiting for its own dependencies may never start, so that wait is limited too. */
+function isAwaited(addOn: StepStatus | undefined, waiting: StepStatus, now: Instant): boolean {
+  if (addOn === undefined) return false;
+  const since = addOn.phase === 'Pending' ? waiting.startedAt : addOn.appliedAt;
+  return since === undefined || now - Date.parse(since) < MAX_PLATFORM_WAIT;
 }

@@ -10,6 +10,7 @@ import type { OpenPoint } from '../engine.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { beingDeleted, blockerFromError, foreign, type RestoreBlocker } from './blockers.ts';
 import { decideInTarget } from './decide-in-target.ts';
+import { describeDeniedPermission } from './system-permissions.ts';
 import type { Target } from './target.ts';
 
 /** The maximum number of concurrent requests. */
@@ -51,6 +52,7 @@ export async function preflight(
         return await inspect(group, inspection, signal);
       } catch (error) {
         if (signal.aborted || !(error instanceof KubeError)) throw error;
+        if (describeDeniedPermission(group.first.key, point, error) !== undefined) return [];
         const blocker = blockerFromError(group.first.key, error);
         return [blocker.kind === 'blocked' ? { ...blocker, isUnreadable: true } : blocker];
       }

@@ -12,6 +12,7 @@ import type { RestoreContext } from './context.ts';
 import { restoreIdentity } from './identity.ts';
 import { startIfManual } from './kubevirt.ts';
 import { OBJECT_REFUSALS, restoreObject } from './object.ts';
+import { describeDeniedPermission } from './system-permissions.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
 const MAX_IN_PROGRESS = 64;
@@ -35,7 +36,7 @@ export async function restoreObjects(
       // An abort comes from the caller, so it is not an outcome.
       if (signal.aborted || !(error instanceof KubeError)) throw error;
       isStopped ||= !OBJECT_REFUSALS.has(error.code);
-      return blockerFromError(key, error);
+      return withoutPermission(replay, key, error) ?? blockerFromError(key, error);
     }
   };
   // Prerequisites come earlier in `keys` and start first, so waiting for them cannot deadlock.
@@ -45,6 +46,17 @@ export async function restoreObjects(
     return outcome;
   });
   return outcomes.filter((outcome) => outcome !== undefined);
+}
+
+/** Only a move continues without a permission in kube-system. A standby or a Restore reports the denial. */
+function withoutPermission(
+  { point, scenario }: RestoreContext,
+  key: string,
+  error: KubeError,
+): ApplyOutcome | undefined {
+  const object = point.object(key);
+  const note = scenario.adoption && describeDeniedPermission(key, point, error);
+  return object === undefined || note === undefined ? undefined : { kind: 'applied', object, note };
 }
 
 /** @throws KubeError */

@@ -3,7 +3,7 @@ import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
-import { unprovisionablePvcs } from './move-preflight.ts';
+import { unfencedData, unprovisionablePvcs } from './move-preflight.ts';
 
 const root = { uid: 0, gid: 0, mode: 0o755 };
 const restic = { repository: 'db', snapshot: '', key: '', root, bytes: 0, bytesUploaded: 0, fullReadAt: '' };
@@ -23,4 +23,15 @@ test.each([
   const point = { manifest: { ...manifestOf(), volumes }, digest: '', object: () => pvc };
 
   expect(await unprovisionablePvcs(point, home.cluster, new AbortController().signal)).toHaveLength(count);
+});
+
+test('replicated data in a system namespace stops a planned move', () => {
+  const keys = ['kube-system/cache', 'kube-system/db', 'shop/db'].map(
+    (name) => `PersistentVolumeClaim/${name}`,
+  );
+  const objects = keys.map((key) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 }));
+
+  expect(unfencedData({ ...manifestOf({ objects }), volumesWithoutData: keys.slice(0, 1) })).toEqual([
+    expect.stringContaining('kube-system/db'),
+  ]);
 });

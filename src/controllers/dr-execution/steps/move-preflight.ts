@@ -4,7 +4,7 @@
  */
 
 import { textAt } from '../../../api/fields.ts';
-import { controllerOf, objectKey } from '../../../api/object.ts';
+import { controllerOf, objectKey, parseRefKey } from '../../../api/object.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { findingAbout, neededToRestart } from '../../../domain/execution/restore-checks.ts';
@@ -12,6 +12,7 @@ import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
+import { isSystemNamespace } from '../../../domain/graph/cluster-supplied.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain/time.ts';
@@ -42,6 +43,7 @@ import { checkRecoveryCapacity } from '../../dr-scenario/feasibility/recovery-ca
 import { deployerCheckOf } from './deployers.ts';
 import { shouldGiveUp } from './give-up.ts';
 import type { RestoreContext } from './in-region.ts';
+import { controllerProblems } from './move-controllers.ts';
 import { type StepContext } from './step.ts';
 
 /** How long one pass sends dry-run requests. */
@@ -78,6 +80,7 @@ async function runPendingChecks(
     ['access', checkAccess],
     ['target', checkTarget],
     ['source', checkSource],
+    ['platform', checkPlatform],
   ] as const) {
     if (cache.preflightPassed.has(name)) continue;
     const obstacle = await attemptCheck(check(context, signal), context, signal);
@@ -196,10 +199,7 @@ async function checkTarget(context: RestoreContext, signal: AbortSignal): Promis
     problems.push(...(await unprovisionablePvcs(point, target, signal)));
   if (problems.length === 0) return undefined;
   cache.dryRun = undefined;
-  return {
-    kind: 'failed',
-    message: `${target.name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
-  };
+  return cannotTakeOver(target, problems);
 }
 
 /**
@@ -227,6 +227,36 @@ async function checkSource(
     message: `${firstFew(missing, 3)} was deleted in ${from.region}, so the Pods that use it would not start again in either region. Restore it from recovery point ${plan.recoveryPoint}, or run kubectl dr capture if it is no longer needed. ${SKIP_PREFLIGHT_HINT}`,
   };
 }
+
+/** @throws KubeError */
+async function checkPlatform(context: RestoreContext, signal: AbortSignal): Promise<Observation | undefined> {
+  const { world, point, target, deps } = context;
+  if (world.execution.spec.skipPreflight === true) return undefined;
+  const access = deps.clusters.region(world.plan.sourceRegion);
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const problems = [
+    ...unfencedData(point.captured),
+    ...(await controllerProblems(access.cluster, context, signal)),
+  ];
+  return problems.length === 0 ? undefined : cannotTakeOver(target, problems);
+}
+
+const cannotTakeOver = ({ name }: Cluster, problems: readonly string[]): Observation => ({
+  kind: 'failed',
+  message: `${name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
+});
+
+/** A planned move promises to lose nothing, but it stops no Pod in a system namespace. */
+export const unfencedData = ({ objects, volumesWithoutData }: OpenPoint['manifest']): readonly string[] =>
+  objects
+    .filter(
+      ({ key }) =>
+        isPvcKey(key) && isSystemNamespace(parseRefKey(key)?.namespace) && !volumesWithoutData.includes(key),
+    )
+    .map(
+      ({ key }) =>
+        `${key} would lose writes, because a system namespace is never fenced: move its workload to a namespace of its own`,
+    );
 
 /** The hand-over compares only names, sizes and times, to keep the downtime short. @throws KubeError, StoreError */
 async function comparePrefills(

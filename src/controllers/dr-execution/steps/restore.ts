@@ -19,6 +19,7 @@ import { isParked, unpark } from '../../../fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
+import { isOptionalPermission } from '../../../replication/restore/system-permissions.ts';
 import { afterRestore } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
@@ -121,7 +122,9 @@ async function awaitReady(unit: string, context: RestoreContext, signal: AbortSi
   const { reader, point, cache } = context;
   const keys = cache.unready.get(unit) ?? objectsOfUnit(point.manifest, unit) ?? [];
   const live = await Promise.all(
-    keys.map(async (key) => ({ key, object: await reader.object(key, signal) })),
+    keys
+      .filter((key) => !isOptionalPermission(key, point))
+      .map(async (key) => ({ key, object: await reader.object(key, signal) })),
   );
   const present = live.map(({ object }) => object).filter((object) => object !== undefined);
   const source = { target: reader.cluster, rules: context.rules, manifest: point.manifest };

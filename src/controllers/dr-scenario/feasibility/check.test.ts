@@ -426,3 +426,16 @@ describe('the feasibility status', () => {
     expect(viewOf(protectedBy('p1'), undefined)).toBeUndefined();
   });
 });
+
+it('repeats a failed comparison of the controllers without repeating the dry run', async () => {
+  const { clock, rehearsed, pass } = setting([aPoint('p1')]);
+  const first = await pass(protectedBy('p1'), undefined);
+  await clock.advance(minutes(1));
+
+  const second = await pass(
+    protectedBy('p1'),
+    first && { ...first, platform: { kind: 'failed', problem: 'busy' } },
+  );
+
+  expect([second?.platform?.kind, rehearsed.length]).toEqual(['answered', 1]);
+});

@@ -63,6 +63,8 @@ export interface FeasibilityCache {
     | undefined;
   /** Undefined while a region is down. */
   readonly platform?: Answer<PlatformResult> | undefined;
+  /** When `platform` was read. It is refreshed more often than the dry run, which costs a request for each object. */
+  readonly comparedAt?: Tick | undefined;
   /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: RecoveryDryRun;
   readonly checkedAt: Tick | undefined;
@@ -105,17 +107,19 @@ export async function checkFeasibility(
   if (!isDue(cache, request, deps.clock.tick())) return cache;
   const { namespace, name } = request.scenario;
   const { region } = request.spec.recovery;
-  let { footprint, platform } = cache ?? {};
+  let { footprint, comparedAt } = cache ?? {};
+  let platform = cache?.generation === request.generation ? cache.platform : undefined;
   try {
     const opened = await openPoint(request, cache, deps, signal);
     if (opened !== cache?.inProgress?.opened) {
       footprint = footprintOf(opened, request);
       platform = await comparePlatforms(opened, request, deps, signal);
+      comparedAt = deps.clock.tick();
     }
     const result = await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
       runPass(request, cache, opened, deps, limited),
     );
-    return { ...result, footprint, platform };
+    return { ...result, footprint, platform, comparedAt };
   } catch (error) {
     signal.throwIfAborted();
     const isTimeout = error instanceof DeadlineExceededError;
@@ -157,16 +161,23 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
   const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);
   if (cache === undefined || age === undefined) return true;
   if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
-  if (!hasSameRules(cache, request)) return true;
+  if (!hasSameRules(cache, request) || isComparisonDue(cache, now)) return true;
   const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
   return age >= (isSame ? lifetimeOf(cache) : MIN_INTERVAL);
 }
 
-function lifetimeOf({ answer, platform }: FeasibilityCache): Millis {
+function isComparisonDue({ platform, comparedAt }: FeasibilityCache, now: Tick): boolean {
+  if (platform === undefined || comparedAt === undefined) return false;
+  const age = between(comparedAt, now);
+  return platform.kind === 'failed'
+    ? age >= RETRY_DELAY
+    : age >= REFUSED_INTERVAL && platform.value.unserved.some(({ impact }) => impact !== 'unmanaged');
+}
+
+function lifetimeOf({ answer }: FeasibilityCache): Millis {
   const findings = answer.kind === 'rehearsed' ? answer.findings : [];
-  if (platform?.kind === 'failed' || findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
-  const isUnserved = platform?.value.unserved.some(({ impact }) => impact !== 'unmanaged') === true;
-  return isUnserved || findings.some(isCertainFailure) ? REFUSED_INTERVAL : REFRESH_INTERVAL;
+  if (findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
+  return findings.some(isCertainFailure) ? REFUSED_INTERVAL : REFRESH_INTERVAL;
 }
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;

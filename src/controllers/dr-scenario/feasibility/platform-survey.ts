@@ -20,6 +20,8 @@ const LIFETIME = { forEachObject: millis(10), longest: minutes(2) };
 export interface Reading {
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** Whether to ignore an earlier result. */
+  readonly isFresh?: boolean;
 }
 
 /** @throws KubeError */
@@ -57,12 +59,33 @@ function withoutHistory({
 export const identityOnly = ({ apiVersion, kind, metadata, spec }: KubeObject): KubeObject =>
   withoutHistory({ apiVersion, kind, metadata, spec: pick(fieldsAt(spec), ['ingressClassName']) });
 
+type Result<T> = { readonly at: Tick; readonly lifetime: number } & (
+  | { readonly value: T }
+  | { readonly error: KubeError }
+);
+
 function survey<T>(kinds: readonly string[], summarise: (objects: readonly KubeObject[]) => T) {
-  const results = new WeakMap<Cluster, { readonly value: T; readonly at: Tick; readonly lifetime: number }>();
-  return async (cluster: Cluster, { clock, signal }: Reading): Promise<T> => {
-    const known = results.get(sharedClient(cluster));
-    if (known !== undefined && between(known.at, clock.tick()) < known.lifetime) return known.value;
-    const objects = await listEverywhere(cluster, kinds, signal);
+  const results = new WeakMap<Cluster, Result<T>>();
+  return async (cluster: Cluster, { clock, signal, isFresh }: Reading): Promise<T> => {
+    const start = clock.tick();
+    const known = isFresh === true ? undefined : results.get(sharedClient(cluster));
+    if (known !== undefined && between(known.at, start) < known.lifetime) {
+      if ('error' in known) throw known.error;
+      return known.value;
+    }
+    const objects = await listEverywhere(cluster, kinds, signal).catch((cause: unknown) => {
+      // Otherwise each scenario in turn would repeat the lists that a region is too slow for.
+      const error =
+        cause instanceof KubeError
+          ? cause
+          : new KubeError('Unreachable', `${cluster.name} did not list its objects in time`, {
+              cluster: cluster.name,
+              cause,
+            });
+      const at = clock.tick();
+      results.set(sharedClient(cluster), { error, at, lifetime: between(start, at) });
+      throw cause;
+    });
     const tests = new Set(
       objects.flatMap(({ kind, metadata }) =>
         kind === 'Namespace' && metadata.labels?.[DR_TEST_LABEL] ? metadata.name : [],

@@ -1,11 +1,37 @@
 /** Combines the platform check with the other scenarios of the region. Without a new result, the last one stands. Pure. */
-import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+
+import { isDeepStrictEqual } from 'node:util';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
 import { judgePlatform } from '../../../domain/platform/findings.ts';
 import type { Standing } from '../../region-order.ts';
+import type { Decision } from '../decide.ts';
 import type { FeasibilityCache } from './check.ts';
 
-export function platformStatusOf(
+/** What decides whether a failover may leave out the scenario, or a fence its controllers. */
+const basisOf = (spec: DRScenarioSpec | undefined) =>
+  spec && [
+    spec.source.region,
+    spec.recovery.region,
+    spec.resources,
+    spec.dns.records,
+    spec.dependencies.infer,
+  ];
+
+/** An edit takes effect at once, because no check may be possible before the failover. */
+export function publishedPlatform(
+  cache: FeasibilityCache | undefined,
+  before: DRScenarioStatus,
+  { accepted, acceptedGeneration = 0 }: Pick<Decision, 'accepted' | 'acceptedGeneration'>,
+): DRScenarioStatus['platform'] {
+  const status = platformStatusOf(cache?.generation === acceptedGeneration ? cache : undefined, before);
+  if (status === undefined || isDeepStrictEqual(basisOf(accepted), basisOf(before.acceptedSpec)))
+    return status;
+  const { addOn: _, shared, ...links } = status;
+  return { ...links, ...(shared && accepted?.dependencies.infer === true && { shared }) };
+}
+
+function platformStatusOf(
   cache: FeasibilityCache | undefined,
   before: DRScenarioStatus,
 ): DRScenarioStatus['platform'] {

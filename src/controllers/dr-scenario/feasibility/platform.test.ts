@@ -8,8 +8,11 @@ import { SCENARIO_LABEL } from '../../../api/ownership.ts';
 import { readinessSignalsOf } from '../../../domain/graph/readiness/signals.ts';
 import { judgePlatform } from '../../../domain/platform/findings.ts';
 import { dueMembers, groupMembers, groupSteps } from '../../../domain/region/group.ts';
-import { instant } from '../../../domain/time.ts';
+import { instant, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
+import { KubeError } from '../../../kube/errors.ts';
 import { checkPlatform } from './platform.ts';
+import { readPlatform } from './platform-survey.ts';
+import { publishedPlatform } from './platform-view.ts';
 
 type Objects = readonly KubeObject[];
 const BROKERS = {
@@ -134,6 +137,11 @@ it('recovers an operator first into an empty cluster, and goes on if that fails'
 
 it.each<[string, Objects, string[]]>([
   ['its own operator', operator('other'), ['dr/shop']],
+  [
+    'a dashboard that may change every kind',
+    operator('ui', { ...BROKERS, resources: ['*'] }),
+    ['dr/mq', 'dr/shop'],
+  ],
   ['the copy from an earlier failover', operator('mq').map(restored), ['dr/mq', 'dr/shop']],
 ])('waits for nothing in a cluster with %s', async (_, there, keys) => {
   const { members } = await region({ shop: [broker('shop')], mq: operator('mq') }, there);
@@ -153,6 +161,88 @@ it.each<[Objects, string[] | undefined]>([
   const { status } = await region({ shop }, operator('other'), others);
 
   expect([status('shop')?.shared, status('shop')?.addOn]).toEqual([shared, undefined]);
+});
+
+const labelled = {
+  template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web' }] } },
+};
+
+it.each<[string, Objects, Objects, string[] | undefined]>([
+  [
+    "shares the operator's ServiceAccount",
+    [...operator('shop'), aWorkload('Deployment', 'shop/web')],
+    [],
+    ['Deployment/shop/manager'],
+  ],
+  [
+    'serves users',
+    [
+      ...operator('shop').slice(1),
+      anObject('Deployment', 'shop/web', { spec: labelled }),
+      anObject('Service', 'shop/web', { spec: { selector: { app: 'web' } } }),
+      anObject('Ingress', 'shop/web', { spec: { defaultBackend: { service: { name: 'web' } } } }),
+    ],
+    [],
+    undefined,
+  ],
+  [
+    'submits resources to another operator',
+    operator('shop'),
+    [...operator('mq', { ...BROKERS, resources: ['*', '*/status'] }), { ...broker('jobs'), kind: 'Topic' }],
+    undefined,
+  ],
+])("fences an application with a controller's permissions that %s", async (_, shop, others, shared) => {
+  const { status } = await region({ shop }, [], [broker('jobs'), ...others]);
+
+  expect(status('shop')?.shared).toEqual(shared);
+});
+
+it('stops leaving out or sparing an add-on after an edit, also without a new check', () => {
+  const { spec } = app('mq');
+  const shared = ['Deployment/mq/manager'];
+  const after = (edit: Partial<typeof spec>) =>
+    publishedPlatform(
+      undefined,
+      { acceptedSpec: spec, platform: { addOn: 'Provided', shared } },
+      { accepted: { ...spec, ...edit }, acceptedGeneration: 2 },
+    );
+
+  expect(after({ priority: 7 })).toEqual({ addOn: 'Provided', shared });
+  expect(after({ recovery: { region: 'elsewhere' } })).toEqual({ shared });
+  expect(after({ dependencies: { ...spec.dependencies, infer: false } })).toEqual({});
+});
+
+it('waits five minutes for an add-on that cannot start', async () => {
+  const order = (await region({ shop: [broker('shop')], mq: operator('mq') })).members('Failover');
+  const steps = groupSteps('Failover', order).map((step, index) =>
+    index === 2 ? { ...step, phase: 'Running' as const, startedAt: toRfc3339(instant(0)) } : step,
+  );
+  const dueAfter = (waited: number) => [
+    ...dueMembers(
+      steps,
+      new Map(order.map((one) => [one.key, one])),
+      { kind: 'Failover', group: { region: 'eu-west' } },
+      instant(minutes(waited)),
+    ),
+  ];
+
+  expect([dueAfter(4), dueAfter(5)]).toEqual([[], ['dr/shop']]);
+});
+
+it('gives a region that was too slow for a survey as much time to rest', async () => {
+  const reading = { clock: manualClock(), signal: new AbortController().signal };
+  const healthy = clusterOf(operator('mq'));
+  const cluster = { ...healthy };
+  cluster.discover = async () => {
+    cluster.discover = healthy.discover;
+    await reading.clock.advance(seconds(20));
+    throw new KubeError('Unreachable', 'too slow', { cluster: 'region' });
+  };
+
+  await expect(readPlatform(cluster, reading)).rejects.toThrow('too slow');
+  await expect(readPlatform(cluster, reading)).rejects.toThrow('too slow');
+  await reading.clock.advance(seconds(20));
+  expect((await readPlatform(cluster, reading)).controllers).toHaveLength(1);
 });
 
 it('does not take another ingress controller for that of a class', async () => {

@@ -75,7 +75,14 @@ export async function checkPlatform(check: PlatformCheck): Promise<PlatformResul
     needs.length > 0 || mayHaveController(stored.manifest)
       ? await readPlatform(source, check)
       : platformOf([]);
-  const links = [...(await missingControllers(needs, platform, check)), ...(await missingRegistries(check))];
+  const { spec, autoscaling, isReversed } = request;
+  const controllers = await missingControllers(needs, platform, {
+    ...check,
+    originals: new Map(spec.resources.namespaces.map((name) => [namespaceMapper(spec)(name), name])),
+    isBrought: (key) => stored.object(key) !== undefined,
+    scalesFromZero: autoscaling !== undefined && isReversed !== true,
+  });
+  const links = [...controllers, ...(await missingRegistries(check))];
   const missing = [...links, ...(await missingProvisioners(check)), ...(await missingCredentials(check))];
   return {
     status: { ...linkStatus(links, own, platform), ...(await checkAddOn(own, platform, check)) },
@@ -89,32 +96,34 @@ export async function checkPlatform(check: PlatformCheck): Promise<PlatformResul
 const isVisible = (key: string, source: Cluster): boolean =>
   allows(grantOf(source), toUse(parseRefKey(key)?.namespace ?? '', 'namespaces'));
 
-async function missingControllers(
+interface ControllerCheck extends Reading, Pick<PlatformCheck, 'restored' | 'recovery'> {
+  /** The source's name of each namespace. */
+  readonly originals: ReadonlyMap<string, string>;
+  /** Whether the recovery includes this workload of the source. */
+  readonly isBrought: (key: string) => boolean;
+  readonly scalesFromZero: boolean;
+}
+
+/** @throws KubeError */
+export async function missingControllers(
   needs: readonly Need[],
   source: Platform,
-  check: PlatformCheck,
+  check: ControllerCheck,
 ): Promise<Missing> {
   if (needs.length === 0) return [];
-  const {
-    request: { spec, autoscaling, isReversed },
-    stored,
-    restored,
-    recovery,
-    signal,
-  } = check;
+  const { originals, isBrought, scalesFromZero, restored, recovery, signal } = check;
   const platform = await readPlatform(recovery, check);
-  const originals = new Map(spec.resources.namespaces.map((name) => [namespaceMapper(spec)(name), name]));
   // In a region that scales from zero, the controllers start with its first node.
   const isRunning = (workload: KubeObject): boolean =>
     (replicasOf(workload)?.available ?? 0) > 0 ||
-    (autoscaling !== undefined && isReversed !== true && isInstalled(workload) && keepsPodsRunning(workload));
+    (scalesFromZero && isInstalled(workload) && keepsPodsRunning(workload));
   const missing: Missing[number][] = [];
   for (const need of needs) {
     const providers = providersOf(
       { ...need, namespace: originals.get(need.namespace ?? '') ?? need.namespace },
       source,
     );
-    if (providers.some(({ key }) => stored.object(key) !== undefined)) continue;
+    if (providers.some(({ key }) => isBrought(key))) continue;
     // A cloud's class may have no object. If one is required, the dry run reports it.
     if (
       need.kind === 'ingress' &&

@@ -8,6 +8,7 @@ import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts
 import type { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { blockerFromError, type RestoreBlocker } from '../blockers.ts';
+import { describeDeniedPermission } from '../system-permissions.ts';
 
 export interface ObjectDryRunResult {
   readonly key: string;
@@ -34,6 +35,7 @@ export type DryRunAnswer =
 
 export const NO_NAMESPACE = 'namespace does not exist yet';
 const NO_ROLE = 'the role it binds is part of the recovery';
+const NO_SYSTEM_WRITES = 'the cluster denies it in kube-system';
 const NO_DRY_RUN = 'an admission webhook does not support dry-run';
 export const NOT_IN_POINT = 'it is not in the recovery point';
 const NO_SERVICE_ACCOUNT = 'its namespace has no default ServiceAccount yet';
@@ -53,6 +55,8 @@ export function explain(point: OpenPoint, key: string, object: KubeObject, error
     return notChecked(NO_SERVICE_ACCOUNT);
   if (error.code === 'NotFound' && bindsRoleOf(point, object)) return notChecked(NO_ROLE);
   if (error.code === 'Conflict' || error.code === 'AlreadyExists') return notChecked(MODIFIED_CONCURRENTLY);
+  const note = describeDeniedPermission(key, point, error);
+  if (note !== undefined) return { kind: 'not-rehearsed', why: NO_SYSTEM_WRITES, note };
   return {
     kind: 'obstacle',
     obstacle: blockerFromError(key, error),
