@@ -69,6 +69,13 @@ describe('toCrd', () => {
 });
 
 describe.each(kinds.map((kind) => [kind.kind, kind] as const))('%s', (_name, definition) => {
+  it('fits into the annotation of a client-side apply, with a tenth to spare', () => {
+    const result = toCrd(definition);
+
+    expect(result.kind).toBe('crd');
+    expect(Buffer.byteLength(JSON.stringify(result))).toBeLessThan(0.9 * 262_144);
+  });
+
   it('describes every field of its spec and status', () => {
     const schemas = schemasOf(definition);
     if (schemas.kind === 'refused') throw new Error(JSON.stringify(schemas.findings));

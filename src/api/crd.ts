@@ -54,7 +54,7 @@ export function toCrd(
     additionalPrinterColumns: definition.columns,
     ...(selectableFields === undefined ? {} : { selectableFields }),
     subresources: { status: {} },
-    schema: { openAPIV3Schema: wholeObject(definition, schemas.spec, schemas.status) },
+    schema: { openAPIV3Schema: wholeObject(definition, schemas.spec, briefStatus(schemas.status)) },
   };
   const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -64,6 +64,23 @@ export function toCrd(
   };
   return { kind: 'crd', name, crd };
 }
+
+/** `kubectl apply` stores the whole CRD in an annotation of limited size, so the spec's fields are described only once. */
+function briefStatus(status: StructuralSchema): StructuralSchema {
+  const copy = status.properties?.['acceptedSpec'];
+  if (copy === undefined) return status;
+  return { ...status, properties: { ...status.properties, acceptedSpec: { ...copy, ...undescribed(copy) } } };
+}
+
+const undescribed = ({ description: _description, ...schema }: StructuralSchema): StructuralSchema => ({
+  ...schema,
+  ...(schema.items && { items: undescribed(schema.items) }),
+  ...(schema.properties && {
+    properties: Object.fromEntries(
+      Object.entries(schema.properties).map(([name, field]) => [name, undescribed(field)]),
+    ),
+  }),
+});
 
 function wholeObject(definition: KindDefinition, spec: StructuralSchema, status: StructuralSchema): object {
   // Without a status, kstatus would report a new object as healthy before the operator has seen it.
