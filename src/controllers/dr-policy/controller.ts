@@ -1,4 +1,5 @@
 /** Reconciles a DRPolicy: reads its regions, applies its scenarios, and publishes the coverage. */
+
 import { type KubeObject, type ObjectMeta } from '../../api/object.ts';
 import { truncateToSchema } from '../../api/truncate.ts';
 import {
@@ -21,6 +22,7 @@ import { generateScenarios, isGeneratedBy, POLICY_FIELD_MANAGER } from '../../do
 import { objectCoverageOf, withInventory } from '../../domain/policy/object-coverage.ts';
 import { describeProblems, scenariosCondition } from '../../domain/policy/scenario-problems.ts';
 import { retentionProblem } from '../../domain/protection/retention.ts';
+import { currentNamespaces, isProvided } from '../../domain/region/order.ts';
 import { type PolicyObject } from '../../domain/region/plan.ts';
 import { seconds } from '../../domain/time.ts';
 import { type Cluster, type ScenarioClusters } from '../../kube/cluster.ts';
@@ -161,12 +163,15 @@ async function enforcePolicy(
     dated(coverageOf({ ...policy, spec }, namespaces, pvcs, scenarios, now, regions), now);
   const holders = inventory?.added.length ? scenarios : [];
   const held = await heldKeys(cache.inventory, policy.spec.source.region, holders, deps.objective, signal);
+  const provided = own.filter(isProvided).flatMap(currentNamespaces);
   const coverage = source && {
     ...coverageIn(policy.spec, {
       ...source,
       namespaces: withInventory(source.namespaces, policy.spec, inventory),
     }),
-    ...(inventory && { objects: objectCoverageOf(policy.spec, inventory, held, source.namespaces) }),
+    ...(inventory && {
+      objects: objectCoverageOf(policy.spec, inventory, held, source.namespaces, provided),
+    }),
   };
   const recoveryCoverage =
     recovery &&

@@ -110,6 +110,18 @@ it('accounts for objects that are in a point, in the recovery region, ignored, o
   expect(result).toMatchObject({ reason: 'Covered', counts: { protected: 1, present: 3, unprotected: 0 } });
 });
 
+it('does not take another key or permission of the same name for the original', async () => {
+  const own = (value: string) => [
+    aBinding('on-call', 'edit', value),
+    anObject('Secret', 'kube-system/ca', { data: { key: btoa(value) } }),
+  ];
+  const { pass, target } = setup(own('west'));
+  target.put(...own('north'));
+
+  expect((await pass()).gaps).toEqual(keysOf(own('west')));
+  expect((await pass({ objects: { ignore: keysOf(own('west')) } })).gaps).toEqual([]);
+});
+
 it('selects only the named objects, which are gaps until a point has them', async () => {
   const { selections, gaps } = await setup(ADDED).pass({ objects: { include: ['Tenant/*'] } });
 
@@ -130,6 +142,10 @@ it("protects a namespace that has only a custom resource, but not a plugin's", a
   const { pass } = setup([
     anObject('Namespace', 'cloud'),
     writtenBy('helm', anObject('Database', 'cloud/orders', { apiVersion: 'teams.example/v1' })),
+    anObject('Namespace', 'lb'),
+    aWorkload('Deployment', 'lb/controller', {
+      containers: [{ image: 'quay.io/metallb/controller:v0.14.9' }],
+    }),
     anObject('Namespace', 'cni'),
     aWorkload('DaemonSet', 'cni/agent', { volumes: [{ hostPath: { path: '/opt/cni/bin' } }] }),
   ]);

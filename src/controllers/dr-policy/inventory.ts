@@ -2,6 +2,7 @@
  * Keeps a policy's inventory of its source region. Listing every kind is slow, so that runs in the background every few
  * minutes. The published graphs show which of the objects are in a recovery point.
  */
+
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-map.ts';
@@ -12,10 +13,11 @@ import { kindName } from '../../domain/graph/kinds.ts';
 import { unpack } from '../../domain/graph/render/unpack.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../../domain/overview/facts.ts';
 import { isActive } from '../../domain/ownership/owners.ts';
+import { isInstalled } from '../../domain/platform/needs.ts';
 import { addedObjects, namespacesWithContent } from '../../domain/policy/added-objects.ts';
 import { type SourceNamespace, scenariosByNamespace } from '../../domain/policy/generate.ts';
 import type { RegionInventory } from '../../domain/policy/object-coverage.ts';
-import { scenarioKeyOf } from '../../domain/region/order.ts';
+import { isProvided, scenarioKeyOf } from '../../domain/region/order.ts';
 import type { PolicyObject } from '../../domain/region/plan.ts';
 import { between, minutes, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster, ScenarioClusters } from '../../kube/cluster.ts';
@@ -23,7 +25,7 @@ import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { CONFIG_MAPS } from '../../kube/resource-types.ts';
-import { listInventory } from '../../replication/source/inventory.ts';
+import { hasOtherContent, listInventory } from '../../replication/source/inventory.ts';
 import { discoverKinds } from '../../replication/source/reader.ts';
 import {
   type BackgroundRead,
@@ -131,9 +133,24 @@ async function takeInventory(
   const { objects, unread } = await listInventory(source, all, scope, signal);
   const added = addedObjects(objects);
   const keys = new Set(added.map(({ key }) => key));
-  const present =
-    keys.size === 0 ? keys : await presentIn(clusterOf(spec.recovery.region), keys, system, signal);
-  return { added, present, unread, lookup, inUse: namespacesWithContent(objects) };
+  const there =
+    keys.size === 0
+      ? new Map<string, KubeObject>()
+      : await presentIn(clusterOf(spec.recovery.region), keys, system, signal);
+  const different = objects.flatMap((object) => {
+    const other = there.get(objectKey(object));
+    return other !== undefined && isInstalled(other) && hasOtherContent(object, other)
+      ? objectKey(object)
+      : [];
+  });
+  return {
+    added,
+    present: new Set(there.keys()),
+    different: new Set(different),
+    unread,
+    lookup,
+    inUse: namespacesWithContent(objects),
+  };
 }
 
 /** An object of a kind that cannot be listed counts as absent. @throws KubeError */
@@ -142,7 +159,7 @@ async function presentIn(
   keys: ReadonlySet<string>,
   namespaces: readonly string[],
   signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
+): Promise<ReadonlyMap<string, KubeObject>> {
   const kinds = new Set([...keys].map((key) => key.split('/')[0]));
   const types = (await discoverKinds(cluster, signal)).all.filter(({ group, kind }) =>
     kinds.has(kindName(group, kind)),
@@ -150,7 +167,7 @@ async function presentIn(
   const keep = (object: KubeObject): boolean =>
     keys.has(objectKey(object)) && object.metadata.deletionTimestamp === undefined;
   const { objects } = await listInventory(cluster, types, { namespaces, isConfined: false, keep }, signal);
-  return new Set(objects.map((object) => objectKey(object)));
+  return new Map(objects.map((object) => [objectKey(object), object]));
 }
 
 /** Bounds the work of one reconcile. A graph seldom changes with its point. */
@@ -166,7 +183,7 @@ export async function heldKeys(
 ): Promise<ReadonlySet<string>> {
   const holders = new Map(
     scenarios
-      .filter((one) => isActive(one) && one.status.recoveryPoint !== undefined)
+      .filter((one) => isActive(one) && !isProvided(one) && one.status.recoveryPoint !== undefined)
       .filter((one) => [specOf(one).source.region, activeRegionOf(one)].includes(region))
       .map((one) => [scenarioKeyOf(one), one]),
   );

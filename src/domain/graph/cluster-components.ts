@@ -71,6 +71,9 @@ function bindsControlPlane(binding: KubeObject): boolean {
 }
 
 const PLUGIN_PATH = /\/cni(\/|$)|\/(plugins_registry|device-plugins)\/?$/;
+/** These manage nodes, addresses or disks through APIs, which their Pods do not show. */
+const PLUGIN_IMAGE =
+  /(^|\/)(metallb[/-](controller|speaker)|karpenter\/controller|tigera\/operator|calico\/apiserver|rook\/ceph|local-path-provisioner)([:@]|$)/;
 const PLUGIN_FLAG = /^--?(csi-address|cloud-provider)(=|$)/;
 
 /** Whether a workload is the network, DNS, storage or cloud plugin of its cluster, or otherwise runs the cluster. */
@@ -78,6 +81,7 @@ export function isClusterPlugin(workload: KubeObject): boolean {
   return podTemplatesOf(workload).some(
     ({ spec, labels }) =>
       arrayAt(spec, 'volumes').some((volume) => PLUGIN_PATH.test(textAt(volume, 'hostPath', 'path') ?? '')) ||
+      arrayAt(spec, 'containers').some((container) => PLUGIN_IMAGE.test(textAt(container, 'image') ?? '')) ||
       arrayAt(spec, 'containers')
         .flatMap((container) => [...arrayAt(container, 'command'), ...arrayAt(container, 'args')])
         .some((argument) => PLUGIN_FLAG.test(String(argument))) ||

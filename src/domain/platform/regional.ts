@@ -19,20 +19,9 @@ const REGIONAL = [
     namespaces: ['external-dns', 'velero'],
   },
   {
-    why: OF_CLUSTER,
-    kinds: ['nodeclaims.karpenter.sh', 'ipaddresspools.metallb.io', 'installations.operator.tigera.io'],
-    namespaces: [
-      'karpenter',
-      'metallb-system',
-      'tigera-operator',
-      'calico-*',
-      'kube-flannel',
-      'local-path-storage',
-      'longhorn-system',
-      'rook-ceph',
-      'istio-system',
-      'linkerd',
-    ],
+    why: 'a service mesh has the identity of its cluster',
+    kinds: [],
+    namespaces: ['istio-system', 'linkerd'],
   },
 ];
 

@@ -11,6 +11,8 @@ export interface RegionInventory {
   readonly added: readonly AddedObject[];
   /** The keys among them that the recovery region has too. */
   readonly present: ReadonlySet<string>;
+  /** The present ones with other keys or permissions. A restore does not replace them. */
+  readonly different: ReadonlySet<string>;
   /** The namespaces that looked empty, but have objects of other kinds. */
   readonly inUse: ReadonlySet<string>;
   /** Why a kind could not be listed, by its name. */
@@ -58,12 +60,16 @@ const ignored = (message: string): Verdict => ({ state: 'Ignored', message });
 const unprotected = (message: string): Verdict => ({ state: 'Unprotected', message });
 const ON_PURPOSE = ignored('the policy ignores or excludes it');
 
-/** @param held the keys in the newest recovery points of the region's scenarios */
+/**
+ * @param held the keys in the newest recovery points of the region's scenarios
+ * @param provided the namespaces of the add-ons that the recovery region runs for itself
+ */
 export function objectCoverageOf(
   spec: DRPolicySpec,
-  { added, present, unread, lookup }: RegionInventory,
+  { added, present, different, unread, lookup }: RegionInventory,
   held: ReadonlySet<string>,
   namespaces: readonly SourceNamespace[],
+  provided: readonly string[],
 ): ObjectCoverage {
   const intent = intentOf(spec, lookup);
   const { region } = spec.recovery;
@@ -73,15 +79,23 @@ export function objectCoverageOf(
       .map(({ name }) => name),
   );
   const verdictOf = ({ key, isComponent, home = '' }: AddedObject): Verdict => {
+    const wanted = intent(parseRefKey(key));
+    // The preflight checks judge an application's roles and bindings.
+    const isChecked = held.has(key) && !key.startsWith('Secret/');
+    if (different.has(key) && home === '' && !isComponent && !isChecked && wanted !== 'ignore')
+      return unprotected(
+        `${region} has one of that name with other content: make them equal, or add it to the policy's objects.ignore`,
+      );
     if (held.has(key)) return 'Protected';
     if (present.has(key)) return 'Present';
-    const wanted = intent(parseRefKey(key));
     if (wanted === 'ignore') return ON_PURPOSE;
     if (isComponent) return ignored(`it belongs to the cluster itself, so ${region} needs its own`);
     if (wanted === 'include')
       return unprotected(
         `it is selected, but in no recovery point: see the scenario of ${parseRefKey(key)?.namespace ?? KUBE_SYSTEM}`,
       );
+    if (provided.includes(home))
+      return ignored(`it belongs to ${home}, and ${region} has its own installation of that`);
     return ignoredHomes.has(home)
       ? ignored(`it belongs to the ignored namespace ${home}`)
       : unprotected(

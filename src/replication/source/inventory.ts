@@ -1,12 +1,14 @@
 /** Lists every kind of a cluster once, for `scan` and a policy's coverage. It keeps no data of Secrets or ConfigMaps. */
-import { arrayAt, fieldsAt, isFields } from '../../api/fields.ts';
+
+import { arrayAt, fieldsAt, isFields, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
-import { isInfrastructureKind } from '../../domain/graph/cluster-components.ts';
+import { isInfrastructureKind, releaseOf } from '../../domain/graph/cluster-components.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
+import { canonicalJson, sha256 } from '../objects/digest.ts';
 import { omit, withoutKeys } from '../objects/editing.ts';
 import { isCopyable } from './source.ts';
 
@@ -63,11 +65,26 @@ export const briefMetadata = (object: KubeObject): KubeObject['metadata'] => ({
   managedFields: fieldManagersOf(object).map((manager) => ({ manager })),
 });
 
-function outline({ data: _data, binaryData: _binary, ...object }: KubeObject): KubeObject {
+function outline({ data, binaryData: _binary, ...object }: KubeObject): KubeObject {
   const brief = { ...object, metadata: briefMetadata(object) };
+  if (object.kind === 'Secret') return { ...brief, dataDigest: sha256(canonicalJson(data)) };
   if (object.kind !== 'CustomResourceDefinition') return brief;
   const versions = arrayAt(object, 'spec', 'versions')
     .filter(isFields)
     .map((version) => omit(version, ['schema']));
   return { ...brief, spec: { ...fieldsAt(object, 'spec'), versions } };
+}
+
+/**
+ * Whether two listed objects of one name hold different keys or permissions. Settings often differ between regions on
+ * purpose, and so do the generated certificates and the versions of a release.
+ */
+export function hasOtherContent(original: KubeObject, other: KubeObject): boolean {
+  const contentOf = (object: KubeObject): string =>
+    canonicalJson(pick({ ...object }, ['dataDigest', 'rules', 'roleRef', 'subjects']));
+  return (
+    releaseOf(original) === undefined &&
+    original['aggregationRule'] === undefined &&
+    contentOf(original) !== contentOf(other)
+  );
 }
