@@ -2211,6 +2211,10 @@ spec:
                           description: Equal for points with the same objects.
                           type: string
                           maxLength: 16
+                        transformsChecksum:
+                          description: 'Internal: identifies the tested transforms.'
+                          type: string
+                          maxLength: 8
                         omitted:
                           description: The kinds that the test left out.
                           type: string

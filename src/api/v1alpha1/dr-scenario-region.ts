@@ -42,6 +42,7 @@ export const platformStatus = z.object({
         id: z.string().max(16).describe('Internal: its provider.'),
         what: z.string().max(400).describe('What is needed.'),
         registry: z.boolean().optional().describe('It serves images.'),
+        isOptional: z.boolean().optional().describe('The application starts without it.'),
       }),
     )
     .max(MAX_CALLS)

@@ -145,6 +145,7 @@ const metadataKeys = z.array(z.string().min(1).max(317)).max(32).meta({ 'x-kuber
 
 export const testScope = z.object({
   objectsDigest: pointStatus.shape.objectsDigest,
+  transformsChecksum: z.string().max(8).optional().describe('Internal: identifies the tested transforms.'),
   omitted: z.string().max(512).optional().describe('The kinds that the test left out.'),
 });
 export type TestScope = z.infer<typeof testScope>;

@@ -34,6 +34,7 @@ import { isDataElsewhere, pointData } from '../../domain/protection/point-data.t
 import { afterReplicators, plannedReplicatorsOf, replicatorSteps } from '../../domain/replicators/steps.ts';
 import { namespacedName, replicatorsOf } from '../../domain/replicators/subjects.ts';
 import { toRfc3339 } from '../../domain/time.ts';
+import { transformsChecksumOf } from '../../domain/transforms/checksum.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { isDrTestPoint, namespacesIn } from '../../replication/points/dr-test-point.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
@@ -121,7 +122,9 @@ export function planExecution(
     ...freezePlan(world, admitted, store),
     ...(replicators.length > 0 && { replicators }),
     ...(moved.length === 0 ? {} : { moved }),
-    ...(drTest && { drill: { ...drTest, ...scope, ...(data && { data }) } }),
+    ...(drTest && {
+      drill: { ...drTest, ...scope, transformsChecksum: transformsChecksumOf(spec), ...(data && { data }) },
+    }),
     ...(move && { move }),
     ...(damaged.length > 0 && { damagedPoints: [...damaged] }),
     ...(kind !== 'Restore' && !hasRunningWorkload(wanted) && { noWorkloads: true as const }),

@@ -63,6 +63,7 @@ export function newestDrTestResult(
             ...(status.plan.drill && {
               covers: describeCoverage(status.plan.drill),
               objectsDigest: status.plan.drill.objectsDigest,
+              transformsChecksum: status.plan.drill.transformsChecksum,
               omitted: status.plan.drill.omitted,
             }),
           },

@@ -8,7 +8,8 @@ import {
   proven,
   regions,
 } from '../../../test/support/overview/fixtures.ts';
-import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioStatus, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { transformsChecksumOf } from '../transforms/checksum.ts';
 import { gatherScenarioFacts } from './facts.ts';
 import { predict } from './prediction.ts';
 
@@ -59,4 +60,19 @@ it('judges the point of the chosen time', () => {
   expect(outcomeOf({ recoveryPoint: { ...newest, unmetNeeds: 'a Secret' } }, [], ago(600))).toBe('Expected');
   expect(outcomeOf(refused, [], ago(600))).toBe('Uncertain');
   expect(outcomeOf({}, [], ago(1000))).toBe('WillNotReturn');
+});
+
+it('withdraws Tested when the transforms are added, edited or removed', () => {
+  const { spec } = aScenario();
+  const mapped = (shop: string) =>
+    drScenarioSpec.parse({
+      ...spec,
+      replication: { transforms: [{ name: 'map', namespaces: [{ from: 'shop', to: shop }] }] },
+    });
+  const tested = { ...passed, transformsChecksum: transformsChecksumOf(mapped('a')) };
+
+  expect(outcomeOf({ proven: tested, acceptedSpec: mapped('a') })).toBe('Tested');
+  expect(outcomeOf({ proven: tested, acceptedSpec: mapped('b') })).toBe('Expected');
+  expect(outcomeOf({ proven: tested })).toBe('Expected');
+  expect(outcomeOf({ acceptedSpec: mapped('a') })).toBe('Expected');
 });

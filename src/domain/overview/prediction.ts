@@ -1,16 +1,18 @@
 /** Predicts whether an application returns from a recovery point, and on what evidence. Pure. */
 
-import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../counted.ts';
 import { pointFor } from '../execution/admit.ts';
 import { describeFinding, failsRecovery } from '../feasibility/feasibility-finding.ts';
+import { oriented } from '../fencing/reverse-replication.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';
+import { transformsChecksumOf } from '../transforms/checksum.ts';
 import { expectedRefusal, type Request, visibleFacts } from './admission-preview.ts';
 import { MAX_DR_TEST_AGE } from './assess.ts';
 import { conditionOf, hasReason } from './assessment.ts';
-import { activeRegionOf, type ScenarioFacts } from './facts.ts';
+import { activeRegionOf, type ScenarioFacts, specOf } from './facts.ts';
 import { isDown } from './returned-region.ts';
 import { gapsOf } from './scenario-verdict.ts';
 
@@ -100,14 +102,15 @@ function whyUnchecked(facts: ScenarioFacts): string | undefined {
 }
 
 function testEvidence(facts: ScenarioFacts, point: PointStatus): Prediction {
-  const { proven } = facts.scenario.status;
+  const { proven, placement } = facts.scenario.status;
+  const spec = oriented(specOf(facts.scenario), placement);
   const condition = conditionOf(facts, 'Proven');
   if (hasReason(condition, 'ProofFailed'))
     return { outcome: 'Uncertain', basis: `its last DR test failed: ${condition?.message}` };
   if (facts.now - Date.parse(proven?.at ?? '') > MAX_DR_TEST_AGE)
     return { outcome: 'Expected', basis: 'its DR test is overdue' };
   const gap =
-    condition?.status === 'True' ? whyNotCovered(proven, point) : (condition?.message ?? NEVER_TESTED);
+    condition?.status === 'True' ? whyNotCovered(proven, point, spec) : (condition?.message ?? NEVER_TESTED);
   return gap === undefined
     ? { outcome: 'Tested', basis: `the same objects passed a DR test at ${proven?.at}` }
     : { outcome: 'Expected', basis: gap };
@@ -115,16 +118,19 @@ function testEvidence(facts: ScenarioFacts, point: PointStatus): Prediction {
 
 const NEVER_TESTED = 'no DR test has passed yet';
 
-/** @returns undefined if the last passed test had all objects of the point */
+/** @returns undefined if the last passed test had all objects of the point, transformed in the same way */
 export function whyNotCovered(
   proven: DRScenarioStatus['proven'],
   point: PointStatus | undefined,
+  spec: DRScenarioSpec,
 ): string | undefined {
   if (proven === undefined || point === undefined) return NEVER_TESTED;
   const { objectsDigest, omitted, recoveryPoint: name } = proven;
   if (objectsDigest === undefined) return 'its last DR test did not record what it left out';
   if (!hasSameObjects(point, { name, objectsDigest }))
     return 'its objects differ from those of its last DR test';
+  if (proven.transformsChecksum !== transformsChecksumOf(spec))
+    return 'its transforms have changed since its last DR test';
   return omitted && `its DR test passed, but left out ${omitted}`;
 }
 

@@ -8,7 +8,7 @@ import { matchesWildcard } from '../wildcard.ts';
 import { type Link, type Need, providerId } from './needs.ts';
 
 /** Something that the recovery region lacks. */
-export interface Unserved extends Link, Pick<Need, 'by' | 'impact'> {
+export interface Unserved extends Omit<Link, 'impact'>, Pick<Need, 'by' | 'impact'> {
   /** The providers that the scenario's access rules let it know of. */
   readonly visible: readonly string[];
 }

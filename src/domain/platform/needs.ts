@@ -181,6 +181,7 @@ export const providerId = (key: string): string =>
 export interface Link {
   readonly what: string;
   readonly providers: readonly string[];
+  readonly impact?: Need['impact'];
   /** Set for an image registry. */
   readonly host?: string;
 }
@@ -202,6 +203,8 @@ export const registryLinks = (
       : { what: `the registry ${host}`, providers: [objectKey(route)], host, by };
   });
 
+const isOptional = ({ impact }: Pick<Link, 'impact'>): boolean => impact === 'unmanaged';
+
 /** The part of `status.platform` from which scenarios are ordered. */
 export function linkStatus(
   links: readonly Link[],
@@ -214,13 +217,23 @@ export function linkStatus(
     ...own.filter((object) => hostnamesRoutedBy(object).length > 0).map((route) => objectKey(route)),
   ];
   const needs = new Map(
-    links.flatMap(({ what, providers, host }) =>
-      providers.some((key) => keys.has(key))
-        ? []
-        : providers.map(
-            (key) =>
-              [key, { id: providerId(key), what, ...(host !== undefined && { registry: true }) }] as const,
-          ),
+    // Of several needs for one provider, the Map keeps a required one.
+    [...links.filter(isOptional), ...links.filter((link) => !isOptional(link))].flatMap(
+      ({ what, providers, host, ...link }) =>
+        providers.some((key) => keys.has(key))
+          ? []
+          : providers.map(
+              (key) =>
+                [
+                  key,
+                  {
+                    id: providerId(key),
+                    what,
+                    ...(host !== undefined && { registry: true }),
+                    ...(isOptional(link) && { isOptional: true }),
+                  },
+                ] as const,
+            ),
     ),
   );
   return {

@@ -1,6 +1,8 @@
 /** Combines the predictions of a group's scenarios: none is more certain than what it depends on. Pure. */
+
 import { isPlannedMove } from '../execution/move-kinds.ts';
-import { gatherScenarioFacts, type OverviewFacts } from '../overview/facts.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { gatherScenarioFacts, type OverviewFacts, type ScenarioObject, specOf } from '../overview/facts.ts';
 import { OUTCOMES, type Prediction, predict } from '../overview/prediction.ts';
 import { heldByRefusals } from './connected.ts';
 import { type GroupRequest, isDueFor } from './group.ts';
@@ -43,6 +45,7 @@ export function memberPredictor(
       predict(gatherScenarioFacts(scenario, facts), memberRequest(request)),
     ]),
   );
+  const unmetNeeds = needPredictor(facts.scenarios, request, known);
   return (member) => {
     const required = isPlanned ? member.after : requiredBefore(member, (key) => byKey.get(key));
     // A test leaves out the objects that need a controller.
@@ -61,12 +64,57 @@ export function memberPredictor(
     const worst = [
       known.get(member.key) ?? [],
       stays === undefined ? [] : ({ outcome: 'WillNotReturn', basis: stays } as const),
+      unmetNeeds(member.scenario),
       inherited,
     ]
       .flat()
       .reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a));
     known.set(member.key, worst);
     return worst;
+  };
+}
+
+/** Judges what the recovery region lacks, and an application cannot start without. One provider of each is enough. */
+function needPredictor(
+  all: readonly ScenarioObject[],
+  request: GroupRequest,
+  known: ReadonlyMap<string, Prediction>,
+): (scenario: ScenarioObject) => readonly Prediction[] {
+  const placeOf = (scenario: ScenarioObject, id: string): string => `${specOf(scenario).source.region}/${id}`;
+  const providers = groupBy(
+    all.flatMap((provider) => (provider.status.platform?.serves ?? []).map((id) => ({ id, provider }))),
+    ({ id, provider }) => placeOf(provider, id),
+  );
+  const outcomeOf = (one: ScenarioObject) => known.get(scenarioKeyOf(one))?.outcome;
+  const isAbsent = (one: ScenarioObject): boolean =>
+    isDueFor(request, one) && (outcomeOf(one) ?? 'WillNotReturn') === 'WillNotReturn';
+  // A failure elsewhere in an application's scenario need not stop its controller.
+  const mayStillRun = (one: ScenarioObject): boolean =>
+    outcomeOf(one) !== undefined &&
+    one.status.recoveryPoint !== undefined &&
+    one.status.platform?.addOn === undefined;
+  return (scenario) => {
+    const needs = (request.kind === 'Test' ? [] : (scenario.status.platform?.needs ?? [])).filter(
+      ({ isOptional, registry }) => isOptional !== true && (registry !== true || request.kind === 'Failover'),
+    );
+    return [...groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
+      const found = same
+        .flatMap(({ id }) => providers.get(placeOf(scenario, id)) ?? [])
+        .map(({ provider }) => provider);
+      const [first] = found;
+      if (first === undefined)
+        return {
+          outcome: 'Uncertain',
+          basis: `it needs ${what}, which was found neither in the recovery region nor in these scenarios: check that it is installed there`,
+        };
+      if (!found.every(isAbsent)) return [];
+      const cause =
+        outcomeOf(first) === undefined ? 'is not included: include it' : 'will not return: fix that';
+      return {
+        outcome: found.some(mayStillRun) ? 'Uncertain' : 'WillNotReturn',
+        basis: `it needs ${what} from ${scenarioKeyOf(first)}, which ${cause}, or install one in the recovery region`,
+      };
+    });
   };
 }
 

@@ -161,8 +161,19 @@ it('counts on a controller only if the scenario that brings it is included and r
       ?.outcome;
 
   expect(outcomeWith({})).toBe('Expected');
-  expect(outcomeWith({}, { except: ['traefik'] })).toBe('Uncertain');
-  expect(outcomeWith({ recoveryPoint: undefined })).toBe('Uncertain');
+  expect(outcomeWith({}, { except: ['traefik'] })).toBe('WillNotReturn');
+  expect(outcomeWith({ recoveryPoint: undefined })).toBe('WillNotReturn');
+  expect(outcomeWith({ platform: undefined }, { except: ['traefik'] })).toBe('Uncertain');
+});
+
+it('does not give up an application that starts without its excluded add-on', () => {
+  const shop = app('shop', [], {}, { platform: { needs: [{ id: 'a', what: 'a vault', isOptional: true }] } });
+
+  const { scenarios } = plan([shop, app('keys', [], {}, { platform: { serves: ['a'] } })], {
+    except: ['keys'],
+  });
+
+  expect(scenarios).toMatchObject([{ outcome: 'Uncertain' }]);
 });
 
 it('does not miss an add-on of which the recovery region has its own', () => {

@@ -3809,11 +3809,9 @@ spec:
                   type: object
                   properties:
                     source:
-                      description: The primary region, where the application normally runs.
                       type: object
                       properties:
                         region:
-                          description: Name of a RegionHealth.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -3821,11 +3819,9 @@ spec:
                       required:
                         - region
                     recovery:
-                      description: The region to fail over to.
                       type: object
                       properties:
                         region:
-                          description: Name of a RegionHealth other than the source.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -3833,17 +3829,14 @@ spec:
                       required:
                         - region
                     objectives:
-                      description: Recovery objectives.
                       type: object
                       properties:
                         rpo:
-                          description: 'Recovery point objective: the maximum data loss, as a duration.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         rto:
-                          description: 'Recovery time objective: the maximum time from the decision to fail over until all units are ready and DNS is switched.'
                           type: string
                           minLength: 2
                           maxLength: 16
@@ -3852,11 +3845,9 @@ spec:
                         - rpo
                         - rto
                     resources:
-                      description: The objects to protect.
                       type: object
                       properties:
                         namespaces:
-                          description: Namespaces to protect. May be empty only with `suspend`, in which case the available namespaces are published.
                           type: array
                           items:
                             type: string
@@ -3866,29 +3857,24 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         labelSelector:
-                          description: Protect only objects with these labels, their dependencies, and objects that serve them, such as Services.
                           type: object
                           properties:
                             matchLabels:
-                              description: Labels an object must have, with these values.
                               type: object
                               additionalProperties:
                                 type: string
                                 maxLength: 63
                               maxProperties: 32
                             matchExpressions:
-                              description: Label requirements. All must match.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   key:
-                                    description: Label key.
                                     type: string
                                     minLength: 1
                                     maxLength: 317
                                   operator:
-                                    description: Comparison operator.
                                     type: string
                                     enum:
                                       - In
@@ -3896,7 +3882,6 @@ spec:
                                       - Exists
                                       - DoesNotExist
                                   values:
-                                    description: 'For In and NotIn: at least one. For Exists and DoesNotExist: none.'
                                     type: array
                                     items:
                                       type: string
@@ -3909,10 +3894,8 @@ spec:
                               maxItems: 16
                               x-kubernetes-list-type: atomic
                         includeKinds:
-                          description: 'Protect only these kinds, their dependencies, and objects that serve them. Default: all kinds.'
                           type: array
                           items:
-                            description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -3920,10 +3903,8 @@ spec:
                           maxItems: 128
                           x-kubernetes-list-type: set
                         include:
-                          description: 'More objects to protect: cluster-scoped ones, or unselected ones in `namespaces`.'
                           type: array
                           items:
-                            description: '`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'
                             type: string
                             minLength: 3
                             maxLength: 512
@@ -3931,10 +3912,8 @@ spec:
                           maxItems: 256
                           x-kubernetes-list-type: set
                         excludeKinds:
-                          description: Kinds to exclude.
                           type: array
                           items:
-                            description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -3942,10 +3921,8 @@ spec:
                           maxItems: 128
                           x-kubernetes-list-type: set
                         exclude:
-                          description: Objects to exclude, even if other objects refer to them.
                           type: array
                           items:
-                            description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
                             type: string
                             minLength: 3
                             maxLength: 512
@@ -3955,14 +3932,11 @@ spec:
                       required:
                         - namespaces
                     dependencies:
-                      description: Restore order and readiness rules.
                       type: object
                       properties:
                         infer:
-                          description: Infer the restore order from references between objects.
                           type: boolean
                         after:
-                          description: Namespaces of other scenarios that must be recovered before this one.
                           type: array
                           items:
                             type: string
@@ -3972,7 +3946,6 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         ignore:
-                          description: Namespaces that this application calls, but does not need in order to start.
                           type: array
                           items:
                             type: string
@@ -3982,19 +3955,16 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         edges:
-                          description: Explicit dependencies that cannot be inferred.
                           type: array
                           items:
                             type: object
                             properties:
                               before:
-                                description: The object that must be ready first, as `Kind/namespace/name`.
                                 type: string
                                 minLength: 3
                                 maxLength: 512
                                 pattern: ^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(\/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?\/[^/\s]+$
                               after:
-                                description: The object that waits for it, as `Kind/namespace/name`.
                                 type: string
                                 minLength: 3
                                 maxLength: 512
@@ -4008,38 +3978,31 @@ spec:
                             - before
                             - after
                         rules:
-                          description: Custom dependency rules. They override inferred dependencies. A rule that contradicts `edges` or another rule is rejected.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Rule name. Its dependencies are labelled `user:<name>`.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: 'Selects the dependent objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Deployment''`.'
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               needs:
-                                description: The dependencies, which must be ready first. Set exactly one of `object` and `match`.
                                 type: object
                                 properties:
                                   object:
-                                    description: 'Names the dependencies: a CEL expression over `object` that returns `Kind/namespace/name` or a list of them, e.g. `''StatefulSet/'' + object.metadata.namespace + ''/queue''`. Objects outside the selection are replicated too.'
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
                                   match:
-                                    description: 'Selects the dependencies: a CEL expression that is true when `object` depends on `other`, e.g. `other.kind == ''StatefulSet'' && other.metadata.namespace == object.metadata.namespace`.'
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
                               optional:
-                                description: Suppresses the warning when a dependency does not exist.
                                 type: boolean
                             required:
                               - name
@@ -4050,29 +4013,24 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         readiness:
-                          description: Custom readiness rules. They replace the built-in rules for matching objects. If several match, all must report ready.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Rule name, shown when an object is not ready under this rule.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: 'Selects the objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Cluster''`.'
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               ready:
-                                description: CEL expression over the live `object` that is true when it is ready, e.g. `object.status.phase == 'Running'`. The object is not ready while a referenced field is missing.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               failed:
-                                description: CEL expression over the live `object` that is true when it has failed, e.g. `object.status.phase == 'Broken'`. The step then fails immediately instead of after `failover.stepTimeout`.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
@@ -4085,48 +4043,38 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                     replication:
-                      description: How recovery points are captured and retained.
                       type: object
                       properties:
                         engine:
-                          description: 'The engine that captures and restores objects: built in, or Velero installed in both regions.'
                           type: string
                           enum:
                             - native
                             - velero
                         velero:
-                          description: 'Settings for `engine: velero`.'
                           type: object
                           properties:
                             namespace:
-                              description: Namespace of Velero, the same in both regions.
                               type: string
                               minLength: 1
                               maxLength: 63
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             storageLocation:
-                              description: Name of the BackupStorageLocation. It must point to the same bucket in both regions.
                               type: string
                               minLength: 1
                               maxLength: 63
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             snapshotMoveData:
-                              description: Use Velero's data mover to copy snapshot data to the bucket.
                               type: boolean
                             dataMover:
-                              description: 'Name of a third-party data mover. Default: Velero''s built-in one.'
                               type: string
                               maxLength: 63
                         store:
-                          description: 'Where recovery points are stored. Default: a directory on the operator''s volume. With `engine: velero`, the bucket of the BackupStorageLocation.'
                           type: object
                           properties:
                             filesystem:
-                              description: A directory that outlives the source region.
                               type: object
                               properties:
                                 path:
-                                  description: Absolute directory on the operator's volume.
                                   type: string
                                   minLength: 1
                                   maxLength: 1024
@@ -4134,77 +4082,63 @@ spec:
                               required:
                                 - path
                             s3:
-                              description: A bucket that outlives the source region.
                               type: object
                               properties:
                                 bucket:
-                                  description: An existing bucket that outlives the source region.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
                                   pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                 prefix:
-                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
                                   pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
                                 region:
-                                  description: Region of the bucket.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
                                   pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                 endpoint:
-                                  description: Address of an S3 server that is not AWS.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                                 forcePathStyle:
-                                  description: Use path-style addressing, which most S3 servers other than AWS require.
                                   type: boolean
                                 credentialsSecret:
-                                  description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 caSecret:
-                                  description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 encryption:
-                                  description: 'Server-side encryption. Default: the bucket''s setting.'
                                   type: object
                                   properties:
                                     algorithm:
-                                      description: Server-side encryption algorithm.
                                       type: string
                                       enum:
                                         - AES256
                                         - aws:kms
                                     kmsKeyId:
-                                      description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                       type: string
                                       minLength: 1
                                       maxLength: 2048
                                   required:
                                     - algorithm
                                 objectLock:
-                                  description: Makes recovery points immutable. The bucket must have Object Lock enabled.
                                   type: object
                                   properties:
                                     period:
-                                      description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`.
                                       type: string
                                       minLength: 2
                                       maxLength: 16
                                       pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                     mode:
-                                      description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
                                       type: string
                                       enum:
                                         - Compliance
@@ -4214,35 +4148,29 @@ spec:
                               required:
                                 - bucket
                             azure:
-                              description: An Azure Blob Storage container that outlives the source region.
                               type: object
                               properties:
                                 account:
-                                  description: The storage account.
                                   type: string
                                   minLength: 1
                                   maxLength: 24
                                   pattern: ^[a-z0-9]{3,24}$
                                 container:
-                                  description: An existing container.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
                                   pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
                                 prefix:
-                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
                                   pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
                                 endpoint:
-                                  description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
                                 credentialsSecret:
-                                  description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -4251,29 +4179,24 @@ spec:
                                 - account
                                 - container
                             gcs:
-                              description: A Google Cloud Storage bucket that outlives the source region.
                               type: object
                               properties:
                                 bucket:
-                                  description: An existing bucket.
                                   type: string
                                   minLength: 1
                                   maxLength: 222
                                   pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
                                 prefix:
-                                  description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
                                   pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
                                 endpoint:
-                                  description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
                                 credentialsSecret:
-                                  description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -4281,69 +4204,57 @@ spec:
                               required:
                                 - bucket
                         keep:
-                          description: Number of most recent recovery points to keep.
                           type: integer
                           minimum: 1
                           maximum: 100
                           format: int32
                         retention:
-                          description: Additional retention rules, and a maximum age.
                           type: object
                           properties:
                             maxAge:
-                              description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept. Ignored and reported if it is below the RPO or one configured period; `m` means minutes.
                               type: string
                               minLength: 2
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             hourly:
-                              description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24, or 0 for points that use storage snapshots.'
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             daily:
-                              description: 'Also keep the newest point of each of this many recent days (UTC) that have one. Default: 7, or 0 for points that use storage snapshots.'
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             weekly:
-                              description: Also keep the newest point of each of this many recent weeks (from Monday, UTC).
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             monthly:
-                              description: Also keep the newest point of each of this many recent months (UTC).
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                         schedule:
-                          description: Limits on when and how fast captures run. Their frequency is derived from the RPO.
                           type: object
                           properties:
                             exclusionWindows:
-                              description: Time windows in which no capture starts. A capture runs just before each window. The RPO still applies, and the status reports when it is missed.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   from:
-                                    description: Start time.
                                     type: string
                                     minLength: 1
                                     maxLength: 5
                                     pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                                   to:
-                                    description: End time. A time before the start means the next day.
                                     type: string
                                     minLength: 1
                                     maxLength: 5
                                     pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                                   days:
-                                    description: 'Days on which the window starts. Default: every day.'
                                     type: array
                                     items:
                                       type: string
@@ -4359,7 +4270,6 @@ spec:
                                     maxItems: 7
                                     x-kubernetes-list-type: set
                                   timeZone:
-                                    description: IANA name, e.g. Europe/Paris.
                                     type: string
                                     minLength: 1
                                     maxLength: 64
@@ -4369,29 +4279,24 @@ spec:
                               maxItems: 16
                               x-kubernetes-list-type: atomic
                             maxBandwidth:
-                              description: Upload limit to the store for this scenario, in bytes per second.
                               type: string
                               minLength: 1
                               maxLength: 12
                               pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi)$
                         standby:
-                          description: 'Warm: keep objects applied but inactive in the recovery region, so that a failover only has to start them.'
                           type: string
                           enum:
                             - None
                             - Warm
                         conflicts:
-                          description: 'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.'
                           type: string
                           enum:
                             - Report
                             - Recreate
                         volumes:
-                          description: How volume data is replicated.
                           type: object
                           properties:
                             strategy:
-                              description: How volume data reaches the recovery region. Auto keeps the method that a PVC already has, and otherwise takes the first that works of SnapshotHandle, Mover, VolSync and VeleroDataMover. If none works, status.volumes reports why.
                               type: string
                               enum:
                                 - Auto
@@ -4401,19 +4306,16 @@ spec:
                                 - VolSync
                                 - Exclude
                             claims:
-                              description: Per-PVC overrides. The first match wins.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   claim:
-                                    description: PVC as `namespace/name`; `*` matches any text in the name.
                                     type: string
                                     minLength: 1
                                     maxLength: 317
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
                                   strategy:
-                                    description: Strategy for the matching PVCs.
                                     type: string
                                     enum:
                                       - Auto
@@ -4430,7 +4332,6 @@ spec:
                               x-kubernetes-list-map-keys:
                                 - claim
                             sharedStorage:
-                              description: 'External storage that both regions can reach: NFS, SMB, iSCSI or Ceph servers, or CSI drivers such as efs.csi.aws.com. `*` matches any text. These volumes are not copied; their PersistentVolumes are restored and point to the same data, so stop the source before the recovery region writes to them. Default: storage for which the recovery region already has a PersistentVolume.'
                               type: array
                               items:
                                 type: string
@@ -4440,61 +4341,50 @@ spec:
                               maxItems: 64
                               x-kubernetes-list-type: atomic
                             snapshotTimeout:
-                              description: How long the source may need to take a snapshot, and the recovery region to import it.
                               type: string
                               minLength: 2
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             snapshotClass:
-                              description: 'VolumeSnapshotClass to use. Default: the driver''s default class, else its only one.'
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             recoverySnapshotClass:
-                              description: Replaces snapshotClass while the application runs in the recovery region.
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             firstSnapshotTimeout:
-                              description: 'How long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.'
                               type: string
                               minLength: 2
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             minSnapshotInterval:
-                              description: 'Shortest time between two captures, for storage that limits the rate of snapshots. Default: the known limit of the CSI driver, if any.'
                               type: string
                               minLength: 2
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             drivers:
-                              description: Extends or overrides the built-in table of storage drivers. For each property, the first matching entry that sets it wins.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   name:
-                                    description: CSI driver or provisioner; `*` matches any text.
                                     type: string
                                     minLength: 1
                                     maxLength: 253
                                     pattern: ^[-\w.*/]+$
                                   atomicSnapshots:
-                                    description: Whether a snapshot has all files as of one instant. With false, no copy counts as crash-consistent, and the mover reads the volume itself.
                                     type: boolean
                                   minSnapshotInterval:
-                                    description: Shortest time between two snapshots of a volume.
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                   keepSnapshot:
-                                    description: Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.
                                     type: boolean
                                   clone:
-                                    description: 'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.'
                                     type: string
                                     enum:
                                       - Instant
@@ -4503,16 +4393,13 @@ spec:
                                       - FileCopy
                                       - Never
                                   cloneStorageClass:
-                                    description: 'StorageClass for those clones, in either region. Default: the PVC''s class.'
                                     type: string
                                     minLength: 1
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   setsOwners:
-                                    description: Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.
                                     type: boolean
                                   serverFolders:
-                                    description: Folders that the storage adds at the top of every volume. The mover does not copy, restore or delete them.
                                     type: array
                                     items:
                                       type: string
@@ -4526,14 +4413,11 @@ spec:
                               maxItems: 16
                               x-kubernetes-list-type: atomic
                             mover:
-                              description: Settings for PVCs that the built-in mover copies.
                               type: object
                               properties:
                                 prefill:
-                                  description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
                                   type: boolean
                                 allowLiveCopy:
-                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.
                                   type: array
                                   items:
                                     type: string
@@ -4543,7 +4427,6 @@ spec:
                                   maxItems: 128
                                   x-kubernetes-list-type: atomic
                                 blocks:
-                                  description: PVCs (`namespace/name`, `*` matches any text in the name) whose file system is copied as blocks, which suits large databases. They need CSI block storage with snapshots, and the same fsType in both regions. PVCs with volumeMode Block are always copied so.
                                   type: array
                                   items:
                                     type: string
@@ -4553,7 +4436,6 @@ spec:
                                   maxItems: 128
                                   x-kubernetes-list-type: atomic
                                 spare:
-                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that get a second pre-filled volume. One keeps the last complete state while the other is refreshed, so a failover to that state need not wait.
                                   type: array
                                   items:
                                     type: string
@@ -4563,7 +4445,6 @@ spec:
                                   maxItems: 128
                                   x-kubernetes-list-type: atomic
                                 volatile:
-                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that the application routinely empties or rewrites. That is then not reported as a mass deletion.
                                   type: array
                                   items:
                                     type: string
@@ -4573,19 +4454,16 @@ spec:
                                   maxItems: 128
                                   x-kubernetes-list-type: atomic
                                 exclude:
-                                  description: Paths that are not copied, and so are missing after a failover or a planned move. All matching entries apply.
                                   type: array
                                   items:
                                     type: object
                                     properties:
                                       claim:
-                                        description: PVC as `namespace/name`; `*` matches any text in the name.
                                         type: string
                                         minLength: 1
                                         maxLength: 317
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
                                       paths:
-                                        description: Files or folders, from the top of the volume. No character is a wildcard.
                                         type: array
                                         items:
                                           type: string
@@ -4601,68 +4479,55 @@ spec:
                                   maxItems: 32
                                   x-kubernetes-list-type: atomic
                                 credentialsSecret:
-                                  description: 'Secret in the operator''s namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 fullReadOnMove:
-                                  description: 'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.'
                                   type: boolean
                                 checkPeriod:
-                                  description: 'All data in the repositories and pre-filled volumes is read back within this time, in slices. Default: 168h.'
                                   type: string
                                   minLength: 2
                                   maxLength: 16
                                   pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                 pruneInterval:
-                                  description: 'How often the data of deleted recovery points is removed from the bucket. Default: 1h.'
                                   type: string
                                   minLength: 2
                                   maxLength: 16
                                   pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             volSync:
-                              description: Settings for PVCs that VolSync copies.
                               type: object
                               properties:
                                 serviceType:
-                                  description: 'Type of the Service that receives the data of each PVC. ClusterIP needs a network that spans both regions. Default: LoadBalancer.'
                                   type: string
                                   enum:
                                     - LoadBalancer
                                     - ClusterIP
                                 serviceAnnotations:
-                                  description: Annotations of those Services, for example to choose the scheme of the load balancer.
                                   type: object
                                   additionalProperties:
                                     type: string
                                     maxLength: 1024
                                   maxProperties: 32
                         databases:
-                          description: Prepares common databases for each copy, and reads their data in DR tests.
                           type: object
                           properties:
                             enabled:
-                              description: Runs the commands of database profiles in containers that mount a replicated PVC. Requires the same permissions as hooks.
                               type: boolean
                             profiles:
-                              description: Additional profiles, and changes to the built-in ones.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   name:
-                                    description: Name of the profile. With the name of a built-in profile, the fields that you set replace its fields.
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   match:
-                                    description: Recognises a container that mounts a PVC. Images, variables and ports are used if processes cannot be listed or none is named. `{}` turns a profile off.
                                     type: object
                                     properties:
                                       processes:
-                                        description: Names of the server's process.
                                         type: array
                                         items:
                                           type: string
@@ -4672,7 +4537,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       files:
-                                        description: 'For an embedded database: file names in the top three levels of a PVC, e.g. `*.db`.'
                                         type: array
                                         items:
                                           type: string
@@ -4682,7 +4546,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       images:
-                                        description: Image names without registry, path and tag; `*` matches any text.
                                         type: array
                                         items:
                                           type: string
@@ -4692,7 +4555,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       variables:
-                                        description: Names of environment variables.
                                         type: array
                                         items:
                                           type: string
@@ -4702,7 +4564,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       ports:
-                                        description: Container ports.
                                         type: array
                                         items:
                                           type: integer
@@ -4713,78 +4574,60 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                   setup:
-                                    description: Shell script that runs before each of the other scripts.
                                     type: string
                                     maxLength: 8192
                                   paths:
-                                    description: 'Prints the paths of the data, one on each line, or nothing if the container has no such database. Default: all mounted PVCs.'
                                     type: string
                                     maxLength: 8192
                                   flush:
-                                    description: Writes all acknowledged data to disk before a copy.
                                     type: string
                                     maxLength: 8192
                                   inMemory:
-                                    description: Whether acknowledged writes may be missing from the volume unless `flush` succeeds.
                                     type: boolean
                                   hold:
-                                    description: Takes a lock and calls `held`, which returns when the copy has ended. It runs unless one atomic snapshot has all the data.
                                     type: string
                                     maxLength: 8192
                                   unlock:
-                                    description: Removes a lock that `hold` left behind. Fails while the database is locked.
                                     type: string
                                     maxLength: 8192
                                   backup:
-                                    description: Runs an online backup where there is no `hold` and no single snapshot.
                                     type: string
                                     maxLength: 8192
                                   holdForSnapshots:
-                                    description: Whether `hold` also runs for an atomic snapshot.
                                     type: boolean
                                   holdPausesWrites:
-                                    description: 'Whether `hold` is reported as a pause. Default: true.'
                                     type: boolean
                                   maxHold:
-                                    description: 'The lock is released after this time. Default: 1m.'
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                   health:
-                                    description: Succeeds if the member accepts requests, and prints its cluster and role.
                                     type: string
                                     maxLength: 8192
                                   beforeStart:
-                                    description: Prepares a member's files while no member runs, without `setup`.
                                     type: string
                                     maxLength: 8192
                                   startFirst:
-                                    description: The other members wait for the newest copy, or for a bare majority that includes it.
                                     type: string
                                     enum:
                                       - Newest
                                       - Quorum
                                   manualStep:
-                                    description: What you must do when `afterStart` prints `manual`.
                                     type: string
                                     maxLength: 300
                                   afterStart:
-                                    description: Finishes a restore. Repeated in each member until `health` succeeds.
                                     type: string
                                     maxLength: 8192
                                   startPeersAfter:
-                                    description: 'After a restore, the members of a StatefulSet start in order unless one stays unready for this long. Default: they start together.'
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                   fingerprint:
-                                    description: Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source.
                                     type: string
                                     maxLength: 8192
                                   ignore:
-                                    description: Names of items that a DR test does not compare; `*` matches any text.
                                     type: array
                                     items:
                                       type: string
@@ -4794,27 +4637,22 @@ spec:
                                     maxItems: 32
                                     x-kubernetes-list-type: atomic
                                   check:
-                                    description: Checks the integrity of the restored data. It runs only in DR tests.
                                     type: string
                                     maxLength: 8192
                                   timeout:
-                                    description: 'Timeout of each script in the source. Default: 1m.'
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                   checkTimeout:
-                                    description: 'Timeout of `check`. Default: 30m.'
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                   withoutShell:
-                                    description: Replaces the scripts in a container that has no `sh`.
                                     type: object
                                     properties:
                                       fingerprint:
-                                        description: 'Command that prints lines of the form `FIELD: NUMBER`.'
                                         type: array
                                         items:
                                           type: string
@@ -4824,7 +4662,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       fields:
-                                        description: The fields that make up the fingerprint.
                                         type: array
                                         items:
                                           type: string
@@ -4834,7 +4671,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       health:
-                                        description: Command that succeeds if the member accepts requests.
                                         type: array
                                         items:
                                           type: string
@@ -4844,7 +4680,6 @@ spec:
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
                                       check:
-                                        description: Command that checks the integrity of the restored data.
                                         type: array
                                         items:
                                           type: string
@@ -4865,39 +4700,32 @@ spec:
                           required:
                             - enabled
                         replicators:
-                          description: Databases, buckets and other data that are replicated continuously instead of being captured.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Unique name of the replicator.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               cloudNativePG:
-                                description: Streams a CloudNativePG Cluster to a replica.
                                 type: object
                                 properties:
                                   cluster:
-                                    description: The Cluster in the source region, as `namespace/name`.
                                     type: string
                                     minLength: 1
                                     maxLength: 114
                                     pattern: ^[a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9]{0,49}$
                                   addresses:
-                                    description: 'Your own routes between the regions. Default: an internal LoadBalancer Service in each.'
                                     type: object
                                     properties:
                                       source:
-                                        description: Where the recovery region reaches the source region's Cluster.
                                         type: string
                                         minLength: 1
                                         maxLength: 260
                                         pattern: ^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?$
                                       recovery:
-                                        description: Where the source region reaches the recovery region's Cluster.
                                         type: string
                                         minLength: 1
                                         maxLength: 260
@@ -4906,24 +4734,20 @@ spec:
                                       - source
                                       - recovery
                                   serviceAnnotations:
-                                    description: 'Annotations of those Services. Default: the ones that make them internal on AWS, Azure and GCP.'
                                     type: object
                                     additionalProperties:
                                       type: string
                                       maxLength: 4096
                                     maxProperties: 32
                                   history:
-                                    description: 'Snapshots of the replica''s volume, taken unless the Cluster archives its WAL. Default: 24, hourly.'
                                     type: object
                                     properties:
                                       every:
-                                        description: Time between snapshots.
                                         type: string
                                         minLength: 2
                                         maxLength: 16
                                         pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                       keep:
-                                        description: Number of snapshots to keep. With 0, none are taken.
                                         type: integer
                                         minimum: 0
                                         maximum: 1000
@@ -4931,48 +4755,39 @@ spec:
                                 required:
                                   - cluster
                               bucket:
-                                description: Replicates an S3 bucket.
                                 type: object
                                 properties:
                                   source:
-                                    description: The bucket that the application uses in the source region.
                                     type: object
                                     properties:
                                       bucket:
-                                        description: Name of the bucket.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                       region:
-                                        description: Region of the bucket.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                       endpoint:
-                                        description: Address of an S3 server that is not AWS.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
                                         pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                                       forcePathStyle:
-                                        description: Use path-style addressing, which most S3 servers other than AWS require.
                                         type: boolean
                                       credentialsSecret:
-                                        description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                         type: string
                                         minLength: 1
                                         maxLength: 253
                                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                       caSecret:
-                                        description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
                                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                       prefix:
-                                        description: 'The folder to replicate. Default: the whole bucket.'
                                         type: string
                                         minLength: 1
                                         maxLength: 256
@@ -4980,44 +4795,36 @@ spec:
                                     required:
                                       - bucket
                                   recovery:
-                                    description: The bucket that it uses in the recovery region. It must exist.
                                     type: object
                                     properties:
                                       bucket:
-                                        description: Name of the bucket.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                       region:
-                                        description: Region of the bucket.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
                                       endpoint:
-                                        description: Address of an S3 server that is not AWS.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
                                         pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                                       forcePathStyle:
-                                        description: Use path-style addressing, which most S3 servers other than AWS require.
                                         type: boolean
                                       credentialsSecret:
-                                        description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                         type: string
                                         minLength: 1
                                         maxLength: 253
                                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                       caSecret:
-                                        description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
                                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                       prefix:
-                                        description: 'The folder to replicate. Default: the whole bucket.'
                                         type: string
                                         minLength: 1
                                         maxLength: 256
@@ -5025,13 +4832,11 @@ spec:
                                     required:
                                       - bucket
                                   mode:
-                                    description: 'Copy: a mover Pod copies with rclone. Watch: Antipode measures the server''s own replication.'
                                     type: string
                                     enum:
                                       - Copy
                                       - Watch
                                   maxDeletions:
-                                    description: 'With `Copy`: if more objects than this are missing from the source, none is deleted from the copy. Unless you raise it above the default, the same applies if nine tenths are missing.'
                                     type: integer
                                     minimum: 0
                                     format: int64
@@ -5039,11 +4844,9 @@ spec:
                                   - source
                                   - recovery
                               job:
-                                description: Runs your Job for each request of the replicator contract.
                                 type: object
                                 properties:
                                   template:
-                                    description: A PodTemplate in both regions, as `namespace/name`. A name alone is in the first protected namespace.
                                     type: string
                                     minLength: 1
                                     maxLength: 317
@@ -5051,17 +4854,14 @@ spec:
                                 required:
                                   - template
                               webhook:
-                                description: Sends each request of the replicator contract to your server.
                                 type: object
                                 properties:
                                   url:
-                                    description: Requests are POSTed to this URL. It must not depend on either region.
                                     type: string
                                     minLength: 1
                                     maxLength: 2048
                                     pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
                                   secretName:
-                                    description: Secret in the scenario's namespace whose `key` signs the requests (Standard Webhooks).
                                     type: string
                                     minLength: 1
                                     maxLength: 253
@@ -5069,7 +4869,6 @@ spec:
                                 required:
                                   - url
                               clients:
-                                description: 'The workloads that wait for the promotion, as `Kind/namespace/name`. Default: those that refer to the Cluster or bucket, or else all.'
                                 type: array
                                 items:
                                   type: string
@@ -5084,36 +4883,30 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         transforms:
-                          description: Changes applied to objects in the recovery region.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Name of the transform, shown in plans and messages.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               storageClasses:
-                                description: Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     to:
-                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -5127,19 +4920,16 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               ingressClasses:
-                                description: Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     to:
-                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -5153,19 +4943,16 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               images:
-                                description: Maps image name prefixes in Pod templates. The longest matching prefix wins.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
                                     to:
-                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -5179,24 +4966,20 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               nodeLabels:
-                                description: Maps label values in node selectors, node affinity and volume topology.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     key:
-                                      description: Node label key, e.g. `topology.kubernetes.io/zone`.
                                       type: string
                                       minLength: 1
                                       maxLength: 317
                                     from:
-                                      description: Value in the source.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
                                       pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                                     to:
-                                      description: Value in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
@@ -5212,18 +4995,15 @@ spec:
                                   - key
                                   - from
                               text:
-                                description: Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: Text in the source region. It is not a pattern.
                                       type: string
                                       minLength: 1
                                       maxLength: 1024
                                     to:
-                                      description: Text in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 1024
@@ -5236,19 +5016,16 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               namespaces:
-                                description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     to:
-                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
@@ -5262,13 +5039,11 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               patch:
-                                description: JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     op:
-                                      description: JSON Patch operation (RFC 6902).
                                       type: string
                                       enum:
                                         - add
@@ -5276,13 +5051,11 @@ spec:
                                         - replace
                                         - test
                                     path:
-                                      description: JSON pointer to the field.
                                       type: string
                                       minLength: 1
                                       maxLength: 512
                                       pattern: ^(\/[^/]*)+$
                                     value:
-                                      description: 'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.'
                                       type: string
                                       maxLength: 16384
                                   required:
@@ -5298,19 +5071,16 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         hooks:
-                          description: Commands to run in Pods before and after a capture, and after a restore.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Name of the hook, shown in messages.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               when:
-                                description: 'BeforeCapture: before snapshots are taken. AfterCapture: after them, even if they failed. AfterStart: when a restored container runs, until it succeeds. AfterRestore: when the restored unit is ready.'
                                 type: string
                                 enum:
                                   - BeforeCapture
@@ -5318,26 +5088,22 @@ spec:
                                   - AfterStart
                                   - AfterRestore
                               namespace:
-                                description: Namespace of the Pods, with its source name.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               podSelector:
-                                description: Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.
                                 type: object
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
                                 maxProperties: 16
                               container:
-                                description: 'Container name. Default: the Pod''s kubectl.kubernetes.io/default-container annotation, otherwise its first container.'
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               command:
-                                description: Command and arguments, run without a shell.
                                 type: array
                                 items:
                                   type: string
@@ -5346,33 +5112,27 @@ spec:
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                               hold:
-                                description: Keeps a BeforeCapture command running during the copy. It must print the line `antipode-held` once it has its lock, and release it when its standard input closes.
                                 type: object
                                 properties:
                                   maxDuration:
-                                    description: The Pod closes the input after this time, even if Antipode does not. The hook fails if the copy takes longer.
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                               freezeGuest:
-                                description: 'Instead of a command: freezes the file systems of the KubeVirt guests in the selected launcher Pods, and unfreezes them after the snapshots.'
                                 type: object
                                 properties:
                                   unfreezeTimeout:
-                                    description: KubeVirt unfreezes the guest after this time, even if Antipode does not. The hook fails if the snapshots take longer.
                                     type: string
                                     minLength: 2
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                               timeout:
-                                description: Timeout for each Pod.
                                 type: string
                                 minLength: 2
                                 maxLength: 16
                                 pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                               onFailure:
-                                description: 'Fail: a failing hook fails the capture or step. Continue: it only adds a warning.'
                                 type: string
                                 enum:
                                   - Fail
@@ -5387,39 +5147,32 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                     failover:
-                      description: Failover mode and safety limits.
                       type: object
                       properties:
                         mode:
-                          description: 'Manual: you create a DRExecution. Automatic: Antipode starts a failover when the active region is Failed. AutomaticWithApproval: Antipode creates the DRExecution, and it waits for your approval.'
                           type: string
                           enum:
                             - Manual
                             - Automatic
                             - AutomaticWithApproval
                         maxDataLoss:
-                          description: 'An automatic failover is refused if it would lose more data than this. Default: twice the RPO.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         waitPeriod:
-                          description: 'Minimum time between the last failover, switchover or failback and an automatic failover. Default: none.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         allowEmptyVolumes:
-                          description: Allows an automatic failover although some PVCs have no data in the recovery point and would be restored empty. PVCs excluded in replication.volumes are ignored.
                           type: boolean
                         reprotect:
-                          description: 'Automatic (default): replication is reversed once the previous region is fenced, or at once if it is unreachable. Manual: it is not reversed until you set this to Automatic.'
                           type: string
                           enum:
                             - Automatic
                             - Manual
                         retiredRegions:
-                          description: Former regions of this scenario in which you guarantee that the application cannot run again. Antipode stops trying to fence them.
                           type: array
                           items:
                             type: string
@@ -5429,51 +5182,42 @@ spec:
                           maxItems: 16
                           x-kubernetes-list-type: set
                         keepDivergence:
-                          description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         stepTimeout:
-                          description: How long one unit may take to become ready before its step fails.
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                     priority:
-                      description: 'Automatic failovers, and the scenarios of a region execution, start in order of descending priority, after their dependencies. Default: 0.'
                       type: integer
                       minimum: -1000000
                       maximum: 1000000
                       format: int32
                     dns:
-                      description: DNS records to switch on failover.
                       type: object
                       properties:
                         records:
-                          description: DNS records to switch on failover.
                           type: array
                           items:
                             type: object
                             properties:
                               hostname:
-                                description: The hostname that clients use.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?$
                               ttl:
-                                description: 'TTL in seconds. Clients may use the old address for this long after the cutover. Default: the TTL that Antipode last published, or 60 for a new record.'
                                 type: integer
                                 minimum: 1
                                 maximum: 86400
                                 format: int32
                               source:
-                                description: Target while the source region is active.
                                 type: object
                                 properties:
                                   addresses:
-                                    description: IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.
                                     type: array
                                     items:
                                       type: string
@@ -5483,17 +5227,14 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: set
                                   service:
-                                    description: Use the addresses in the status of this LoadBalancer Service in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Namespace of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Name of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
@@ -5502,17 +5243,14 @@ spec:
                                       - namespace
                                       - name
                                   ingress:
-                                    description: Use the addresses in the status of this Ingress in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Namespace of the Ingress.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Name of the Ingress.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -5521,17 +5259,14 @@ spec:
                                       - namespace
                                       - name
                                   gateway:
-                                    description: Use the addresses in the status of this Gateway in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Namespace of the Gateway.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Name of the Gateway.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -5540,11 +5275,9 @@ spec:
                                       - namespace
                                       - name
                               recovery:
-                                description: Target while the recovery region is active.
                                 type: object
                                 properties:
                                   addresses:
-                                    description: IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.
                                     type: array
                                     items:
                                       type: string
@@ -5554,17 +5287,14 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: set
                                   service:
-                                    description: Use the addresses in the status of this LoadBalancer Service in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Namespace of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Name of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
@@ -5573,17 +5303,14 @@ spec:
                                       - namespace
                                       - name
                                   ingress:
-                                    description: Use the addresses in the status of this Ingress in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Namespace of the Ingress.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Name of the Ingress.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -5592,17 +5319,14 @@ spec:
                                       - namespace
                                       - name
                                   gateway:
-                                    description: Use the addresses in the status of this Gateway in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Namespace of the Gateway.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Name of the Gateway.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -5611,11 +5335,9 @@ spec:
                                       - namespace
                                       - name
                               check:
-                                description: 'How the operator checks each new address before it switches the record. Default: TCP for an Ingress or Gateway, otherwise None.'
                                 type: object
                                 properties:
                                   protocol:
-                                    description: 'TCP: the address accepts a connection. HTTP, HTTPS: it answers a GET request for the record''s hostname with a status below 400. None: no check.'
                                     type: string
                                     enum:
                                       - TCP
@@ -5623,13 +5345,11 @@ spec:
                                       - HTTPS
                                       - None
                                   port:
-                                    description: 'Default: 80 for HTTP, 443 for HTTPS. For TCP, the port of the Service, Ingress or Gateway, or else 443.'
                                     type: integer
                                     minimum: 1
                                     maximum: 65535
                                     format: int32
                                   path:
-                                    description: 'Path of the HTTP or HTTPS request. Default: `/`.'
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
@@ -5645,7 +5365,6 @@ spec:
                           x-kubernetes-list-map-keys:
                             - hostname
                         authoritativeServers:
-                          description: 'DNS servers to query, as `host:port`. Default: the zone''s NS records.'
                           type: array
                           items:
                             type: string
@@ -5655,75 +5374,61 @@ spec:
                           maxItems: 8
                           x-kubernetes-list-type: atomic
                         registry:
-                          description: 'Where external-dns records ownership. TXT (default): Antipode checks that each record has an ownership record. Other: you confirm that external-dns owns the records, because it uses another registry or encrypts its TXT records.'
                           type: string
                           enum:
                             - TXT
                             - Other
                         txtPrefix:
-                          description: The value of the external-dns flag `--txt-prefix`, used to find its TXT records.
                           type: string
                           maxLength: 63
                         txtSuffix:
-                          description: The value of the external-dns flag `--txt-suffix`, used to find its TXT records.
                           type: string
                           maxLength: 63
                         txtWildcardReplacement:
-                          description: The value of the external-dns flag `--txt-wildcard-replacement`, used to find its TXT records.
                           type: string
                           maxLength: 63
                         moment:
-                          description: 'When records are switched. BeforeRestore: first, e.g. to show a status page; requires `recovery.addresses`. AfterReady: each record once its backend is ready. OnRequest: like AfterReady, but only after `control.moveNames` is set on the DRExecution.'
                           type: string
                           enum:
                             - BeforeRestore
                             - AfterReady
                             - OnRequest
                         timeout:
-                          description: How long to wait for the authoritative servers to serve the new records.
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                     verification:
-                      description: DR test schedule and checks.
                       type: object
                       properties:
                         every:
-                          description: 'Interval between scheduled DR tests. Default: manual tests only.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         checks:
-                          description: Checks to run against the restored application. Without checks, the test passes when all units are ready.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Name shown in the report, e.g. `order can be placed`.
                                 type: string
                                 minLength: 1
                                 maxLength: 128
                               http:
-                                description: Sends an HTTP request to a Service.
                                 type: object
                                 properties:
                                   service:
-                                    description: The Service, with its source namespace. Requests go through the API server's proxy, so no network route is needed.
                                     type: string
                                     minLength: 1
                                     maxLength: 330
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
                                   scheme:
-                                    description: URL scheme.
                                     type: string
                                     enum:
                                       - http
                                       - https
                                   method:
-                                    description: HTTP method.
                                     type: string
                                     enum:
                                       - GET
@@ -5732,25 +5437,21 @@ spec:
                                       - PUT
                                       - DELETE
                                   path:
-                                    description: Request path, including any query string.
                                     type: string
                                     minLength: 1
                                     maxLength: 2048
                                     pattern: ^\/\S*$
                                   headers:
-                                    description: Request headers.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         name:
-                                          description: Header name. Authentication headers are not allowed.
                                           type: string
                                           minLength: 1
                                           maxLength: 128
                                           pattern: ^[-A-Za-z0-9_]+$
                                         value:
-                                          description: Header value.
                                           type: string
                                           minLength: 0
                                           maxLength: 4096
@@ -5761,51 +5462,42 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                   body:
-                                    description: Request body. It is sent to production only with `beforeDNS`.
                                     type: string
                                     maxLength: 65536
                                   expect:
-                                    description: The expected response.
                                     type: object
                                     properties:
                                       status:
-                                        description: 'Expected status code. Default: any from 200 to 299.'
                                         type: integer
                                         minimum: 100
                                         maximum: 599
                                         format: int32
                                       bodyMatches:
-                                        description: JavaScript regular expression that the response body must contain a match for.
                                         type: string
                                         minLength: 1
                                         maxLength: 1024
                                 required:
                                   - service
                               exec:
-                                description: Runs a command in a Pod.
                                 type: object
                                 properties:
                                   namespace:
-                                    description: Namespace of the Pods, with its source name.
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   podSelector:
-                                    description: Selects the Pods. The command runs in one of them.
                                     type: object
                                     additionalProperties:
                                       type: string
                                       maxLength: 63
                                     maxProperties: 16
                                   container:
-                                    description: 'Container name. Default: the Pod''s first container.'
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   command:
-                                    description: Command and arguments, run without a shell. The check passes on exit code 0.
                                     type: array
                                     items:
                                       type: string
@@ -5818,11 +5510,9 @@ spec:
                                   - podSelector
                                   - command
                               job:
-                                description: Runs a Job.
                                 type: object
                                 properties:
                                   fromCronJob:
-                                    description: A CronJob of the application, which may be suspended. It is run once, and the check passes when the Job completes.
                                     type: string
                                     minLength: 1
                                     maxLength: 330
@@ -5830,10 +5520,8 @@ spec:
                                 required:
                                   - fromCronJob
                               beforeDNS:
-                                description: Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.
                                 type: boolean
                               timeout:
-                                description: How long to wait for the check to pass.
                                 type: string
                                 minLength: 2
                                 maxLength: 16
@@ -5845,7 +5533,6 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         customResources:
-                          description: Custom resource kinds that a test may restore, e.g. `Cluster.postgresql.cnpg.io`. Others are skipped, because their controllers could act on production buckets or databases.
                           type: array
                           items:
                             type: string
@@ -5854,7 +5541,6 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         copyFromNamespace:
-                          description: Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.
                           type: array
                           items:
                             type: string
@@ -5863,31 +5549,26 @@ spec:
                           maxItems: 32
                           x-kubernetes-list-type: set
                         allowEgress:
-                          description: 'Outside services that the test''s Pods may connect to, such as a secrets manager. Default: none.'
                           type: array
                           items:
                             type: object
                             properties:
                               service:
-                                description: A Service in the recovery region, as `namespace/name`. `default/kubernetes` is the API server.
                                 type: string
                                 minLength: 1
                                 maxLength: 127
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               host:
-                                description: A host outside the cluster. It is resolved in the recovery region when the test starts.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])+[a-z]([-a-z0-9]*[a-z0-9])?$
                               cidr:
-                                description: An address range outside the cluster.
                                 type: string
                                 minLength: 1
                                 maxLength: 43
                                 pattern: ^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)\/[0-9]{1,3}$
                               port:
-                                description: The TCP port.
                                 type: integer
                                 minimum: 1
                                 maximum: 65535
@@ -5897,58 +5578,46 @@ spec:
                           maxItems: 16
                           x-kubernetes-list-type: atomic
                         withoutIsolation:
-                          description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                           type: boolean
                     gitOps:
-                      description: Settings for applications that Flux, Argo CD or Helm deploy to both regions.
                       type: object
                       properties:
                         adopt:
-                          description: 'Which existing objects in the scenario''s namespaces of the target region are the application''s own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.'
                           type: string
                           enum:
                             - Identical
                             - Tracked
                             - All
                         suspend:
-                          description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
                           type: boolean
                         assumeIgnoreRules:
-                          description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.
                           type: boolean
                         fenceStandby:
-                          description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
                           type: boolean
                     notify:
-                      description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Unique name of the receiver.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           webhook:
-                            description: Sends events to a webhook, Slack, Teams or PagerDuty.
                             type: object
                             properties:
                               url:
-                                description: Each event is POSTed to this URL. If the URL is a credential, use `connectionSecret` instead.
                                 type: string
                                 minLength: 1
                                 maxLength: 2048
                                 pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
                               connectionSecret:
-                                description: Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               format:
-                                description: 'CloudEvents (the default): one CloudEvent per event. Slack: a message for an incoming webhook. Teams: an Adaptive Card for a Workflows webhook. PagerDuty: Events API v2 alerts that are triggered and resolved; `connectionSecret` needs `routingKey`, and its `url` is optional.'
                                 type: string
                                 enum:
                                   - CloudEvents
@@ -5956,29 +5625,24 @@ spec:
                                   - Teams
                                   - PagerDuty
                               secretName:
-                                description: Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           alertmanager:
-                            description: Sends events to Alertmanager.
                             type: object
                             properties:
                               url:
-                                description: Address of Alertmanager, without `/api/v2/alerts`. Alerts are sent to every IP address of the host, so use a headless Service for several replicas.
                                 type: string
                                 minLength: 1
                                 maxLength: 2048
                                 pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
                               connectionSecret:
-                                description: Secret with the receiver's `url`, and optionally `token`, `username` and `password`, `headers` and `ca.crt`. It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           events:
-                            description: 'Event types to send. Default: all.'
                             type: array
                             items:
                               type: string
@@ -5998,7 +5662,6 @@ spec:
                             maxItems: 16
                             x-kubernetes-list-type: set
                           order:
-                            description: 'AtOnce: send each event immediately. AfterNames: hold events until DNS is switched, the failover ends or the region recovers, then send them in order; suitable for customer-facing status pages.'
                             type: string
                             enum:
                               - AtOnce
@@ -6010,7 +5673,6 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     suspend:
-                      description: Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.
                       type: boolean
                   required:
                     - source
@@ -7206,6 +6868,9 @@ spec:
                           registry:
                             description: It serves images.
                             type: boolean
+                          isOptional:
+                            description: The application starts without it.
+                            type: boolean
                         required:
                           - id
                           - what
@@ -7802,6 +7467,10 @@ spec:
                       description: Equal for points with the same objects.
                       type: string
                       maxLength: 16
+                    transformsChecksum:
+                      description: 'Internal: identifies the tested transforms.'
+                      type: string
+                      maxLength: 8
                     omitted:
                       description: The kinds that the test left out.
                       type: string

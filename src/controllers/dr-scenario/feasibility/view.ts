@@ -81,7 +81,7 @@ export function feasibilityView(
     forecast: predicted,
     recovery,
     isTested,
-    isWhollyTested: isTested && whyNotCovered(proven, recoveryPoint) === undefined,
+    isWhollyTested: isTested && whyNotCovered(proven, recoveryPoint, effectiveSpec) === undefined,
     plan:
       graph === undefined
         ? []
