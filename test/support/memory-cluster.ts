@@ -80,7 +80,8 @@ function serving(
     },
     list: async (type, options) => {
       recordCall('list', type);
-      return { items: all(type).filter((object) => matches(object, options)), resourceVersion: '1' };
+      const items = all(type).filter((object) => matches(object, options));
+      return { items: items.map((object) => options.transform?.(object) ?? object), resourceVersion: '1' };
     },
     create: async (object, _signal, { dryRun = false } = {}) => {
       if (!dryRun) recordCall('create', object);

@@ -65,7 +65,7 @@ import { maintenanceRequestOf } from './volumes/maintenance.ts';
 export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsDeps, ReportDeps {
   readonly jobs: ScenarioJobs;
   /** Default: each scenario is checked alone. */
-  readonly regionOrder?: Pick<RegionOrder, 'standingOf'>;
+  readonly regionOrder?: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
   /** Default: each scenario is the only one of its application. */
   readonly owners?: Pick<ScenarioOwners, 'standingOf'>;
   readonly transfers: Pick<Transfers, 'of'>;
@@ -301,7 +301,11 @@ function startJobs(
   { jobs, transfers, regionOrder }: DRScenarioDeps,
 ): JobResults {
   const capture = ended?.capture;
-  const feasibility = jobs.feasibility.start(key, feasibilityRequestOf(inputs, decision, capture));
+  const isGroupBusy = (): boolean => regionOrder?.isGroupBusy(key) === true;
+  const feasibility = jobs.feasibility.start(
+    key,
+    feasibilityRequestOf(inputs, decision, capture, isGroupBusy),
+  );
   const { calls, demands } = feasibility?.footprint ?? {};
   const standing = regionOrder?.standingOf(key, demands);
   const standby = jobs.standby.start(key, standbyRequestOf(inputs, decision, capture));

@@ -1,10 +1,10 @@
 /** Records which objects a DR test stands for, so that its result is not taken for evidence about others. Pure. */
 import { createHash } from 'node:crypto';
-import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { TestScope } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import { firstFew } from '../first-few.ts';
 import { kindOf } from '../graph/kinds.ts';
+import { isLoadBalancer } from '../platform/load-balancers.ts';
 import type { PointManifest } from '../protection/point.ts';
 
 type Objects = Pick<PointManifest, 'objects'>;
@@ -35,9 +35,7 @@ export function testScopeOf(
     if (found === undefined || EXERCISED.includes(kindOf(found))) return [];
     if (isOmitted(key)) return found.kind;
     // Its copy has no external address, which a failover waits for.
-    return kindOf(found) === 'Service' && textAt(found, 'spec', 'type') === 'LoadBalancer'
-      ? 'LoadBalancer'
-      : [];
+    return isLoadBalancer(found) ? 'LoadBalancer' : [];
   });
   return {
     objectsDigest: objectsDigestOf(manifest),

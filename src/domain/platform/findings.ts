@@ -1,14 +1,17 @@
 /** Reports the needs that neither the recovery region nor another scenario meets. Pure. */
+
 import { parseRefKey } from '../../api/object.ts';
 import { hostnamesOf } from '../dns/desired.ts';
 import type { Finding } from '../feasibility/feasibility-finding.ts';
 import type { MissingDependency } from '../feasibility/missing-dependencies/missing-dependency.ts';
+import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { type ScenarioObject, specOf } from '../overview/facts.ts';
 import { matchesWildcard } from '../wildcard.ts';
 import { type Link, type Need, providerId } from './needs.ts';
 
 /** Something that the recovery region lacks. */
-export interface Unserved extends Omit<Link, 'impact'>, Pick<Need, 'by' | 'impact'> {
+export interface Unserved extends Link, Pick<Need, 'by'> {
+  readonly impact: NonNullable<Link['impact']>;
   /** The providers that the scenario's access rules let it know of. */
   readonly visible: readonly string[];
 }
@@ -43,24 +46,33 @@ export function judgePlatform(
         ),
     );
   const missing = unserved.filter((one) => one.host === undefined && bringers(one).length === 0);
-  const describe = ({ by, what, impact, visible: [provider] }: Unserved): MissingDependency => ({
-    object: by,
-    message: `it needs ${what}, which ${region} lacks and no scenario brings, so ${CONSEQUENCES[impact]}`,
-    remedy: provider?.startsWith('Secret/')
-      ? `create either of them in ${region}`
-      : `install or start that in ${region}${provider === undefined ? '' : `; if it is not installed there, you can also protect the namespace of ${provider}`}`,
-  });
+  const describe = ({ by, what, impact, visible: [provider] }: Unserved): MissingDependency =>
+    impact === 'unknown'
+      ? {
+          object: by,
+          message: `it needs ${what}, and ${region} shows no sign of one, so it may never become ready`,
+          remedy: `install one in ${region}, or create such an object there to show that it works`,
+        }
+      : {
+          object: by,
+          message: `it needs ${what}, which ${region} lacks and no scenario brings, so ${CONSEQUENCES[impact]}`,
+          remedy: provider?.startsWith('Secret/')
+            ? `create either of them in ${region}`
+            : `install or start that in ${region}${provider === undefined ? '' : `; if it is not installed there, you can also protect ${isSystemNamespace(parseRefKey(provider)?.namespace) ? `${provider} with a policy's objects.include` : `the namespace of ${provider}`}`}`,
+        };
   return {
     findings: [
       ...missing
-        .filter(({ impact }) => impact !== 'unmanaged')
+        .filter(({ impact }) => impact === 'timeout' || impact === 'unreachable')
         .map((one): Finding => ({ ...describe(one), reason: 'ControllerMissing' })),
       ...unserved.flatMap((one) =>
         one.host === undefined ? [] : registryFindings(one, one.host, bringers(one)),
       ),
     ],
     // A point has its own note about a missing webhook.
-    notes: missing.filter((one) => one.impact === 'unmanaged' && !isInjector(one)).map(describe),
+    notes: missing
+      .filter((one) => one.impact === 'unknown' || (one.impact === 'unmanaged' && !isInjector(one)))
+      .map(describe),
   };
 }
 

@@ -181,7 +181,8 @@ export const providerId = (key: string): string =>
 export interface Link {
   readonly what: string;
   readonly providers: readonly string[];
-  readonly impact?: Need['impact'];
+  /** `unknown`: the recovery region may well have it. */
+  readonly impact?: Need['impact'] | 'unknown';
   /** Set for an image registry. */
   readonly host?: string;
 }
@@ -192,6 +193,8 @@ export const controllerLinks = (needs: readonly Need[], platform: Platform): rea
     providers: providersOf(need, platform).map(({ key }) => key),
   }));
 
+export const describeRegistry = (host: string): string => `the registry ${host}`;
+
 export const registryLinks = (
   registries: ReadonlyMap<string, string>,
   routes: ReadonlyMap<string, KubeObject>,
@@ -200,7 +203,7 @@ export const registryLinks = (
     const route = routes.get(host);
     return route === undefined
       ? []
-      : { what: `the registry ${host}`, providers: [objectKey(route)], host, by };
+      : { what: describeRegistry(host), providers: [objectKey(route)], host, by };
   });
 
 const isOptional = ({ impact }: Pick<Link, 'impact'>): boolean => impact === 'unmanaged';

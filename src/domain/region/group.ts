@@ -5,6 +5,7 @@ import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
 import { isOpen } from '../execution/control.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
+import { firstFew } from '../first-few.ts';
 import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { matches } from '../graph/labels.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
@@ -74,8 +75,12 @@ const isRetired = ({ status: { ownership } }: ScenarioObject): boolean =>
   ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut;
 
 function whyAddOnIsLeftOut({ kind }: GroupRequest, scenario: ScenarioObject): string | undefined {
-  if (kind !== 'Failback' && isProvided(scenario))
-    return 'the recovery region has its own installation of this add-on, and keeps its settings';
+  if (kind !== 'Failback' && isProvided(scenario)) {
+    const state = (scenario.status.feasibility?.notes ?? []).map(({ object }) => object);
+    const warning =
+      state.length === 0 ? '' : `. Copy what it needs of ${firstFew(state, 5)}: see status.feasibility.notes`;
+    return `the recovery region has its own installation of this add-on, and keeps its settings${warning}`;
+  }
   return kind === 'Test' &&
     (scenario.status.platform?.addOn !== undefined ||
       specOf(scenario).resources.namespaces.every(isSystemNamespace))

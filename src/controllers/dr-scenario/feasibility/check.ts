@@ -30,7 +30,7 @@ import { type Answer, answerWithin } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
-import { checkPlatform, type PlatformResult } from './platform.ts';
+import { checkPlatform, type Lacking, type PlatformResult, recheckPlatform } from './platform.ts';
 import { checkRecoveryCapacity, demandsOfPoint } from './recovery-capacity.ts';
 import { type FeasibilityRequest, fingerprintOf } from './request.ts';
 import { checkSourceRegion } from './source-region.ts';
@@ -61,7 +61,11 @@ export interface FeasibilityCache {
         readonly capturedAt: string;
       }
     | undefined;
-  /** Undefined while a region is down. */
+  /** Set while the source is down. It narrows the last comparison. */
+  readonly lacking?: Lacking | undefined;
+  /** Whether a comparison has succeeded for this spec, so that the status has its result. */
+  readonly wasCompared?: boolean;
+  /** Undefined while the recovery region is down. */
   readonly platform?: Answer<PlatformResult> | undefined;
   /** When `platform` was read. It is refreshed more often than the dry run, which costs a request for each object. */
   readonly comparedAt?: Tick | undefined;
@@ -107,43 +111,54 @@ export async function checkFeasibility(
   if (!isDue(cache, request, deps.clock.tick())) return cache;
   const { namespace, name } = request.scenario;
   const { region } = request.spec.recovery;
-  let { footprint, comparedAt } = cache ?? {};
+  let { footprint, comparedAt, lacking } = cache ?? {};
   let platform = cache?.generation === request.generation ? cache.platform : undefined;
+  const wasCompared =
+    platform?.kind === 'answered' || (platform !== undefined && cache?.wasCompared === true);
   try {
     const opened = await openPoint(request, cache, deps, signal);
     if (opened !== cache?.inProgress?.opened) {
       footprint = footprintOf(opened, request);
-      platform = await comparePlatforms(opened, request, deps, signal);
+      if (request.sourceOutage === undefined) {
+        platform = await comparePlatforms(checkPlatform, opened, request, deps, signal);
+        lacking = undefined;
+      } else {
+        const answer = await comparePlatforms(recheckPlatform, opened, request, deps, signal);
+        if (answer?.kind === 'answered') lacking = answer.value;
+        // The outage itself failed a comparison that began before the region's verdict changed.
+        if (platform?.kind === 'failed' && wasCompared) platform = undefined;
+      }
       comparedAt = deps.clock.tick();
     }
     const result = await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
       runPass(request, cache, opened, deps, limited),
     );
-    return { ...result, footprint, platform, comparedAt };
+    return { ...result, footprint, platform, comparedAt, lacking, wasCompared };
   } catch (error) {
     signal.throwIfAborted();
     const isTimeout = error instanceof DeadlineExceededError;
     const message = isTimeout ? `${region} did not respond in time` : explainFailure(error);
     const fields = { scenario: `${namespace}/${name}`, cluster: region };
     deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
-    return { ...unknownResult(cache, request, message, deps), footprint, platform };
+    return { ...unknownResult(cache, request, message, deps), footprint, platform, lacking, wasCompared };
   }
 }
 
-async function comparePlatforms(
+async function comparePlatforms<T>(
+  compare: (check: Parameters<typeof checkPlatform>[0]) => Promise<T>,
   opened: OpenedPoint,
   request: FeasibilityRequest,
   deps: FeasibilityCheckDeps,
   signal: AbortSignal,
-): Promise<FeasibilityCache['platform']> {
+): Promise<Answer<T> | undefined> {
   const { clock, clusters } = deps;
   const target = connect(request, deps);
-  if (target.kind === 'unreachable' || request.isSourceFailed === true) return undefined;
+  if (target.kind === 'unreachable') return undefined;
   const source = clusters.region(request.spec.source.region, request.scenario);
   if (source.kind === 'unavailable') return { kind: 'failed', problem: source.message };
   const facts = { request, clock, stored: opened.stored, restored: withoutFailures(opened) };
   return answerWithin(clock, PLATFORM_DEADLINE, signal, (limited) =>
-    checkPlatform({ ...facts, source: source.cluster, recovery: target.cluster, signal: limited }),
+    compare({ ...facts, source: source.cluster, recovery: target.cluster, signal: limited }),
   );
 }
 
@@ -161,17 +176,25 @@ function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest,
   const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);
   if (cache === undefined || age === undefined) return true;
   if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
-  if (!hasSameRules(cache, request) || isComparisonDue(cache, now)) return true;
+  if (!hasSameRules(cache, request) || isComparisonDue(cache, request, now)) return true;
   const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
   return age >= (isSame ? lifetimeOf(cache) : MIN_INTERVAL);
 }
 
-function isComparisonDue({ platform, comparedAt }: FeasibilityCache, now: Tick): boolean {
-  if (platform === undefined || comparedAt === undefined) return false;
+function isComparisonDue(
+  { platform, comparedAt, lacking }: FeasibilityCache,
+  { sourceOutage }: FeasibilityRequest,
+  now: Tick,
+): boolean {
+  if (comparedAt === undefined) return false;
   const age = between(comparedAt, now);
+  if ((sourceOutage ?? lacking) !== undefined)
+    return age >= (sourceOutage?.hasFinding === false ? REFUSED_INTERVAL : MIN_INTERVAL);
+  if (platform === undefined) return false;
   return platform.kind === 'failed'
     ? age >= RETRY_DELAY
-    : age >= REFUSED_INTERVAL && platform.value.unserved.some(({ impact }) => impact !== 'unmanaged');
+    : age >= REFUSED_INTERVAL &&
+        platform.value.unserved.some(({ impact }) => impact === 'timeout' || impact === 'unreachable');
 }
 
 function lifetimeOf({ answer }: FeasibilityCache): Millis {

@@ -23,7 +23,8 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): Fe
     next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
     staggered: {
       clock: deps.clock,
-      canWait: ({ dryRunAt, outage }) => isRecentDryRun(dryRunAt, deps.clock.now()) && outage === undefined,
+      canWait: ({ dryRunAt, outage, sourceOutage }) =>
+        isRecentDryRun(dryRunAt, deps.clock.now()) && (outage ?? sourceOutage) === undefined,
     },
     merged: withFingerprint,
   });

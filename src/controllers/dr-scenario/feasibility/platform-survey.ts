@@ -2,12 +2,14 @@
  * Reads a region's controllers and routes once for all its scenarios. A result is reused for a time that grows with its
  * size, so that the load on a region does not grow with the number of scenarios. It is not confined by access rules.
  */
+
 import { fieldsAt, pick } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { DR_TEST_LABEL } from '../../../domain/dr-test/network-policies.ts';
 import { kindName } from '../../../domain/graph/kinds.ts';
 import { ROUTE_KINDS } from '../../../domain/graph/routed-hostnames.ts';
 import { PLATFORM_KINDS, type Platform, platformOf } from '../../../domain/platform/controllers.ts';
+import { hasCloudProvider } from '../../../domain/platform/load-balancers.ts';
 import { routesByHost } from '../../../domain/platform/needs.ts';
 import { between, type Clock, millis, minutes, type Tick } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -102,3 +104,5 @@ function survey<T>(kinds: readonly string[], summarise: (objects: readonly KubeO
 export const readPlatform = survey<Platform>(PLATFORM_KINDS, platformOf);
 /** @throws KubeError */
 export const readRoutes = survey([...ROUTE_KINDS, 'Service', 'Namespace'], routesByHost);
+/** @throws KubeError */
+export const readHasCloud = survey(['Node'], hasCloudProvider);

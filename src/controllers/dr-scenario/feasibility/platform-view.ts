@@ -1,6 +1,7 @@
 /** Combines the platform check with the other scenarios of the region. Without a new result, the last one stands. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
 import { judgePlatform } from '../../../domain/platform/findings.ts';
@@ -35,10 +36,17 @@ function platformStatusOf(
   cache: FeasibilityCache | undefined,
   before: DRScenarioStatus,
 ): DRScenarioStatus['platform'] {
-  if (cache?.platform?.kind !== 'answered') return before.platform;
-  const { status } = cache.platform.value;
+  const { needs: earlier = [], ...rest } =
+    (cache?.platform?.kind === 'answered' ? cache.platform.value.status : before.platform) ?? {};
+  const needs = earlier.filter(isStillLacking(cache));
+  const status = { ...(needs.length > 0 && { needs }), ...rest };
   return Object.keys(status).length === 0 ? undefined : status;
 }
+
+const isStillLacking =
+  (cache: FeasibilityCache | undefined) =>
+  ({ what }: { readonly what: string }): boolean =>
+    cache?.lacking?.some((one) => one.what === what) ?? true;
 
 export function platformView(
   cache: FeasibilityCache,
@@ -58,18 +66,26 @@ export function platformView(
       findings: [],
       unchecked,
     };
-    return { findings: [], notes: [], isProvided: true, dryRun };
+    const notes = platform?.kind === 'answered' ? platform.value.leftBehind : before.feasibility?.notes;
+    return { findings: [], notes: notes ?? [], isProvided: true, dryRun };
   }
   if (platform?.kind === 'answered')
     return {
-      ...judgePlatform(platform.value.unserved, region, (name) => standing?.arriving(name) ?? []),
+      ...judgePlatform(
+        platform.value.unserved.filter(isStillLacking(cache)),
+        region,
+        (name) => standing?.arriving(name) ?? [],
+      ),
       dryRun: answer,
     };
   const others = answer.kind === 'rehearsed' ? answer.findings : [];
   const needsRegistry = status?.needs?.some(({ registry }) => registry) === true;
+  // The finding may be about another object of that kind, in an earlier point.
+  const lacksController = (object: string): boolean =>
+    cache.lacking?.some(({ by }) => parseRefKey(by)?.kind === parseRefKey(object)?.kind) ?? true;
   const findings = (before.feasibility?.findings ?? []).filter(
     ({ reason, object }) =>
-      reason === 'ControllerMissing' ||
+      (reason === 'ControllerMissing' && lacksController(object)) ||
       (reason === 'DependsOnSourceRegion' && needsRegistry && !others.some((one) => one.object === object)),
   );
   const dryRun: RecoveryDryRun =

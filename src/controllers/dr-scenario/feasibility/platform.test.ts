@@ -70,7 +70,7 @@ async function region(points: Record<string, Objects>, inRecovery: Objects = [],
         provider: undefined,
         outage: undefined,
       };
-      const { status, unserved } = await checkPlatform({
+      const { status, unserved, leftBehind } = await checkPlatform({
         ...clusters,
         request,
         stored: point,
@@ -81,16 +81,18 @@ async function region(points: Record<string, Objects>, inRecovery: Objects = [],
       return {
         name,
         unserved,
+        leftBehind,
         scenario: app(name, [], {}, { platform: status, feasibility: { accepted: 1, findings: [] } }),
       };
     }),
   );
   const scenarios = results.map(({ scenario }) => scenario);
   const of = (name: string) => results.find((one) => one.name === name);
-  const { findings } = judgePlatform(of('shop')?.unserved ?? [], 'eu-north', (name) =>
+  const { findings, notes } = judgePlatform(of('shop')?.unserved ?? [], 'eu-north', (name) =>
     scenarios.filter((one) => one.name === name),
   );
   return {
+    notes: [...notes, ...results.flatMap(({ leftBehind = [] }) => leftBehind)].map(({ object }) => object),
     reasons: findings.map(({ reason }) => reason),
     status: (name: string) => of(name)?.scenario.status.platform,
     members: (kind: 'Failover' | 'Test') =>
@@ -289,4 +291,35 @@ it.each<[string, KubeObject, KubeObject]>([
 
   expect((await region({ shop: [object] }, there)).reasons).toEqual(['ControllerMissing']);
   expect((await region({ shop: [object] }, [...there, fix])).reasons).toEqual([]);
+});
+
+it("names a provided add-on's key until the recovery region has the same", async () => {
+  const key = (value: string) => anObject('Secret', 'mq/signing', { data: { key: btoa(value) } });
+  const mq = [...operator('mq'), key('a'), anObject('Secret', 'mq/v1', { type: 'helm.sh/release.v1' })];
+  const notesWith = async (...there: Objects) =>
+    (await region({ mq }, [...operator('mq'), ...there], [broker('shop')])).notes;
+
+  expect(await notesWith()).toEqual(['Secret/mq/signing']);
+  expect(await notesWith(key('b'))).toEqual(['Secret/mq/signing']);
+  expect(await notesWith(key('a'))).toEqual([]);
+});
+
+const node = (providerID: string) => anObject('Node', 'a', { spec: { providerID } });
+const [BARE, CLOUD] = [node('kind://a'), node('aws:///a')];
+const balancer = anObject('Service', 'shop/web', {
+  spec: { type: 'LoadBalancer' },
+  status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } },
+});
+
+it.each<[string, KubeObject, Objects, number[]]>([
+  ['a cloud', CLOUD, [CLOUD], [0, 0]],
+  ['an assigned address', CLOUD, [BARE, balancer], [0, 0]],
+  ['a controller', CLOUD, [BARE, ...operator('lb', { ...BROKERS, resources: ['services/status'] })], [0, 0]],
+  ['no sign, like the source', BARE, [BARE], [1, 0]],
+  ['no sign, unlike the source', CLOUD, [BARE], [1, 1]],
+])('judges a LoadBalancer in a region with %s', async (_, inSource, there, expected) => {
+  const { reasons, notes, status } = await region({ shop: [balancer] }, there, [inSource]);
+
+  expect(reasons).toEqual([]);
+  expect([notes.length, status('shop')?.needs?.length ?? 0]).toEqual(expected);
 });

@@ -1,4 +1,5 @@
 /** Compares what a recovery point needs from the platform, and adds to it, with what both regions run. */
+
 import { textAt } from '../../../api/fields.ts';
 import {
   type KubeObject,
@@ -10,6 +11,7 @@ import {
 } from '../../../api/object.ts';
 import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { allows, toUse } from '../../../domain/access/grant.ts';
+import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { isSystemNamespace } from '../../../domain/graph/cluster-supplied.ts';
 import { definedKinds } from '../../../domain/graph/kind-names.ts';
@@ -19,6 +21,7 @@ import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
 import { outOfScopeReferences } from '../../../domain/graph/supporting-objects.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/operator-managed.ts';
+import { addOnState, leftBehindNotes } from '../../../domain/platform/add-on-state.ts';
 import { addOnStatus, ownControllers } from '../../../domain/platform/add-ons.ts';
 import {
   INGRESS_CLASS,
@@ -28,7 +31,13 @@ import {
 } from '../../../domain/platform/controllers.ts';
 import type { Unserved } from '../../../domain/platform/findings.ts';
 import {
+  hasAddressController,
+  hasAssignedAddress,
+  isLoadBalancer,
+} from '../../../domain/platform/load-balancers.ts';
+import {
   describeNeed,
+  describeRegistry,
   isInstalled,
   isServed,
   linkStatus,
@@ -44,13 +53,24 @@ import { replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { grantOf } from '../../../kube/confined-cluster.ts';
-import { identityOnly, listEverywhere, type Reading, readPlatform, readRoutes } from './platform-survey.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+import {
+  identityOnly,
+  listEverywhere,
+  type Reading,
+  readHasCloud,
+  readPlatform,
+  readRoutes,
+} from './platform-survey.ts';
 import type { FeasibilityRequest } from './request.ts';
 import { readIfAllowed } from './source-region.ts';
 
 export interface PlatformResult {
   readonly status: PlatformStatus;
   readonly unserved: readonly Unserved[];
+  /** Of an add-on that the recovery region has for itself. */
+  readonly leftBehind?: readonly MissingDependency[];
 }
 
 interface PlatformCheck extends Reading {
@@ -82,16 +102,55 @@ export async function checkPlatform(check: PlatformCheck): Promise<PlatformResul
     isBrought: (key) => stored.object(key) !== undefined,
     scalesFromZero: autoscaling !== undefined && isReversed !== true,
   });
-  const links = [...controllers, ...(await missingRegistries(check))];
+  const links = [...controllers, ...(await missingRegistries(check)), ...(await missingLoadBalancer(check))];
   const missing = [...links, ...(await missingProvisioners(check)), ...(await missingCredentials(check))];
+  const status: PlatformStatus = {
+    ...linkStatus(links, own, platform),
+    ...(await checkAddOn(own, platform, check)),
+  };
   return {
-    status: { ...linkStatus(links, own, platform), ...(await checkAddOn(own, platform, check)) },
+    status,
+    ...(status.addOn === 'Provided' && { leftBehind: await leftBehind(check) }),
     unserved: missing.map((one) => ({
       ...one,
       visible: one.providers.filter((key) => isVisible(key, source)),
     })),
   };
 }
+
+/** What the recovery region may still lack. */
+export type Lacking = readonly Pick<Unserved, 'by' | 'what'>[];
+
+/**
+ * Asks only the recovery region, while the source is down. It cannot tell who serves a need in the source, so its result
+ * only withdraws earlier findings.
+ * @throws KubeError
+ */
+export async function recheckPlatform(check: PlatformCheck): Promise<Lacking> {
+  const { request, restored, recovery, signal } = check;
+  const platform = await readPlatform(recovery, check);
+  const routes = await readRoutes(recovery, check);
+  const controllers = await inParallel(needsOf(restored), 3, async (need) => {
+    const crd =
+      need.kind === 'resource' ? await readIfAllowed(crdOf(need.resource), recovery, signal) : undefined;
+    const isMet =
+      isServed(need, [], { platform, isRunning: isAvailable, crd }) &&
+      (request.sourceOutage?.needsWorkload === false ||
+        providersOf(need, platform).some(({ workload }) => isAvailable(workload)));
+    return isMet ? [] : { by: need.by, what: describeNeed(need) };
+  });
+  return [
+    ...controllers.flat(),
+    ...[...registriesOf(objectsIn(restored))]
+      .filter(([host]) => !isInstalled(routes.get(host)))
+      .map(([host, by]) => ({ by, what: describeRegistry(host) })),
+    ...(await missingLoadBalancer(check)),
+    ...(await missingProvisioners(check)),
+    ...(await missingCredentials(check)),
+  ];
+}
+
+const isAvailable = (workload: KubeObject): boolean => (replicasOf(workload)?.available ?? 0) > 0;
 
 const isVisible = (key: string, source: Cluster): boolean =>
   allows(grantOf(source), toUse(parseRefKey(key)?.namespace ?? '', 'namespaces'));
@@ -115,8 +174,7 @@ export async function missingControllers(
   const platform = await readPlatform(recovery, check);
   // In a region that scales from zero, the controllers start with its first node.
   const isRunning = (workload: KubeObject): boolean =>
-    (replicasOf(workload)?.available ?? 0) > 0 ||
-    (scalesFromZero && isInstalled(workload) && keepsPodsRunning(workload));
+    isAvailable(workload) || (scalesFromZero && isInstalled(workload) && keepsPodsRunning(workload));
   const missing: Missing[number][] = [];
   for (const need of needs) {
     const providers = providersOf(
@@ -163,6 +221,44 @@ async function missingRegistries(check: PlatformCheck): Promise<Missing> {
   return links
     .filter(({ host }) => !isInstalled(there?.get(host)))
     .map((link) => ({ ...link, impact: 'timeout' }));
+}
+
+/** It affects the prediction only if the source shows the signs that the recovery region lacks. */
+async function missingLoadBalancer(check: PlatformCheck): Promise<Missing> {
+  const { request, restored, source, recovery } = check;
+  const service = restored.manifest.objects.find(
+    ({ key, stood }) => stood === undefined && isLoadBalancer(restored.object(key)),
+  );
+  if (
+    service === undefined ||
+    hasAssignedAddress(await readPlatform(recovery, check)) ||
+    (await showsAddressProvider(recovery, check))
+  )
+    return [];
+  const differs = request.sourceOutage === undefined && (await showsAddressProvider(source, check));
+  const what = 'a provider of LoadBalancer addresses';
+  return [{ by: service.key, what, impact: 'unknown', providers: differs ? [what] : [] }];
+}
+
+async function showsAddressProvider(cluster: Cluster, reading: Reading): Promise<boolean> {
+  if (hasAddressController(await readPlatform(cluster, reading))) return true;
+  try {
+    return await readHasCloud(cluster, reading);
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return false;
+    throw error;
+  }
+}
+
+async function leftBehind({ request, restored, recovery, signal }: PlatformCheck) {
+  const notes = await inParallel(addOnState(objectsIn(restored)), 3, async (object) =>
+    leftBehindNotes(
+      object,
+      await readIfAllowed(refOf(object), recovery, signal),
+      request.spec.recovery.region,
+    ),
+  );
+  return notes.flat();
 }
 
 /** A restore creates a StorageClass that the region lacks, but never its storage plugin. */

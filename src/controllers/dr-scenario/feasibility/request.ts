@@ -1,11 +1,12 @@
 /** Builds the request for a feasibility check: can the newest point be recovered with the spec in effect? Pure. */
 
 import { createHash } from 'node:crypto';
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import type { Autoscaling, ManagementCluster } from '../../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../../../domain/access/grant.ts';
 import { findCondition } from '../../../domain/conditions.ts';
+import { failsRecovery } from '../../../domain/feasibility/feasibility-finding.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
@@ -42,22 +43,41 @@ export interface FeasibilityRequest {
   readonly access?: readonly RegionAccess[];
   /** Set if the recovery region is known to be down, in which case it is not queried. */
   readonly outage: string | undefined;
-  readonly isSourceFailed?: boolean;
+  /** Set while the source is down. `needsWorkload`: a missing controller ran inside it, so a CRD alone is no fix. */
+  readonly sourceOutage?: { readonly needsWorkload: boolean; readonly hasFinding: boolean } | undefined;
 }
+
+/** Whether a change in the recovery region, such as installing an add-on, would change the prediction. */
+const awaitsFix = ({ feasibility, platform }: DRScenarioStatus, isSourceFailed: boolean): boolean =>
+  feasibility !== undefined &&
+  ((isSourceFailed && feasibility.accepted === undefined) ||
+    feasibility.findings.some(failsRecovery) ||
+    platform?.needs !== undefined ||
+    platform?.addOn === 'Portable');
 
 /** @returns undefined if there is no recovery point yet, or a failover is imminent or running */
 export function feasibilityRequestOf(
   inputs: ScenarioInputs,
   { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
+  isGroupBusy: () => boolean = () => false,
 ): FeasibilityRequest | undefined {
   const manifest = captured?.kind === 'succeeded' ? captured.point.manifest : undefined;
   const { status } = inputs.parsed;
   const newest = newestPointOf(inputs);
   const point = manifest?.name ?? newest?.name;
-  if (effectiveSpec === undefined || point === undefined || capture.kind === 'held') return undefined;
-  // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
-  if (inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
+  if (effectiveSpec === undefined || point === undefined) return undefined;
+  if (capture.kind === 'held' && capture.reason !== 'SourceFailed') return undefined;
+  const verdict = inputs.regions.get(effectiveSpec.source.region)?.verdict;
+  const isSourceDown = verdict === 'Unreachable' || verdict === 'Failed';
+  // Keep the recovery cluster idle for the failover, unless a user may be preparing it.
+  if (
+    isSourceDown &&
+    (effectiveSpec.failover.mode === 'Automatic' || !awaitsFix(status, verdict === 'Failed') || isGroupBusy())
+  )
+    return undefined;
+  const hasFinding = status.feasibility?.findings.some(failsRecovery) === true;
+  const needsWorkload = status.platform?.needs?.some(({ registry }) => registry !== true) === true;
   const { region } = effectiveSpec.recovery;
   const recovery = inputs.regions.get(region);
   const isDown = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
@@ -80,7 +100,7 @@ export function feasibilityRequestOf(
     autoscaling: recovery?.autoscaling,
     managementCluster: recovery?.managementCluster,
     access: [inputs.regions.get(effectiveSpec.source.region)?.access, recovery?.access],
-    isSourceFailed: inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Failed',
+    sourceOutage: isSourceDown ? { needsWorkload, hasFinding } : undefined,
     outage: isDown
       ? `${region} is ${recovery.verdict}: ${recovery.message}`
       : isAwaitingFence(status, region)

@@ -63,7 +63,7 @@ export function feasibilityView(
       : platformView(cache, inputs.parsed.status, effectiveSpec.recovery.region, standing);
   const lacks =
     isFailedOver || platform?.isProvided === true
-      ? []
+      ? (platform?.notes ?? [])
       : [
           ...route53Notes(hostnamesOf(effectiveSpec), providerRegion),
           ...(platform?.notes ?? []),
