@@ -51,7 +51,7 @@ function isOfDistribution(object: KubeObject): boolean {
   const urls = arrayAt(object, 'webhooks').map((webhook) => textAt(webhook, 'clientConfig', 'url') ?? '');
   return (
     isSuppliedByCluster(refOf(object)) ||
-    isInfrastructureKind(kindOf(object)) ||
+    isInfrastructureKind(object.kind === 'CustomResourceDefinition' ? name : kindOf(object)) ||
     DISTRIBUTION_NAME.test(name) ||
     Object.keys({ ...labels, ...annotations }).some((key) => DISTRIBUTION_LABEL.test(key)) ||
     annotations?.['objectset.rio.cattle.io/owner-gvk']?.startsWith('k3s.cattle.io/') === true ||
