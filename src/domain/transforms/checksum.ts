@@ -4,9 +4,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { compareText } from '../graph/sorting.ts';
 
 /** 32-bit FNV-1a. @returns undefined if there are no transforms */
-export function transformsChecksumOf({
-  replication: { transforms = [] },
-}: DRScenarioSpec): string | undefined {
+export function transformsChecksumOf({ replication: { transforms } }: DRScenarioSpec): string | undefined {
   if (transforms.length === 0) return undefined;
   const text = JSON.stringify(transforms, (_, value: unknown) =>
     isFields(value)

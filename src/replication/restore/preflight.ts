@@ -10,7 +10,7 @@ import type { OpenPoint } from '../engine.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { beingDeleted, blockerFromError, foreign, type RestoreBlocker } from './blockers.ts';
 import { decideInTarget } from './decide-in-target.ts';
-import { describeDeniedPermission } from './system-permissions.ts';
+import { describeDeniedPermission } from './denied-bindings.ts';
 import type { Target } from './target.ts';
 
 /** The maximum number of concurrent requests. */

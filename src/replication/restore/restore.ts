@@ -9,10 +9,10 @@ import type { ApplyOutcome } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
 import { blockerFromError, type RestoreBlocker } from './blockers.ts';
 import type { RestoreContext } from './context.ts';
+import { describeDeniedPermission } from './denied-bindings.ts';
 import { restoreIdentity } from './identity.ts';
 import { startIfManual } from './kubevirt.ts';
 import { OBJECT_REFUSALS, restoreObject } from './object.ts';
-import { describeDeniedPermission } from './system-permissions.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
 const MAX_IN_PROGRESS = 64;

@@ -236,7 +236,7 @@ it('gives a region that was too slow for a survey as much time to rest', async (
   const healthy = clusterOf(operator('mq'));
   const cluster = { ...healthy };
   cluster.discover = async () => {
-    cluster.discover = healthy.discover;
+    cluster.discover = healthy.discover.bind(healthy);
     await reading.clock.advance(seconds(20));
     throw new KubeError('Unreachable', 'too slow', { cluster: 'region' });
   };

@@ -8,7 +8,7 @@ import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts
 import type { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { blockerFromError, type RestoreBlocker } from '../blockers.ts';
-import { describeDeniedPermission } from '../system-permissions.ts';
+import { describeDeniedPermission } from '../denied-bindings.ts';
 
 export interface ObjectDryRunResult {
   readonly key: string;
