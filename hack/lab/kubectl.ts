@@ -14,7 +14,7 @@ export function runKubectl(
   options: { readonly input?: string } = {},
 ): Promise<string> {
   // Tests run kubectl thousands of times, and garbage collection takes a third of its startup time.
-  const env = { GOGC: '800', ...process.env };
+  const env = { ...process.env, GOGC: '800' };
   return new Promise((resolve, reject) => {
     const child = execFile(
       program,

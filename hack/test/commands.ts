@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { type FileResult, fileResults } from './report.ts';
 
 const RESULTS = 'test-results';
+/** Trades memory and disk for time. The type checker and the linter are Go programs, and every worker loads the same modules. */
+const TUNING = { GOGC: '400', NODE_COMPILE_CACHE: join(process.cwd(), 'node_modules', '.cache', 'compiled') };
 
 /** @returns whether the program, which is in node_modules/.bin, exited with 0 */
 export function runTool(
@@ -14,7 +16,7 @@ export function runTool(
   return new Promise((resolve, reject) => {
     const child = spawn(join('node_modules', '.bin', program), args, {
       stdio: ['ignore', 'inherit', 'inherit'],
-      env: { ...process.env, ...variables },
+      env: { ...TUNING, ...process.env, ...variables },
     });
     child.once('error', reject);
     child.once('exit', (code) => resolve(code === 0));
