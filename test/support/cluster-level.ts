@@ -37,9 +37,6 @@ export const COMPONENTS: readonly KubeObject[] = [
     anObject('AddressPool', 'pods', NET),
     aWorkload('Deployment', 'kube-system/disks', { containers: [{ args: ['--csi-address=/csi.sock'] }] }),
     anObject('ConfigMap', 'kube-system/aws-auth'),
-    anObject('CustomResourceDefinition', 'volumesnapshots.snapshot.storage.k8s.io', {
-      apiVersion: 'apiextensions.k8s.io/v1',
-    }),
     aBinding('vpc-controller', 'view', 'eks:vpc-resource-controller'),
     anObject('ClusterRole', 'managed', {
       metadata: { labels: { 'addonmanager.kubernetes.io/mode': 'Reconcile' } },

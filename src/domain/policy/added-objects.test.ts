@@ -10,6 +10,9 @@ it('suggests what no application or ignored add-on holds, without dependencies, 
   });
   const pool = anObject('RunnerPool', 'west', { apiVersion: 'ci.example/v1' });
   const accounted = [
+    anObject('CustomResourceDefinition', 'volumesnapshots.snapshot.storage.k8s.io', {
+      apiVersion: 'apiextensions.k8s.io/v1',
+    }),
     aWorkload('Deployment', 'shop/web'),
     aBinding('kube-system/web', 'reader', 'shop/default'),
     aBinding('ci', 'ci', 'ci/runner'),
