@@ -52,12 +52,13 @@ export async function bundle(): Promise<readonly BundledPackage[]> {
   return packages;
 }
 
-/** Drops Zod's fifty translations, which would be half of the console bundle. Only English is used. */
-const withoutTranslations: Plugin = {
-  name: 'without-translations',
+/** esbuild drops unused exports only from a namespace that is imported directly. Zod's would be half of the console bundle. */
+const withoutUnusedZod: Plugin = {
+  name: 'without-unused-zod',
   setup: (building) =>
-    building.onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({
-      contents: 'export {};',
+    building.onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'"),
+      loader: 'default',
     })),
 };
 
@@ -83,7 +84,7 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
     inject: ['console/jitless.ts'],
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    plugins: [withoutTranslations],
+    plugins: [withoutUnusedZod],
   });
   // The layout worker is loaded on demand, when the first graph is drawn.
   const layout = await build({
