@@ -80,12 +80,10 @@ describe('cycles', () => {
     const withoutCopy = buildGraph([account, made, store], [], true, []);
 
     expect(withoutCopy.kind).toBe('graph');
-    expect(unitsOf([account, made, store, copied])).toMatchObject({
-      'SecretStore.external-secrets.io/shop/vault': [
-        'Secret/shop/made',
-        'ServiceAccount/shop/app',
-        'SecretStore.external-secrets.io/shop/vault',
-      ],
-    });
+    expect(Object.values(unitsOf([account, made, store, copied]))).toEqual([
+      ['Secret/shop/made'],
+      ['ServiceAccount/shop/app', 'SecretStore.external-secrets.io/shop/vault'],
+      ['ExternalSecret.external-secrets.io/shop/made'],
+    ]);
   });
 });
