@@ -61,8 +61,13 @@ describe('the readiness baseline of a workload', () => {
     });
   });
 
-  test('is unknown in another region, and for a point that recorded no baselines', () => {
-    expect(restarted(look(web(2), NO_BASELINES, 0), 'eu-north')).toEqual(NO_BASELINES);
+  test('survives a move, although the workload is not ready at the first capture', () => {
+    const moved = restarted(look(web(2), NO_BASELINES, 0), 'eu-north');
+
+    expect(look(web(0), moved, 1).objects.get(KEY)).toEqual({ shown: [], worseSince: expect.any(String) });
+  });
+
+  test('is unknown for a point that recorded no baselines', () => {
     expect(restarted(look(web(2), NO_BASELINES, 0, false))).toEqual(NO_BASELINES);
   });
 

@@ -47,12 +47,22 @@ export const NO_BASELINES: ScenarioBaselines = {
   instances: new Map(),
 };
 
-/** Loads the baselines from a point. @param region the current source; baselines from another region are ignored */
+/**
+ * Loads the baselines from a point. Only readiness survives a move, so that one failed probe during the first capture
+ * does not become the normal state. Templates and signals can differ between regions.
+ * @param region the current source
+ */
 export function baselinesFromManifest(
   manifest: PointManifest | undefined,
   region: string,
 ): ScenarioBaselines {
-  if (manifest?.sourceRegion !== region) return NO_BASELINES;
+  if (manifest?.sourceRegion !== region) {
+    const known = manifest?.isStandingKnown === true ? manifest.objects : [];
+    return {
+      ...NO_BASELINES,
+      objects: new Map(known.map(({ key, stood, backend }) => [key, { stood, backend }])),
+    };
+  }
   const instances = new Map(
     manifest.objects.flatMap(({ key, instance }) =>
       instance === undefined ? [] : [[key, instance] as const],
