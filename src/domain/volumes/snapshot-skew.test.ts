@@ -48,3 +48,23 @@ test('a shared PVC counts for every unit that uses it', () => {
     expect.stringContaining(`${DB} were captured 1000 ms`),
   ]);
 });
+
+test.each([
+  ['ordered members of one database', {}, 0],
+  ['two PVCs of one member', { pod: 'db-0' }, 1],
+  ['two databases', { health: { isHealthy: true, cluster: 'b' } }, 1],
+  ['members without an order', { order: undefined }, 1],
+  ['a member whose profile failed', { problem: 'timed out' }, 1],
+])('counts the warnings for %s', (_, change, count) => {
+  const health = { isHealthy: true, cluster: 'a' };
+  const first = { profile: 'mysql', pod: 'db-0', container: 'db', mounts: [], paths: [], health, order: 0 };
+  const volumes = [
+    { ...volume('log', '2026-11-23T12:00:00Z'), databases: [first] },
+    {
+      ...volume('table', '2026-11-23T12:00:09Z'),
+      databases: [{ ...first, pod: 'db-1', order: 1, ...change }],
+    },
+  ];
+
+  expect(snapshotSkewWarnings(volumes, own)).toHaveLength(count);
+});

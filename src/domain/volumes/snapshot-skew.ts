@@ -27,9 +27,21 @@ export function snapshotSkewWarnings(
   });
 }
 
+/** Whether each PVC holds another member of one database, and they were copied one after the other on purpose. */
+function areOrderedMembers(volumes: readonly PointVolume[]): boolean {
+  const members = volumes.map(({ databases = [] }) => (databases.length === 1 ? databases[0] : undefined));
+  return (
+    members.every(
+      (one) => one?.order !== undefined && one.problem === undefined && one.health?.cluster !== undefined,
+    ) &&
+    new Set(members.map((one) => one?.health?.cluster)).size === 1 &&
+    new Set(members.map((one) => one?.pod)).size === members.length
+  );
+}
+
 function describe(unit: string, used: readonly PointVolume[]): string | undefined {
   const instants = instantsOf(used);
-  if (instants.length < 2) return undefined;
+  if (instants.length < 2 || areOrderedMembers(used)) return undefined;
   const skew = Math.max(...instants) - Math.min(...instants);
   if (skew <= SAME_INSTANT_MS) return undefined;
   const names = used.map(({ claim }) => parseRefKey(claim)?.name ?? claim).join(', ');
