@@ -52,7 +52,7 @@ export function readinessPage({ kinds, conditions, kindConditions, fields }: Rea
       '- An object that was not ready in the source (a Deployment that never ran, an unbound PVC, a load balancer without an address) is restored but not waited for. Its step and the report note this.',
       '- A workload that had two of three replicas is ready with two.',
       '- A Deployment or StatefulSet in the middle of a rollout (a broken image, a canary, a partition) is restored with the Pod template that most of its Pods had. A paused Deployment that was serving is unpaused, because it would otherwise start no Pods. The step and the report note this; apply the newer template again to continue the rollout.',
-      "- The baseline is the object's best state during the last day in which the region was `Healthy`, so a point captured during an outage still expects the earlier state. An object without a baseline must become fully ready.",
+      "- The baseline is the object's best state during the last day in which the region was `Healthy`, so a point captured during an outage still expects the earlier state. It survives a move. An object without a baseline must become fully ready.",
     ].join('\n'),
   ].join('\n\n')}\n`;
 }
