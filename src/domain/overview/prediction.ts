@@ -73,7 +73,12 @@ export function predict(
   // Going back in time may be the way around the object that the finding is about.
   if (finding !== undefined && (hasSameObjects(point, newest) || finding.reason === 'StoreInSourceRegion'))
     return fails(describeFinding(finding));
-  const steps = manualStepWarnings(scenario);
+  const { dns } = specOf(scenario);
+  const awaitsCutover = request.kind !== 'Test' && dns.moment === 'OnRequest' && dns.records.length > 0;
+  const steps = [
+    ...manualStepWarnings(scenario),
+    ...(awaitsCutover ? ['DNS is switched only when you run kubectl dr switch-dns'] : []),
+  ];
   if (steps.length > 0) return { outcome: 'NeedsAction', basis: steps.join('; ') };
   const [need] = isInGroup ? [] : (scenario.status.platform?.needs ?? []);
   const doubt =
