@@ -28,7 +28,7 @@ import {
 
 type Scanned = Scan & { readonly objects: UnheldObjects };
 
-/** These are read with their settings, and whoever owns them. */
+/** Objects of these kinds are read in full, even if they have an owner. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   '': [
     'Namespace',

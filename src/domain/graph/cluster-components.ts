@@ -1,6 +1,6 @@
 /**
  * Decides which objects belong to the cluster itself: those of Kubernetes and its distribution, and the plugins for
- * network, DNS, storage and cloud, whoever installed them. They are set up for one cluster's nodes and would break
+ * network, DNS, storage and cloud, also if a user installed them. They are set up for one cluster's nodes and would break
  * another, so no selection copies them. Pure.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
