@@ -1,9 +1,10 @@
 /** Detects that transforms were edited. The console uses it too, so it cannot use `node:crypto`. Pure. */
 import { isFields } from '../../api/fields.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { fnv1a } from '../fnv1a.ts';
 import { compareText } from '../graph/sorting.ts';
 
-/** 32-bit FNV-1a. @returns undefined if there are no transforms */
+/** @returns undefined if there are no transforms */
 export function transformsChecksumOf({ replication: { transforms } }: DRScenarioSpec): string | undefined {
   if (transforms.length === 0) return undefined;
   const text = JSON.stringify(transforms, (_, value: unknown) =>
@@ -13,8 +14,5 @@ export function transformsChecksumOf({ replication: { transforms } }: DRScenario
           .toSorted(([a], [b]) => compareText(a, b))
       : value,
   );
-  const sum = new TextEncoder()
-    .encode(text)
-    .reduce((hash, byte) => Math.imul(hash ^ byte, 0x1000193), 0x811c9dc5);
-  return (sum >>> 0).toString(16);
+  return fnv1a(text).toString(16);
 }

@@ -1,6 +1,7 @@
 /** Decides when the next capture of a scenario is due. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { fnv1a } from '../../../domain/fnv1a.ts';
 import {
   type CaptureHistory,
   captureBefore,
@@ -86,12 +87,8 @@ function outsideWindows(
     : due;
 }
 
-/** A stable number from 0 to 1 that staggers scenarios: the FNV-1a hash of the UID. */
-function spreadOf(uid: string): number {
-  let hash = 0x81_1c_9d_c5;
-  for (const character of uid) hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 0x01_00_01_93) >>> 0;
-  return hash / 0xff_ff_ff_ff;
-}
+/** A stable number from 0 to 1 that staggers scenarios. */
+const spreadOf = (uid: string): number => fnv1a(uid) / 0xff_ff_ff_ff;
 
 /** Ranks a due capture by when the current recovery point exceeds the RPO and by its expected duration. */
 function captureRank(
