@@ -5,6 +5,7 @@ import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { type ConditionUpdate, findCondition, withConditions } from '../../domain/conditions.ts';
 import type { Request } from '../../domain/execution/control.ts';
+import { awaitsCutover } from '../../domain/execution/move-kinds.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { describeStep } from '../../domain/execution/step-kinds.ts';
 import { firstFew } from '../../domain/first-few.ts';
@@ -20,22 +21,15 @@ export const condition = (
   message: string,
 ): ConditionUpdate => ({ type, status, reason, message });
 
-/** Whether the DNS cutover is waiting for approval. */
-const awaitsDnsApproval = ({ namesOnRequest }: ExecutionPlan, control: Control | undefined): boolean =>
-  namesOnRequest === true && control?.moveNames !== true;
-
 /** Converts `spec.control` into a request for the reducer. */
 export const requestOf = (plan: ExecutionPlan, control: Control | undefined): Request => ({
   ...control,
-  isHoldingNames: awaitsDnsApproval(plan, control),
+  isHoldingNames: plan.namesOnRequest === true && control?.moveNames !== true,
 });
 
 /** Whether the execution is paused, which also prevents it from ending. */
 export const isPaused = (control: Control | undefined): boolean =>
   control?.paused === true && control.cancelled !== true;
-
-const isDoneExceptDns = ({ kind, phase }: StepStatus): boolean =>
-  kind === 'DNS' || kind === 'Report' || (phase !== 'Pending' && phase !== 'Running');
 
 export function unfinishedStatus(
   status: DRExecutionStatus,
@@ -44,9 +38,7 @@ export function unfinishedStatus(
   generation: number,
   now: Instant,
 ): DRExecutionStatus {
-  const isWaiting =
-    status.plan !== undefined && awaitsDnsApproval(status.plan, control) && steps.every(isDoneExceptDns);
-  const activity = isWaiting
+  const activity = awaitsCutover({ ...status, steps }, control)
     ? 'only the DNS cutover remains: set spec.control.moveNames to switch the records'
     : activityOf(steps);
   const pausedMessage = `paused on request: no further step starts until spec.control.paused is false${activity === '' ? '' : `; still running: ${activity}`}`;

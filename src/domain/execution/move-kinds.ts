@@ -1,5 +1,6 @@
 /** The kinds of execution that move an application to its other region. */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { type StoredExecution } from '../../api/v1alpha1/stored.ts';
 
 type Kind = DRExecutionSpec['kind'];
 
@@ -44,3 +45,14 @@ export const takesDnsApproval = ({
   readonly spec: DRExecutionSpec;
   readonly status: DRExecutionStatus;
 }): boolean => status.plan?.namesOnRequest === true || (spec.group !== undefined && moves(spec.kind));
+
+/** Whether only the DNS cutover remains, and it has not been approved. */
+export const awaitsCutover = (
+  { plan, steps = [] }: NonNullable<StoredExecution['status']>,
+  control: { readonly moveNames?: boolean | undefined } | undefined,
+): boolean =>
+  plan?.namesOnRequest === true &&
+  control?.moveNames !== true &&
+  steps.every(
+    ({ kind, phase }) => kind === 'DNS' || kind === 'Report' || (phase !== 'Pending' && phase !== 'Running'),
+  );

@@ -8,7 +8,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
 import { isFailoverBlocked } from '../execution/blocked.ts';
-import { MOVES } from '../execution/move-kinds.ts';
+import { awaitsCutover, MOVES } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
@@ -70,18 +70,9 @@ function blocked(execution: KubeObject): readonly StatusNotification[] {
 }
 
 function dnsApproval(execution: KubeObject): readonly StatusNotification[] {
-  const { spec, status: { phase, plan, steps = [], startedAt: since = '' } = {} } =
-    storedExecution(execution);
-  const isRestored = steps.every(
-    (step) => step.kind === 'DNS' || step.kind === 'Report' || step.finishedAt !== undefined,
-  );
-  if (
-    phase !== 'Running' ||
-    plan?.namesOnRequest !== true ||
-    spec?.control?.moveNames === true ||
-    !isRestored
-  )
-    return [];
+  const { spec, status = {} } = storedExecution(execution);
+  const { phase, startedAt: since = '' } = status;
+  if (phase !== 'Running' || !awaitsCutover(status, spec?.control)) return [];
   const { move, scenario, name, recovery } = summarize(execution);
   return [
     createNotification(execution, {

@@ -3,6 +3,7 @@
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../conditions.ts';
 import { isFailoverBlocked } from '../execution/blocked.ts';
+import { awaitsCutover } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { failoverPointUpTo, intactPointUpTo } from '../protection/last-good-data.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
@@ -59,6 +60,17 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
       execution: name,
     };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
+  if (
+    awaitsCutover(status, running.spec.control) &&
+    status.steps?.some(({ kind, phase }) => kind === 'DNS' && phase === 'Pending')
+  )
+    return {
+      ...assessRunningExecution(running, state),
+      ...(failed.length > 0 && { state: `${state}, with failed steps` }),
+      urgency: 'Act',
+      why: `${name} waits for you to switch DNS${failed.length === 0 ? '' : `; failed: ${firstFew(failed, 3)}`}`,
+      next: `check the application, then run: kubectl dr switch-dns ${name} -n ${running.namespace}`,
+    };
   return failed.length === 0
     ? assessRunningExecution(running, state)
     : {
