@@ -1357,7 +1357,7 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             spared:
-                              description: Controllers that keep running.
+                              description: Shared controllers and components that keep running.
                               type: array
                               items:
                                 type: string
@@ -1399,7 +1399,7 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             spared:
-                              description: Controllers that keep running.
+                              description: Shared controllers and components that keep running.
                               type: array
                               items:
                                 type: string
@@ -1446,7 +1446,7 @@ spec:
                                 maxItems: 4096
                                 x-kubernetes-list-type: atomic
                               spared:
-                                description: Controllers that keep running.
+                                description: Shared controllers and components that keep running.
                                 type: array
                                 items:
                                   type: string

@@ -2936,7 +2936,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -2978,7 +2978,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3022,7 +3022,7 @@ spec:
                             maxItems: 4096
                             x-kubernetes-list-type: atomic
                           spared:
-                            description: Controllers that keep running.
+                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -3561,7 +3561,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3603,7 +3603,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3647,7 +3647,7 @@ spec:
                             maxItems: 4096
                             x-kubernetes-list-type: atomic
                           spared:
-                            description: Controllers that keep running.
+                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -3727,6 +3727,7 @@ spec:
                     - Unfenceable
                     - Undecided
                     - ActiveFenced
+                    - StandbyPending
                 inheritedEpoch:
                   description: 'Internal: the highest epoch of earlier moves that only the store remembers. Later moves exceed it.'
                   type: integer

@@ -9,7 +9,7 @@ import type { DivergenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { reversedSpec } from '../domain/fencing/reverse-replication.ts';
-import { isSystemNamespace } from '../domain/graph/cluster-supplied.ts';
+import { movedObjects } from '../domain/fencing/spared-objects.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import type { Clock } from '../domain/time.ts';
@@ -125,10 +125,7 @@ async function keysToAdopt(
   engine: Pick<Engine, 'preflight'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const keys = keysIn(
-    point.manifest.objects,
-    left.namespaces.filter((name) => !isSystemNamespace(name)),
-  );
+  const keys = keysIn(movedObjects(point.manifest.objects), left.namespaces);
   const conflicts = await engine.preflight(point, scenario, cluster, signal);
   const unreadable = conflicts.find(
     (conflict) => conflict.kind === 'blocked' && conflict.isUnreadable === true,

@@ -6,7 +6,7 @@ import type { RecordedMove } from '../api/move-record.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { mayReplace } from '../domain/fencing/epochs.ts';
-import { systemNote } from '../domain/fencing/state.ts';
+import { sparedNote } from '../domain/fencing/state.ts';
 import { seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
@@ -72,7 +72,7 @@ export async function fenceRegion(
   if (pods.length === 0)
     return {
       kind: 'done',
-      message: `${side.region} is fenced: its Pods have terminated and new ones are denied${systemNote(side)}`,
+      message: `${side.region} is fenced: its Pods have terminated and new ones are denied${sparedNote(side)}`,
     };
   await terminatePods(place.cluster, side, pods, signal);
   return { kind: 'waiting', message: describeTerminating(pods) };

@@ -27,8 +27,12 @@ it.each([
 
   const expression = textAt(arrayAt(policy, 'spec', 'validations').at(-1), 'expression') ?? '';
   const request = { namespace: 'mq', dryRun: false };
-  expect(new Cel().evaluate(expression, { object, request, variables: { labels: {}, members: [] } })).toBe(
-    runs,
-  );
+  expect(
+    new Cel().evaluate(expression, {
+      object,
+      request,
+      variables: { labels: {}, members: [], spared: left.spared },
+    }),
+  ).toBe(runs);
   expect(belongsTo(left)(object)).toBe(!runs);
 });

@@ -11,6 +11,7 @@ import { FENCE_EXEMPT_LABEL } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
 import { GENERATED, MOVER_LABEL, POOLER_LABEL, SAME_NAME } from '../domain/fencing/pod-membership.ts';
+import { IS_CLUSTER_PLUGIN } from '../domain/graph/cluster-components.ts';
 import { isSystemNamespace } from '../domain/graph/cluster-supplied.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
@@ -45,11 +46,9 @@ export const creating = (group: string, ...resources: string[]) => ({
 export function fencePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
   const spared =
-    side.spared === undefined
-      ? ''
-      : ` || ${IS_OWN.replaceAll('variables.members', JSON.stringify(side.spared))}`;
+    side.spared === undefined ? '' : ` || ${IS_OWN.replaceAll('variables.members', 'variables.spared')}`;
   const closed = {
-    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})${spared}`,
+    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})${spared}${clusterExemption(side)}`,
     message: `closed by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
     reason: 'Forbidden',
   };
@@ -68,9 +67,9 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
           ...(isClosed ? [creating('', 'pods', 'persistentvolumeclaims'), creating('batch', 'jobs')] : []),
         ],
       },
-      ...outsideSystemNamespaces(side),
       variables: [
         { name: 'members', expression: JSON.stringify(side.members ?? []) },
+        ...(side.spared === undefined ? [] : [{ name: 'spared', expression: JSON.stringify(side.spared) }]),
         { name: 'labels', expression: 'object.metadata.?labels.orValue({})' },
       ],
       validations: [
@@ -81,11 +80,12 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
   };
 }
 
-/** Not even an error in a validation may deny the cluster's own Pods. */
-function outsideSystemNamespaces({ namespaces }: Side) {
+/** The cluster's own Pods start even if they have a member's name. */
+function clusterExemption({ namespaces, members }: Side): string {
   const system = namespaces.filter(isSystemNamespace);
-  const expression = `object.kind == 'PodTemplate' || !(request.namespace in ${JSON.stringify(system)})`;
-  return system.length === 0 ? {} : { matchConditions: [{ name: 'outside-system-namespaces', expression }] };
+  return system.length === 0
+    ? ''
+    : ` || request.namespace in ${JSON.stringify(system)} && (${members === undefined ? 'true' : IS_CLUSTER_PLUGIN})`;
 }
 
 export const fenceBinding = (scenario: ScenarioName): KubeObject => ({

@@ -10,7 +10,6 @@ import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { counted } from '../domain/counted.ts';
 import { belongsTo } from '../domain/fencing/pod-membership.ts';
 import { firstFew } from '../domain/first-few.ts';
-import { isSystemNamespace } from '../domain/graph/cluster-supplied.ts';
 import { hasTerminated } from '../domain/pod-phase.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
@@ -35,7 +34,7 @@ export async function livePods(
 ): Promise<readonly KubeObject[]> {
   return (await listIn(cluster, PODS, side, signal))
     .filter(belongsTo(side))
-    .filter((pod) => !hasTerminated(pod) && !isSystemNamespace(pod.metadata.namespace));
+    .filter((pod) => !hasTerminated(pod));
 }
 
 /** Includes each Pod's node, because a Pod on a lost node terminates only when the node returns or is deleted. */

@@ -2,7 +2,9 @@
 import { z } from 'zod';
 
 export const APPLICATIONS = ['shop', 'login', 'blog', 'site'] as const;
-export type Application = (typeof APPLICATIONS)[number];
+/** `openshift` is a system namespace. Only stored sequences deploy an application there. */
+export const ALL_APPLICATIONS = [...APPLICATIONS, 'openshift'] as const;
+export type Application = (typeof ALL_APPLICATIONS)[number];
 
 const setupSchema = z.strictObject({
   /** Decides latencies, and with them the order of concurrent work. */
@@ -11,7 +13,7 @@ const setupSchema = z.strictObject({
     .string()
     .default('shop')
     .transform((text) => text.split(','))
-    .pipe(z.array(z.enum(APPLICATIONS))),
+    .pipe(z.array(z.enum(ALL_APPLICATIONS))),
   /** With `both`, the first application has a handwritten scenario, and a policy protects the others. */
   protection: z.enum(['scenarios', 'policy', 'both', 'none']).default('scenarios'),
   failover: z.enum(['Manual', 'Automatic', 'AutomaticWithApproval']).default('Manual'),

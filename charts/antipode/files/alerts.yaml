@@ -180,7 +180,7 @@ groups:
       # States that need an administrator alert after 5 minutes, others after an hour. A running execution controls the fences.
       - record: antipode:scenario_closing
         expr: |
-          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed"})
+          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed|StandbyNotFenced"})
           unless max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Closable", status="False"})
       - alert: AntipodeRegionNotClosed
         expr: |

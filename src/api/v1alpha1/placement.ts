@@ -26,7 +26,7 @@ const side = z.object({
     .describe(
       "The scenario's workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.",
     ),
-  spared: keys.optional().describe('Controllers that keep running.'),
+  spared: keys.optional().describe('Shared controllers and components that keep running.'),
   tooMany: flag.describe(
     `The scenario has more than ${MAX_MEMBERS} members, so the region cannot be fenced.`,
   ),
@@ -154,6 +154,7 @@ export const fencingState = z
     'Unfenceable',
     'Undecided',
     'ActiveFenced',
+    'StandbyPending',
   ])
   .describe('Internal: the state that the Fenced condition describes. Admission rules and clients read it.');
 export type FencingStateName = z.infer<typeof fencingState>;

@@ -22,6 +22,7 @@ const TOLERATED_STATES: readonly FencingStateName[] = [
   'Unfenceable',
   'FormerRegionUnfenced',
   'NodesUnconfirmed',
+  'StandbyPending',
 ];
 
 function fencingObstacle(status: DRScenarioStatus): Violation | undefined {

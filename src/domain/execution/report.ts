@@ -8,6 +8,7 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { PvcState, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
+import { sparedNote } from '../fencing/state.ts';
 import { firstFew } from '../first-few.ts';
 import { writesEndOf } from '../health/observed-outage.ts';
 import { isDataRequested } from '../protection/data-at-risk.ts';
@@ -302,7 +303,10 @@ function notesOf({ plan, manifest, notes: given = [] }: ReportFacts): Pick<Execu
       ? []
       : `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`;
   });
-  const notes = [...given.slice(0, MAX_LISTED), ...omitted];
+  const from = plan.move?.from;
+  const spared =
+    from?.spared === undefined ? [] : [`Fencing stops the application in ${from.region}${sparedNote(from)}.`];
+  const notes = [...given.slice(0, MAX_LISTED), ...omitted, ...spared];
   return notes.length === 0 ? {} : { notes };
 }
 

@@ -6,7 +6,10 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 
-/** On a DRScenario, with the value `true`. It has no effect once the scenario has an active region. */
+/**
+ * On a DRScenario, with the value `true`. It has no effect once the scenario has an active region. Any team may set it,
+ * because the access rules are checked for the reversed direction, as after a failover.
+ */
 export const STARTS_IN_RECOVERY_LABEL = 'antipode.dev/starts-in-recovery';
 
 /** It is lower than every epoch of a move, so that a fence overrules an outdated label. */

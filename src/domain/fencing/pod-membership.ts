@@ -3,9 +3,13 @@
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
+import { isClusterPlugin } from '../graph/cluster-components.ts';
 import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { isCustom, kindName } from '../graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
+import { type PointObject } from '../protection/point.ts';
+import { movedObjects } from './spared-objects.ts';
+import { uncoveredNamespaces } from './state.ts';
 
 /** VolSync's movers are exempt from the fence, because the final capture and reverse replication need them. */
 export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsync' } as const;
@@ -13,18 +17,29 @@ export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsy
 /** A CloudNativePG Pooler is a client of its Cluster, even if it inherits the Cluster's labels. */
 export const POOLER_LABEL = 'cnpg.io/poolerName';
 
-/** Lists the PVCs and potential Pod owners. Dependencies in other namespaces, and system namespaces, are shared. */
-export function membersOf(
-  objects: readonly { readonly key: string }[],
-  namespaces: readonly string[],
-): string[] {
+type Objects = readonly Pick<PointObject, 'key' | 'isSpared'>[];
+
+export const membersOf = (objects: Objects, namespaces: readonly string[]): string[] =>
+  fenceable(movedObjects(objects), namespaces);
+
+export const sparedOf = (objects: Objects, namespaces: readonly string[]): string[] =>
+  fenceable(
+    objects.filter(({ isSpared }) => isSpared),
+    namespaces,
+  ).slice(0, MAX_MEMBERS);
+
+export const needsMembers = (side: Side): boolean =>
+  side.members !== undefined || uncoveredNamespaces(side).length > 0;
+
+/** Lists the PVCs and potential Pod owners. Dependencies in other namespaces are shared. */
+function fenceable(objects: Objects, namespaces: readonly string[]): string[] {
   return objects.flatMap(({ key }) => {
     const ref = parseRefKey(key);
     if (ref?.namespace === undefined || !namespaces.includes(ref.namespace)) return [];
     const { group, kind, namespace, name } = ref;
     const counts =
       isCustom(group) || kind === 'PersistentVolumeClaim' || WORKLOAD_KINDS.includes(kindName(group, kind));
-    return counts && !isSystemNamespace(namespace) ? [`${kind}/${namespace}/${name}`] : [];
+    return counts ? [`${kind}/${namespace}/${name}`] : [];
   });
 }
 
@@ -47,11 +62,11 @@ export function sideOf(
  * fenced region too.
  * @param objects the objects of a recovery point of the active region
  */
-export function withNewMembers(left: Side, active: Side, objects: readonly { readonly key: string }[]): Side {
-  if (left.members === undefined || left.tooMany === true) return left;
+export function withNewMembers(left: Side, active: Side, objects: Objects): Side {
+  if (!needsMembers(left) || left.tooMany === true) return left;
   const gained = renamed(membersOf(objects, active.namespaces), active.namespaces, left.namespaces);
   const known = new Set(left.members);
-  return gained.every((member) => known.has(member))
+  return left.members !== undefined && gained.every((member) => known.has(member))
     ? left
     : { ...left, ...sideOf(left.region, left.namespaces, [...known, ...gained]) };
 }
@@ -83,7 +98,10 @@ const renamed = (
 /** Returns a predicate for whether a Pod, PVC or workload is a member of the side, or is owned by one. */
 export function belongsTo(side: Side): (object: KubeObject) => boolean {
   const [isMember, isSpared] = [memberOf(side), memberOf({ ...side, members: side.spared ?? [] })];
-  return (object) => isMember(object) && !isSpared(object);
+  return (object) =>
+    isMember(object) &&
+    !isSpared(object) &&
+    !(isSystemNamespace(object.metadata.namespace) && isClusterPlugin(object));
 }
 
 function memberOf({ namespaces, members }: Side): (object: KubeObject) => boolean {

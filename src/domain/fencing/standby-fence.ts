@@ -1,11 +1,14 @@
 /** The placement that keeps the recovery region fenced before any move, for `spec.gitOps.fenceStandby`. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type Placement } from '../../api/v1alpha1/placement.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 import { selectsAll } from '../ownership/selection.ts';
-import { membersOf, sideOf, withNewMembers } from './pod-membership.ts';
+import { isProvided } from '../region/order.ts';
+import { formatDuration, minutes } from '../time.ts';
+import { membersOf, sideOf, sparedOf, sparing, withNewMembers } from './pod-membership.ts';
+import { type FencingState } from './state.ts';
 import { unfencedSides } from './unfenced-regions.ts';
 
 /** Whether the application runs in its source region, and the recovery region is not fenced for its current namespaces. */
@@ -19,6 +22,18 @@ export function needsStandbyFence(spec: DRScenarioSpec, placement: Placement | u
     standby === true &&
     !isDeepStrictEqual(left.namespaces, spec.resources.namespaces.map(namespaceMapper(spec)))
   );
+}
+
+/** How long the fence waits for the preflight checks to find the shared controllers. */
+export const MAX_PREFLIGHT_WAIT = minutes(10);
+
+export function pendingStandbyFence(status: DRScenarioStatus): FencingState | undefined {
+  const { acceptedSpec: spec, placement, ownership } = status;
+  if (!spec || ownership || isProvided({ status }) || !needsStandbyFence(spec, placement)) return undefined;
+  return {
+    kind: 'StandbyPending',
+    message: `${spec.recovery.region} is not fenced yet, so do not deploy the application there (split-brain risk). The fence needs a recovery point and both regions, and waits ${formatDuration(MAX_PREFLIGHT_WAIT)} at most for the preflight checks: see the Replicated and Feasible conditions`,
+  };
 }
 
 /** @param objects the objects of the newest recovery point */
@@ -49,7 +64,11 @@ export function standbyPlacement(
     startedAt,
     standby: true,
     active,
-    left: withNewMembers(standby, active, objects),
+    left: sparing(
+      withNewMembers(standby, active, objects),
+      sparedOf(objects, active.namespaces),
+      active.namespaces,
+    ),
     ...(earlier.length > 0 && { earlier }),
   };
 }

@@ -6,9 +6,11 @@ import {
   type FencingStateName,
   fencingState,
   type Placement,
+  type Side,
 } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../conditions.ts';
+import { firstFew } from '../first-few.ts';
 import { isSystemNamespace } from '../graph/cluster-supplied.ts';
 import { isInitial } from './initial-placement.ts';
 import { abandonedTarget } from './unfenced-regions.ts';
@@ -31,6 +33,7 @@ const CONDITIONS: Readonly<
   Unfenceable: { status: 'False', reason: 'NotFenced' },
   Undecided: { status: 'False', reason: 'PersonDecides' },
   ActiveFenced: { status: 'False', reason: 'GateClosed' },
+  StandbyPending: { status: 'False', reason: 'StandbyNotFenced' },
 };
 
 export const fencedCondition = ({ kind, message }: FencingState): ConditionUpdate => ({
@@ -68,10 +71,14 @@ export const undecided = ({ namespace, name }: Named, why: string): FencingState
 export const FORMER_REGION_ADVICE =
   'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
 
-export function systemNote({ namespaces }: Placement['active']): string {
-  const system = namespaces.filter(isSystemNamespace);
-  return system.length === 0 ? '' : `, except in ${system.join(', ')}, where nothing is stopped`;
-}
+export const sparedNote = (side: Side | undefined): string =>
+  side?.spared === undefined
+    ? ''
+    : `, except for shared controllers and components: ${firstFew(side.spared, 5)}`;
+
+/** A side without members, which an earlier release may have left, covers nothing in a system namespace. */
+export const uncoveredNamespaces = ({ members, namespaces }: Side): readonly string[] =>
+  members === undefined ? namespaces.filter(isSystemNamespace) : [];
 
 /** The state once the fences match the placement. */
 export function stateAtRest(scenario: Named, placement: Placement): FencingState {
@@ -86,13 +93,18 @@ export function stateAtRest(scenario: Named, placement: Placement): FencingState
       scenario,
       `the application only partly started in ${active.region}, so no region is fenced until another failover completes`,
     );
+  if (left !== undefined && uncoveredNamespaces(left).length > 0)
+    return {
+      kind: 'Unfenceable',
+      message: `${uncoveredNamespaces(left).join(', ')} in ${left.region} is not fenced until ${active.region} has a recovery point. Stop the application there manually (split-brain risk)`,
+    };
   if (left !== undefined && settled !== true)
     return {
       kind: 'ChangesUnlisted',
-      message: `${left.region} is fenced. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
+      message: `${left.region} is fenced${sparedNote(left)}. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
     };
   const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
-  return { kind: 'Fenced', message: `${message}${systemNote(active)}` };
+  return { kind: 'Fenced', message: `${message}${sparedNote(left)}` };
 }
 
 export interface StateFacts {
@@ -115,7 +127,11 @@ export function currentState({
   const attempted = attemptedPlacement?.epoch === placement?.epoch ? undefined : attemptedPlacement;
   // A failover unfences its target without fencing its source, and the scenario is not reconciled for each step.
   const mayRunTwice = runningMove?.spec.kind === 'Failover' || attempted !== undefined;
-  if (runningMove !== undefined && mayRunTwice && fencingStateOf(status) !== undefined)
+  if (
+    runningMove !== undefined &&
+    mayRunTwice &&
+    ![undefined, 'StandbyPending'].includes(fencingStateOf(status)?.kind)
+  )
     return inProgress(
       `DRExecution ${runningMove.name} is running, so the application may run in both regions until it finishes`,
     );

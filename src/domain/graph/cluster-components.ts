@@ -56,6 +56,8 @@ function isOfDistribution(object: KubeObject): boolean {
     Object.keys({ ...labels, ...annotations }).some((key) => DISTRIBUTION_LABEL.test(key)) ||
     annotations?.['objectset.rio.cattle.io/owner-gvk']?.startsWith('k3s.cattle.io/') === true ||
     (managers.length > 0 &&
+      // Kubernetes writes the PVCs of every StatefulSet.
+      object.kind !== 'PersistentVolumeClaim' &&
       managers.every((manager) => DISTRIBUTION_MANAGER.test(manager)) &&
       annotations?.[SOURCE_UID_ANNOTATION] === undefined) ||
     ownerReferences.some(({ kind }) => kind === 'Node') ||
@@ -92,9 +94,24 @@ export function isClusterPlugin(workload: KubeObject): boolean {
   );
 }
 
+const celMatch = (text: string, { source }: RegExp): string => `${text}.matches(${JSON.stringify(source)})`;
+
+/** {@link isClusterPlugin} in CEL, for a Pod in a system namespace. */
+export const IS_CLUSTER_PLUGIN = [
+  `object.spec.?volumes.orValue([]).exists(v, has(v.hostPath) && ${celMatch('v.hostPath.path', PLUGIN_PATH)})`,
+  `object.spec.?containers.orValue([]).exists(c, ${celMatch('c.image', PLUGIN_IMAGE)} || [c.?command.orValue([]), c.?args.orValue([])].exists(l, l.exists(a, ${celMatch('a', PLUGIN_FLAG)})))`,
+  'object.spec.?hostNetwork.orValue(false)',
+  "variables.labels[?'k8s-app'].orValue('') in ['kube-dns', 'coredns']",
+  "object.spec.?priorityClassName.orValue('').matches('^system-')",
+].join(' || ');
+
 /** The part of {@link clusterComponents} that one object shows. */
 export const isEvidentComponent = (object: KubeObject): boolean =>
   (isClusterLevel(object) && isOfDistribution(object)) || isClusterPlugin(object);
+
+/** Checked on live objects too, because the other region may use an application's name for a component. */
+export const isSystemComponent = (object: KubeObject): boolean =>
+  isSystemNamespace(object.metadata.namespace) && isEvidentComponent(object);
 
 /** A binding's other subjects, and objects that only come earlier in a restore, belong to others. */
 const USE_RULES: ReadonlySet<string> = new Set(

@@ -20,7 +20,7 @@ export const isSuppliedByCluster = (ref: ObjectRef): boolean =>
 
 export const KUBE_SYSTEM = 'kube-system';
 
-/** The cluster runs from these namespaces, so Antipode only adds to them: it fences, prunes and overwrites nothing. */
+/** The cluster runs from these namespaces, so no scenario owns one as a whole. */
 export const isSystemNamespace = (name = ''): boolean =>
   /^(kube-(system|public|node-lease)|openshift(-.*)?|gke-managed-.*)$/.test(name);
 

@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import { executed } from '../../../test/support/fencing/executed.ts';
+import { plannedMove } from '../../../test/support/moves.ts';
 import {
   ago,
   anExecution,
@@ -19,6 +21,7 @@ const moved = { activeRegion: 'north' };
 const failed = { phase: 'Failed', message: 'db did not start' } as const;
 const stuck = { id: 'dns/a', kind: 'DNS', phase: 'Failed' } as const;
 
+const { plan } = executed(plannedMove, [], failed).status;
 const acceptedSpec = aScenario().spec;
 const rejected: ConditionShorthand = ['Accepted', 'InvalidSpec'];
 const tooOld: ConditionShorthand = ['Protected', 'RecoveryPointTooOld'];
@@ -42,6 +45,21 @@ interface Row {
 const rows: readonly Row[] = [
   { when: 'everything is healthy', is: 'Fine: Protected' },
 
+  {
+    when: 'its standby is not fenced yet',
+    status: { fencingState: 'StandbyPending' },
+    is: 'Look: Split-brain risk',
+  },
+  {
+    when: 'a DNS cutover on request waits',
+    last: anExecution('Failover', {
+      phase: 'Running',
+      plan: plan && { ...plan, namesOnRequest: true },
+      steps: [{ ...stuck, phase: 'Pending' }],
+    }),
+    is: 'Act: Failing over',
+    and: { next: 'check the application, then run: kubectl dr switch-dns run -n dr' },
+  },
   { when: 'it is suspended', spec: { suspend: true }, is: 'Look: Suspended' },
   {
     when: 'it is suspended, has no recovery point, and its region is down',

@@ -151,6 +151,7 @@ const UNFENCED: readonly FencingStateName[] = [
   'PreviousUnreachable',
   'FormerRegionUnfenced',
   'NodesUnconfirmed',
+  'StandbyPending',
 ];
 
 /** The messages already end with the remedy, so `next` is not set. */

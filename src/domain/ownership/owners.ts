@@ -131,7 +131,12 @@ function successorOf(
   const { recoveryPoint, placement, fencingState = 'Fenced' } = scenario.status;
   const hasGivenWay = isTakenOver(scenario);
   const isPreview = !isGenerated(scenario) && (recoveryPoint ?? placement) === undefined;
-  if (isPreview || !isAtRest(scenario) || (!hasGivenWay && fencingState !== 'Fenced')) return undefined;
+  if (
+    isPreview ||
+    !isAtRest(scenario) ||
+    (!hasGivenWay && !['Fenced', 'StandbyPending'].includes(fencingState))
+  )
+    return undefined;
   return rivals.find(
     (next) =>
       isActive(next) &&

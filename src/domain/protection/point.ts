@@ -65,6 +65,8 @@ const pointObject = z.object({
   identity: z.string().optional(),
   /** The field managers that wrote it, excluding status writers. Absent in format 1. */
   makers: z.array(z.string()).optional(),
+  /** It is in a system namespace, and no application's (domain/fencing/spared-objects.ts). */
+  isSpared: z.literal(true).optional(),
 });
 export type PointObject = z.infer<typeof pointObject>;
 

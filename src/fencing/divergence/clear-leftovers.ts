@@ -6,8 +6,9 @@
 
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
+import { movedObjects } from '../../domain/fencing/spared-objects.ts';
 import { historyOf } from '../../domain/gitops/helm-releases.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
+import { isSystemComponent } from '../../domain/graph/cluster-components.ts';
 import { podTemplatesOf } from '../../domain/graph/pod-template.ts';
 import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
@@ -44,18 +45,21 @@ const RECREATED_KINDS = /^(CronJob\.batch|Job\.batch|Pod)\//;
 export function clearingFor(
   point: OpenPoint,
   departed: PointManifest | undefined,
-  selected: readonly string[],
+  namespaces: readonly string[],
   spared: readonly string[] = [],
 ): Clearing {
-  const namespaces = selected.filter((name) => !isSystemNamespace(name));
   const { objects, leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
-  const incoming = keysIn(objects, namespaces);
+  const incoming = keysIn(movedObjects(objects), namespaces);
   const unselected = leftOut.filter(({ reason }) => reason !== 'Completed' && reason !== 'BeingDeleted');
   const finished = (point.manifest.finishedJobs ?? []).map((job) => objectKey(job));
-  const existing = new Set([...incoming, ...finished, ...unselected.map(({ key }) => key)]);
+  const existing = new Set([
+    ...keysIn(objects, namespaces),
+    ...finished,
+    ...unselected.map(({ key }) => key),
+  ]);
   const isAllListed = notChosen <= leftOut.filter(({ reason }) => reason === 'NotChosen').length;
   // An object that was replicated only as a dependency may be shared with other applications.
-  const own = isAllListed ? (departed?.objects ?? []).filter(({ why }) => why === undefined) : [];
+  const own = isAllListed ? movedObjects(departed?.objects ?? []).filter(({ why }) => why === undefined) : [];
   // The restore decides about the records of a Helm release that still exists. Without any, Flux would reinstall it.
   const releases = new Set(incoming.flatMap((key) => historyOf(key) ?? []));
   const deleted = keysIn(own, namespaces).filter(
@@ -93,7 +97,7 @@ export async function clear(
   const { cluster, scenario } = place;
   const ours = async (keys: readonly string[]) => {
     const found = await liveObjects(cluster, keys, signal);
-    return found.filter(({ object }) => isOurs(object, scenario));
+    return found.filter(({ object }) => isOurs(object, scenario) && !isSystemComponent(object));
   };
   await inParallel(await ours(stopped), MAX_PARALLEL_REQUESTS, async ({ type, object }) => {
     const stopping = planStop(object);

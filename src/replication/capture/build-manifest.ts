@@ -6,6 +6,7 @@ import { missingBalancers } from '../../domain/feasibility/missing-dependencies/
 import { missingInjectors } from '../../domain/feasibility/missing-dependencies/injectors.ts';
 import { missingPodIdentities } from '../../domain/feasibility/missing-dependencies/pod-identities.ts';
 import { missingUnprotectedReferences } from '../../domain/feasibility/missing-dependencies/unprotected-references.ts';
+import { markSpared } from '../../domain/fencing/spared-objects.ts';
 import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
@@ -83,7 +84,7 @@ export function draftOf({
     resourceVersions: Object.fromEntries(
       Object.entries(resourceVersions).toSorted(([a], [b]) => compareText(a, b)),
     ),
-    objects,
+    objects: markSpared({ objects, scenarioRecord: scenario.record }, (key) => included.get(key)?.object),
     ...(baselines.isKnown ? { isStandingKnown: true } : {}),
     ...leftOutOf(collection),
     ...finishedJobsOf(collection, spec.resources),

@@ -5,8 +5,8 @@
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
 import type { Denial } from '../../domain/access/grant.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
-import { isEvidentComponent } from '../../domain/graph/cluster-components.ts';
-import { isSystemNamespace, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
+import { isSystemComponent } from '../../domain/graph/cluster-components.ts';
+import { KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
 import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
 import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
 import { findServingObjects } from '../../domain/graph/serving-objects.ts';
@@ -178,9 +178,7 @@ function includeOrExclude(
   for (const candidate of found) {
     const key = keyOf(candidate);
     visited.add(key);
-    const isComponent =
-      isSystemNamespace(candidate.object.metadata.namespace) && isEvidentComponent(candidate.object);
-    const omission = isComponent ? 'ClusterOwned' : reasonOf(candidate.object);
+    const omission = isSystemComponent(candidate.object) ? 'ClusterOwned' : reasonOf(candidate.object);
     const denial = omission === undefined ? refusal(candidate.object) : undefined;
     if (denial !== undefined)
       denied.push({

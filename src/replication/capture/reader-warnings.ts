@@ -2,7 +2,6 @@
 
 import { refKey } from '../../api/object.ts';
 import { missingReleaseWarnings } from '../../domain/gitops/helm-releases.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { failedApiWarnings } from '../source/failed-apis.ts';
 import type { View } from '../source/view.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
@@ -25,15 +24,6 @@ export function readerWarnings(
     ...forbiddenReadWarnings(forbidden, region),
     ...servicesWithoutBackend.map(describeServiceWithoutBackend),
     ...missingReleaseWarnings(objectsOf(included)),
-    ...[...included]
-      .filter(
-        ([, { object }]) =>
-          object.kind === 'PersistentVolumeClaim' && isSystemNamespace(object.metadata.namespace),
-      )
-      .map(
-        ([key]) =>
-          `${key} is in a system namespace, which is never fenced, so a move can lose writes and cannot replace its data: move its workload to a namespace of its own`,
-      ),
     ...failedApiWarnings(kinds),
     ...unwatched.map(describeUnwatched),
   ];

@@ -8,8 +8,7 @@ import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { Adoption } from '../../domain/gitops/adoption.ts';
 import { describeTracker, hasSameTracker, trackerOf } from '../../domain/gitops/tracking.ts';
-import { isEvidentComponent } from '../../domain/graph/cluster-components.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
+import { isSystemComponent } from '../../domain/graph/cluster-components.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/graph/pod-template.ts';
 import { isStandby } from '../../domain/standby/annotation.ts';
@@ -48,6 +47,8 @@ export type ForeignOwner =
 export interface OwnershipContext extends AdoptionContext {
   /** The captured object's field managers; undefined if the point does not record them. */
   readonly makers?: readonly string[] | undefined;
+  /** Only Antipode's own copy of it is changed, whatever `gitOps.adopt` allows. */
+  readonly isSpared?: boolean | undefined;
   /** The owner chain of the existing object. */
   readonly owners?: readonly KubeObject[];
   /** Custom resources that both objects name in a label or annotation, and the owners of those resources. */
@@ -71,8 +72,13 @@ export function decide(
 ): Decision {
   if (existing === undefined) return { kind: 'create' };
   if (existing.metadata.deletionTimestamp !== undefined) return { kind: 'being-deleted', existing };
-  if (isKeptInSystemNamespace(existing, scenario))
-    return accepted(existing, differenceOf(captured, existing));
+  const isKept =
+    isSystemComponent(existing) ||
+    (context.isSpared === true && !isOurs(existing, scenario) && !isStandby(existing));
+  // An existing PVC lacks the point's data.
+  if (isKept && existing.kind === 'PersistentVolumeClaim')
+    return { kind: 'foreign', owner: foreignOwnerOf(captured, existing, context) };
+  if (isKept) return accepted(existing, differenceOf(captured, existing));
   if (isOurs(existing, scenario)) return { kind: 'update', existing };
   // An administrator may have prepared the namespace with its own quotas and policies, so it is used but not taken
   // over. Conflicts inside it are detected per object. Its labels and annotations are handled in
@@ -85,23 +91,13 @@ export function decide(
   return decideNamespaced(captured, existing, scenario, context);
 }
 
-/**
- * Only Antipode's own copies are changed there, whatever `gitOps.adopt` allows. Earlier releases labelled the cluster's
- * components too. A PVC is not accepted, because it lacks the point's data.
- */
-const isKeptInSystemNamespace = (existing: KubeObject, scenario: ScenarioIdentity): boolean =>
-  isSystemNamespace(existing.metadata.namespace) &&
-  existing.kind !== 'PersistentVolumeClaim' &&
-  (isEvidentComponent(existing) || !(isOurs(existing, scenario) || isStandby(existing)));
-
 function decideNamespaced(
   captured: KubeObject,
   existing: KubeObject,
   scenario: RestoringScenario,
   context: OwnershipContext,
 ): Decision {
-  const adoption =
-    isSystemNamespace(existing.metadata.namespace) && !isStandby(existing) ? undefined : scenario.adoption;
+  const { adoption } = scenario;
   const reuse = (): Reuse | undefined => reuseOf(captured, existing, adoption, context);
   // An operator's PVC must get the point's data too, so it is not left to that operator.
   if (existing.kind === 'PersistentVolumeClaim' && reuse() === 'adopt') return { kind: 'adopt', existing };

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { markSpared } from '../../domain/fencing/spared-objects.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/time.ts';
 import type { Log } from '../../kube/log.ts';
@@ -98,7 +99,9 @@ export async function openPoint(
   await eachArchived(store, manifest, visit, signal);
   const problem = findArchiveProblem(manifest, objects);
   if (problem !== undefined) throw damagedPointError(store, name, problem);
-  return { manifest, digest, object: (key) => objects.get(key) };
+  const object = (key: string) => objects.get(key);
+  // Points of earlier releases, and imported ones, lack the marks.
+  return { manifest: { ...manifest, objects: markSpared(manifest, object) }, digest, object };
 }
 
 /** See Engine.check. @throws PointDamagedError, StoreError */

@@ -5,6 +5,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
+import { markSpared } from '../../domain/fencing/spared-objects.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import { ObjectDryRunner } from './dry-run/object.ts';
@@ -27,11 +28,10 @@ function region(objects: readonly KubeObject[], denial?: KubeErrorCode) {
     Promise.reject(new KubeError(denial ?? 'Forbidden', 'managed namespace', { cluster: 'eu-north' }));
   const cluster: Cluster = { ...memory.cluster, ...(denial && { create: deny, apply: deny }) };
   const keys = objects.map((object) => objectKey(object));
-  const point = {
-    manifest: manifestOf({ units: keys }),
-    digest: '',
-    object: (key: string) => objects[keys.indexOf(key)],
-  };
+  const object = (key: string) => objects[keys.indexOf(key)];
+  const entries = keys.map((key) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 }));
+  const manifest = manifestOf({ units: keys, objects: markSpared({ objects: entries }, object) });
+  const point = { manifest, digest: '', object };
   const context = {
     target: new Target(cluster, point),
     recreating: new Map<string, string>(),
@@ -70,7 +70,7 @@ test.each<[string, KubeObject[], KubeErrorCode, string]>([
   expect((await region(objects, code).restore()).at(-1)).toMatchObject({ kind });
 });
 
-test("a failback overwrites the application's originals, but not those in kube-system", async () => {
+test("a failback overwrites the application's originals, but not spared ones in kube-system", async () => {
   const settings = (zone: string, labels = {}) =>
     namespaces.map((name) =>
       anObject('ConfigMap', `${name}/settings`, { metadata: { labels }, data: { zone } }),

@@ -6,7 +6,8 @@
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
+import { isSparedIn } from '../../domain/fencing/spared-objects.ts';
+import { isSystemComponent } from '../../domain/graph/cluster-components.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isIdentityPending } from '../../domain/status-identity.ts';
@@ -54,7 +55,7 @@ export function isLeftover(
   existing: KubeObject,
 ): boolean {
   const { namespace = '', deletionTimestamp, annotations, labels } = existing.metadata;
-  if (isSystemNamespace(namespace)) return false;
+  if (isSparedIn(point.manifest, captured) || isSystemComponent(existing)) return false;
   if (options.returnsTo?.includes(namespace) !== true || deletionTimestamp !== undefined) return false;
   if (annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name) return false;
   return isOurs(labels?.[SCENARIO_LABEL] === undefined ? captured : existing, scenario);

@@ -9,6 +9,7 @@ import { loadAll } from 'js-yaml';
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
+import { isSparedIn } from '../../domain/fencing/spared-objects.ts';
 import { mayAdopt } from '../../domain/gitops/adoption.ts';
 import {
   historyOf,
@@ -17,7 +18,6 @@ import {
   scalesDown,
   staleRecords,
 } from '../../domain/gitops/helm-releases.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -74,8 +74,8 @@ async function readHistory(
   const incoming = point.manifest.objects.flatMap((entry) =>
     isSibling(entry.key) ? (point.object(entry.key) ?? []) : [],
   );
-  // A release that a system namespace already has is left unchanged, so its history is too.
-  if (isSystemNamespace(namespace) && live.some((record) => !isOurs(record, scenario)))
+  // A spared release that the region already has is left unchanged, so its history is too.
+  if (isSparedIn(point.manifest, captured) && live.some((record) => !isOurs(record, scenario)))
     return { live, incoming, kept: {} };
   return { live, incoming, kept: keptFor(newestRecord(live), newestRecord(incoming) ?? captured, point) };
 }

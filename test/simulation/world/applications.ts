@@ -5,14 +5,21 @@
  * - `login`: a StatefulSet with a busy PVC.
  * - `blog`: the other team's Deployment, with a quiet PVC. It admits no connections.
  * - `site`: that team's Deployment without a PVC.
+ * - `openshift`: like `login`, in a system namespace.
  */
 import { arrayAt, at, type Fields, textAt } from '../../../src/api/fields.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
-import { APPLICATIONS, type Application, type Setup } from '../sequence.ts';
+import { ALL_APPLICATIONS, type Application, type Setup } from '../sequence.ts';
 
 export const TEAMS = ['team-a', 'team-b'] as const;
-export const TEAM_OF = { shop: 'team-a', login: 'team-a', blog: 'team-b', site: 'team-b' } as const;
+export const TEAM_OF = {
+  shop: 'team-a',
+  login: 'team-a',
+  blog: 'team-b',
+  site: 'team-b',
+  openshift: 'team-a',
+} as const;
 export const DEPENDENCIES = [{ dependent: 'shop', dependency: 'login' }] as const;
 /** A volume is mounted under its name, and its first PVC has that name too. */
 export const VOLUMES_OF = {
@@ -20,6 +27,7 @@ export const VOLUMES_OF = {
   login: ['data'],
   blog: ['uploads'],
   site: [],
+  openshift: ['data'],
 } as const;
 /** The application writes to this volume all the time. */
 export const BUSY_VOLUME = 'data';
@@ -27,7 +35,7 @@ export const APPLICATION_IMAGE = 'example/application';
 export const PORT = 8080;
 
 export const applicationNamed = (name: string | undefined): Application | undefined =>
-  APPLICATIONS.find((application) => application === name);
+  ALL_APPLICATIONS.find((application) => application === name);
 
 export const CLAIM_SPEC = {
   storageClassName: 'disk',
@@ -74,7 +82,7 @@ export function createWorkload(
   volumes: readonly string[],
 ): void {
   const metadata = { namespace, name };
-  if (namespace === 'login' && volumes.length > 0) {
+  if (['login', 'openshift'].includes(namespace) && volumes.length > 0) {
     region.api.create({ kind: 'StatefulSet', metadata, spec: statefulSetSpec(name, volumes) });
     return;
   }

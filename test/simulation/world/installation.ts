@@ -1,7 +1,7 @@
 /** What the chart and an administrator set up, and the specs that users write. */
 import type { Fields } from '../../../src/api/fields.ts';
 import { webhookReplication } from '../data/replicator.ts';
-import { APPLICATIONS, type Application, type Setup } from '../sequence.ts';
+import { ALL_APPLICATIONS, APPLICATIONS, type Application, type Setup } from '../sequence.ts';
 import { ADD_ON } from './add-on.ts';
 import { TEAM_OF, TEAMS } from './applications.ts';
 import { PROFILE } from './database.ts';
@@ -35,7 +35,7 @@ export const kubeconfig = (name: string): string =>
 export const accessRules = (teams: readonly string[] = TEAMS): Fields[] => [
   { scenariosIn: [ADMIN_NAMESPACE], namespaces: ['*'], into: ['*'], hooks: true, patches: true },
   ...teams.map((team) => {
-    const own = APPLICATIONS.filter((application) => TEAM_OF[application] === team);
+    const own = ALL_APPLICATIONS.filter((application) => TEAM_OF[application] === team);
     return {
       scenariosIn: [team],
       namespaces: own,

@@ -11,6 +11,7 @@ const UNFENCED = [
   'GateClosed',
   'EarlierRegionNotFenced',
   'NodesUnconfirmed',
+  'StandbyNotFenced',
 ];
 
 export interface SampleMetrics extends Metrics {

@@ -1359,7 +1359,7 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             spared:
-                              description: Controllers that keep running.
+                              description: Shared controllers and components that keep running.
                               type: array
                               items:
                                 type: string
@@ -1401,7 +1401,7 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             spared:
-                              description: Controllers that keep running.
+                              description: Shared controllers and components that keep running.
                               type: array
                               items:
                                 type: string
@@ -1448,7 +1448,7 @@ spec:
                                 maxItems: 4096
                                 x-kubernetes-list-type: atomic
                               spared:
-                                description: Controllers that keep running.
+                                description: Shared controllers and components that keep running.
                                 type: array
                                 items:
                                   type: string

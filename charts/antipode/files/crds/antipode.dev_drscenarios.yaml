@@ -2938,7 +2938,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -2980,7 +2980,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3024,7 +3024,7 @@ spec:
                             maxItems: 4096
                             x-kubernetes-list-type: atomic
                           spared:
-                            description: Controllers that keep running.
+                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -3563,7 +3563,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3605,7 +3605,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         spared:
-                          description: Controllers that keep running.
+                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3649,7 +3649,7 @@ spec:
                             maxItems: 4096
                             x-kubernetes-list-type: atomic
                           spared:
-                            description: Controllers that keep running.
+                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -3729,6 +3729,7 @@ spec:
                     - Unfenceable
                     - Undecided
                     - ActiveFenced
+                    - StandbyPending
                 inheritedEpoch:
                   description: 'Internal: the highest epoch of earlier moves that only the store remembers. Later moves exceed it.'
                   type: integer

@@ -212,6 +212,8 @@ export const conditionReasons = {
       'The previous region is unreachable and may still accept writes (split-brain risk). It will be fenced when it is reachable.',
     EarlierRegionNotFenced:
       'A region that the scenario no longer uses has not been fenced (split-brain risk). The message names it, and how to retire it.',
+    StandbyNotFenced:
+      'The fence that `gitOps.fenceStandby` asks for is not in place yet. Do not deploy to the recovery region.',
     NotFenced: 'Antipode is not permitted to fence the previous region. Stop the application there manually.',
     PersonDecides:
       'It is unclear which region should be active. The message gives the `kubectl dr open` command to decide.',

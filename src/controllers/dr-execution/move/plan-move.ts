@@ -6,7 +6,13 @@ import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
 import { MAX_EARLIER_REGIONS } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
-import { membersOf, sideOf, sparing } from '../../../domain/fencing/pod-membership.ts';
+import {
+  membersOf,
+  needsMembers,
+  sideOf,
+  sparedOf,
+  sparing,
+} from '../../../domain/fencing/pod-membership.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { selectsAll } from '../../../domain/ownership/selection.ts';
@@ -78,7 +84,7 @@ export function planMove(
         namespaces,
         selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
       ),
-      shared,
+      [...(shared ?? []), ...sparedOf(point.captured.objects, namespaces)],
     ),
     to: sparing(
       targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
@@ -108,9 +114,12 @@ export function targetSide(
   { manifest }: TransformedPoint,
 ): Side {
   const isAllOwn =
-    before.members === undefined && namespaces.every((namespace) => before.namespaces.includes(namespace));
+    !needsMembers(before) && namespaces.every((namespace) => before.namespaces.includes(namespace));
   const members = isAllOwn
     ? undefined
     : [...(before.members ?? []), ...membersOf(manifest.objects, namespaces)];
-  return sparing(sideOf(before.region, namespaces, members), before.spared);
+  return sparing(sideOf(before.region, namespaces, members), [
+    ...(before.spared ?? []),
+    ...sparedOf(manifest.objects, namespaces),
+  ]);
 }

@@ -25,11 +25,18 @@ test.each([
   expect(await unprovisionablePvcs(point, home.cluster, new AbortController().signal)).toHaveLength(count);
 });
 
-test('replicated data in a system namespace stops a planned move', () => {
-  const keys = ['kube-system/cache', 'kube-system/db', 'shop/db'].map(
+test('replicated data of a spared component stops a planned move', () => {
+  const keys = ['kube-system/cache', 'kube-system/db', 'kube-system/ledger'].map(
     (name) => `PersistentVolumeClaim/${name}`,
   );
-  const objects = keys.map((key) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 }));
+  const objects = keys.map((key) => ({
+    key,
+    apiVersion: 'v1',
+    digest: '',
+    resourceVersion: '',
+    bytes: 0,
+    ...(key !== keys[2] && { isSpared: true as const }),
+  }));
 
   expect(unfencedData({ ...manifestOf({ objects }), volumesWithoutData: keys.slice(0, 1) })).toEqual([
     expect.stringContaining('kube-system/db'),

@@ -4,7 +4,7 @@
  */
 
 import { textAt } from '../../../api/fields.ts';
-import { controllerOf, objectKey, parseRefKey } from '../../../api/object.ts';
+import { controllerOf, objectKey } from '../../../api/object.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { findingAbout, neededToRestart } from '../../../domain/execution/restore-checks.ts';
@@ -12,7 +12,6 @@ import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
-import { isSystemNamespace } from '../../../domain/graph/cluster-supplied.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain/time.ts';
@@ -246,16 +245,13 @@ const cannotTakeOver = ({ name }: Cluster, problems: readonly string[]): Observa
   message: `${name} cannot take over: ${firstFew(problems, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}`,
 });
 
-/** A planned move promises to lose nothing, but it stops no Pod in a system namespace. */
+/** A planned move promises to lose nothing, but it stops no component of the cluster. */
 export const unfencedData = ({ objects, volumesWithoutData }: OpenPoint['manifest']): readonly string[] =>
   objects
-    .filter(
-      ({ key }) =>
-        isPvcKey(key) && isSystemNamespace(parseRefKey(key)?.namespace) && !volumesWithoutData.includes(key),
-    )
+    .filter(({ key, isSpared }) => isPvcKey(key) && isSpared && !volumesWithoutData.includes(key))
     .map(
       ({ key }) =>
-        `${key} would lose writes, because a system namespace is never fenced: move its workload to a namespace of its own`,
+        `${key} would lose writes, because a fence spares the cluster's components: exclude it, or move its workload to a namespace of its own`,
     );
 
 /** The hand-over compares only names, sizes and times, to keep the downtime short. @throws KubeError, StoreError */

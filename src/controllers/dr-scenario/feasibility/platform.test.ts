@@ -269,6 +269,9 @@ it('depends on a registry in the source, and reports that no DNS record moves it
 
   expect(reasons).toEqual(['DependsOnSourceRegion']);
   expect(members('Failover')[1]?.dependencies).toMatchObject([{ key: 'dr/hub', isPlatform: false }]);
+  expect(groupSteps('Failover', members('Failover')).at(-1)?.needs).toContainEqual(
+    expect.stringContaining('dr/hub'),
+  );
 });
 
 it.each<[string, KubeObject, KubeObject]>([

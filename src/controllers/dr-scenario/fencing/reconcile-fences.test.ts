@@ -1,9 +1,12 @@
 import { expect, test, vi } from 'vitest';
 import { scenarioSpec } from '../../../../test/support/dr-execution/world.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
+import { MAX_PREFLIGHT_WAIT } from '../../../domain/fencing/standby-fence.ts';
 import { readFence } from '../../../fencing/fence.ts';
 import { createSlots } from '../../../kube/slots.ts';
 import type { FencingDeps } from './read-fences.ts';
@@ -28,13 +31,13 @@ const request: FencingRequest = {
   requestedRegion: undefined,
 };
 
-test('a region is not fenced if a DNS record was switched to it since the last reconcile', async () => {
+function depsWithRecordInWest(): FencingDeps {
   const annotations = {
     'external-dns.kubernetes.io/hostname': 'shop.example.com',
     [REGION_ANNOTATION]: 'eu-west',
   };
   const items = [{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'shop', annotations } }];
-  const deps: FencingDeps = {
+  return {
     objective: partialCluster('objective', { list: async () => ({ items, resourceVersion: '1' }) }),
     clusters: {
       region: (name) => ({
@@ -53,6 +56,10 @@ test('a region is not fenced if a DNS record was switched to it since the last r
     engine: vi.fn<() => never>(),
     store: vi.fn<() => never>(),
   };
+}
+
+test('a region is not fenced if a DNS record was switched to it since the last reconcile', async () => {
+  const deps = depsWithRecordInWest();
 
   const { state: fence } = await reconcileFences(request, undefined, deps, new AbortController().signal);
 
@@ -60,4 +67,35 @@ test('a region is not fenced if a DNS record was switched to it since the last r
     kind: 'Undecided',
     message: expect.stringMatching(/eu-west is not fenced, because .*DNS/),
   });
+});
+
+test('a standby fence waits only a limited time for the preflight checks', async () => {
+  const key = 'RoleBinding.rbac.authorization.k8s.io/shop/web';
+  const manifest = manifestOf({
+    objects: [{ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 }],
+  });
+  const clock = manualClock();
+  const deps = {
+    ...depsWithRecordInWest(),
+    clock,
+    engine: () => partialEngine({ manifest: async () => manifest }),
+  };
+  const standby: FencingRequest = {
+    ...request,
+    spec: { ...scenarioSpec, gitOps: { fenceStandby: true } },
+    regions: ['eu-west', 'eu-north'].map((name) => ({
+      ...side(name),
+      verdict: 'Healthy',
+      forbidden: undefined,
+    })),
+    placement: undefined,
+    point: manifest.name,
+  };
+  const { signal } = new AbortController();
+
+  const first = await reconcileFences(standby, undefined, deps, signal);
+  await clock.advance(MAX_PREFLIGHT_WAIT);
+  const later = await reconcileFences(standby, first, deps, signal);
+
+  expect([first.placement, later.placement?.left?.region]).toEqual([undefined, 'eu-north']);
 });

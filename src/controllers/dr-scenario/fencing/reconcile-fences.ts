@@ -58,10 +58,13 @@ export async function reconcileFences(
   const others = await inheritFences({ request, before, observations, deps }, signal);
   const { placement: newest, whereabouts } = await locate(request, before, observations, deps.clock, signal);
   let placement = newest && withoutRetired(newest, request.spec.failover.retiredRegions);
+  const isUnchecked = request.point !== undefined && request.shared === undefined;
+  const uncheckedSince = isUnchecked ? (before?.uncheckedSince ?? deps.clock.tick()) : undefined;
   const toResult = (found: Pick<FencingResult, 'placement' | 'state' | 'divergence'>): FencingResult => ({
     ...found,
     whereabouts,
     others,
+    uncheckedSince,
     divergence: found.divergence ?? before?.divergence,
     gates: [...observations].map(([region, observation]) =>
       regionFenceStatus(region, observation, found.placement),
@@ -102,7 +105,7 @@ export async function reconcileFences(
         liftedEpoch: placement.epoch,
       };
     }
-    placement = await withStandbyFence(request, placement, observations, deps, signal);
+    placement = await withStandbyFence({ ...request, uncheckedSince }, placement, observations, deps, signal);
     if (placement === undefined) return toResult({ placement, state: undefined });
     const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
     placement = withMoveHistory(placement, request, observations);

@@ -30,8 +30,8 @@ export async function withCurrentMembers(
 
 /** A standby fence, or a move without the operator, starts without knowing the shared controllers. */
 export function withSharedControllers({ shared }: FencingRequest, placement: Placement): Placement {
-  const { left, active, closedAt } = placement;
-  return left === undefined || closedAt !== undefined
+  const { left, active, closedAt, standby } = placement;
+  return left === undefined || (closedAt !== undefined && standby !== true)
     ? placement
     : { ...placement, left: sparing(left, shared, active.namespaces) };
 }

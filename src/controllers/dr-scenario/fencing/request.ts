@@ -11,6 +11,7 @@ import { fenceAccessProblem } from '../../../domain/access/spec.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/fencing/initial-placement.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
+import { needsMembers } from '../../../domain/fencing/pod-membership.ts';
 import { type Doubt, knownEpoch } from '../../../domain/fencing/recorded-moves.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
@@ -20,7 +21,7 @@ import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
 import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
 import { isProvided } from '../../../domain/region/order.ts';
-import { fromRfc3339, type Instant } from '../../../domain/time.ts';
+import { fromRfc3339, type Instant, type Tick } from '../../../domain/time.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { ExecutionView } from '../../executions.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
@@ -97,6 +98,8 @@ export interface FencingResult {
   readonly divergence?: DivergenceStatus | undefined;
   /** The epoch of a standby placement whose fences this run has removed. */
   readonly liftedEpoch?: number;
+  /** Since when there is a recovery point, but no result of the preflight checks. */
+  readonly uncheckedSince?: Tick | undefined;
 }
 
 export const writtenSpecOf = ({ parsed }: ScenarioInputs): DRScenarioSpec | undefined =>
@@ -122,7 +125,8 @@ export function fencingRequestOf(
   const { attemptedPlacement, recoveryPoint } = parsed.status;
   const activeRegion = placement?.active.region ?? parsed.status.activeRegion;
   const isReplicated = effectiveSpec(parsed.status)?.source.region === activeRegion;
-  const needsObjects = placement?.left?.members !== undefined || needsStandbyFence(spec, placement);
+  const needsObjects =
+    (placement?.left !== undefined && needsMembers(placement.left)) || needsStandbyFence(spec, placement);
   const sides = [
     ...[...(placement?.earlier ?? []), ...(placement?.left === undefined ? [] : [placement.left])].filter(
       ({ region }) => !retiredRegions.includes(region),

@@ -4,23 +4,25 @@ import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { nextEpoch } from '../../../domain/fencing/epochs.ts';
 import {
   isStandbyFenceObsolete,
+  MAX_PREFLIGHT_WAIT,
   needsStandbyFence,
   standbyPlacement,
 } from '../../../domain/fencing/standby-fence.ts';
 import { mayHaveController } from '../../../domain/platform/controllers.ts';
-import { toRfc3339 } from '../../../domain/time.ts';
+import { between, toRfc3339 } from '../../../domain/time.ts';
 import { removeFence } from '../../../fencing/fence.ts';
 import type { FencingDeps, ObservedFence } from './read-fences.ts';
-import type { FencingRequest } from './request.ts';
+import type { FencingRequest, FencingResult } from './request.ts';
 
 type Observations = ReadonlyMap<string, ObservedFence>;
+type StandbyRequest = FencingRequest & Pick<FencingResult, 'uncheckedSince'>;
 
 /**
  * Waits for a recovery point and for both regions' fences, because they show that the application runs in the source.
  * @throws StoreError
  */
 export async function withStandbyFence(
-  { scenario, spec, point, targetPlacement, inheritedEpoch, shared, isProvided }: FencingRequest,
+  { scenario, spec, point, targetPlacement, inheritedEpoch, uncheckedSince, isProvided }: StandbyRequest,
   placement: Placement | undefined,
   observations: Observations,
   deps: Pick<FencingDeps, 'engine' | 'clock'>,
@@ -35,8 +37,10 @@ export async function withStandbyFence(
     return placement;
   const manifest = await deps.engine(spec, scenario).manifest(point, signal);
   if (manifest?.sourceRegion !== spec.source.region) return placement;
+  const mayWait =
+    uncheckedSince !== undefined && between(uncheckedSince, deps.clock.tick()) < MAX_PREFLIGHT_WAIT;
   // The fence must not stop the recovery region's own add-on.
-  if (isProvided === true || (shared === undefined && mayHaveController(manifest))) return placement;
+  if (isProvided === true || (mayWait && mayHaveController(manifest))) return placement;
   const start = {
     epoch: nextEpoch([placement, { epoch: inheritedEpoch }]),
     startedAt: toRfc3339(deps.clock.now()),

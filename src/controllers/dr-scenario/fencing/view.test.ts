@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { access } from '../../../api/v1alpha1/access.ts';
 import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { withConditions } from '../../../domain/conditions.ts';
+import { initialPlacement } from '../../../domain/fencing/initial-placement.ts';
 import type { FencingState } from '../../../domain/fencing/state.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, tick, toRfc3339 } from '../../../domain/time.ts';
@@ -104,3 +106,35 @@ test.for([
 
   expect(decide(inputs, NO_PAST_CAPTURES, { instant: now, tick: tick(0) }).failover.kind).toBe(kind);
 });
+
+test('Fenced is False while a standby fence is pending, and is removed with the setting', () => {
+  const view = (status: DRScenarioStatus) => fencingView(aScenarioInputs({ status }), undefined, undefined);
+
+  const pending = view({ acceptedSpec: { ...shopSpec, gitOps: { fenceStandby: true } } });
+  const conditions = withConditions([], pending.conditions, 1, now);
+  const removed = view({ ...pending.inputs.parsed.status, conditions, acceptedSpec: shopSpec });
+
+  expect(conditions).toMatchObject([{ type: 'Fenced', status: 'False', reason: 'StandbyNotFenced' }]);
+  expect([removed.conditions, removed.inputs.parsed.status.conditions]).toEqual([[], []]);
+});
+
+test.for([
+  ['shop', false],
+  ['other', true],
+] as const)(
+  'a scenario that starts in a recovery region where it may read %s is denied: %s',
+  ([name, isDenied]) => {
+    const rules = access.parse([{ scenariosIn: ['*'], namespaces: [name], into: ['*'] }]);
+    const inputs = aScenarioInputs({
+      regions: new Map([
+        ['eu-west', aRegion('west')],
+        ['eu-north', aRegion('north', { access: rules })],
+      ]),
+      status: { placement: initialPlacement(shopSpec, toRfc3339(now)) },
+    });
+
+    const { capture } = decide(inputs, NO_PAST_CAPTURES, { instant: now, tick: tick(0) });
+
+    expect(capture.kind === 'held' && capture.reason === 'AccessDenied').toBe(isDenied);
+  },
+);

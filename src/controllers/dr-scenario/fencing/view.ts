@@ -6,6 +6,7 @@ import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { mergedMoves, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { pendingStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import {
   currentState,
   describeAttempt,
@@ -69,12 +70,14 @@ export function fencingView(
 
   const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
-  const fence = currentState({
+  const current = currentState({
     scenario: identityOf(inputs),
     status: placed,
     observed: isCurrent ? result.state : isNew ? CHECKING : undefined,
     runningMove: runningMoveOf(inputs),
   });
+  const isAtRest = ['Fenced', 'StandbyPending'].includes(current?.kind ?? before.fencingState ?? 'Fenced');
+  const fence = (isAtRest ? pendingStandbyFence(placed) : undefined) ?? current;
   const status = {
     ...placed,
     movedBy: movedBy(inputs, placed),
@@ -105,10 +108,12 @@ function withoutLiftedPlacement(
   status: DRScenarioStatus,
   result: FencingResult | undefined,
 ): DRScenarioStatus {
-  if (result?.liftedEpoch === undefined || result.liftedEpoch !== status.placement?.epoch) return status;
+  const isLifted = result?.liftedEpoch !== undefined && result.liftedEpoch === status.placement?.epoch;
+  const isWithdrawn = status.fencingState === 'StandbyPending' && pendingStandbyFence(status) === undefined;
+  if (!isLifted && !isWithdrawn) return status;
   return {
     ...status,
-    placement: undefined,
+    ...(isLifted && { placement: undefined }),
     fencingState: undefined,
     conditions: status.conditions?.filter(({ type }) => type !== 'Fenced'),
   };

@@ -1,0 +1,102 @@
+/**
+ * Decides which replicated objects in a system namespace a move spares: it neither stops, prunes nor overwrites them.
+ * The cluster may run from anything there, so only an object with evidence of being an application's is moved. Pure.
+ */
+import { arrayAt } from '../../api/fields.ts';
+import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
+import { mountsPvcs } from '../dr-test/changed-names.ts';
+import { isUserManager } from '../gitops/field-managers.ts';
+import { historyOf } from '../gitops/helm-releases.ts';
+import { isEvidentComponent, releaseOf, withSupport } from '../graph/cluster-components.ts';
+import { isSystemNamespace } from '../graph/cluster-supplied.ts';
+import { granteesOf } from '../graph/inventory.ts';
+import { isCustom } from '../graph/kinds.ts';
+import { podTemplatesOf, serviceAccountOf } from '../graph/pod-template.ts';
+import { platformOf } from '../platform/controllers.ts';
+import type { PointManifest, PointObject } from '../protection/point.ts';
+
+/** Sets `isSpared` on the objects of a manifest. */
+export function markSpared(
+  { objects: entries, scenarioRecord }: Pick<PointManifest, 'objects' | 'scenarioRecord'>,
+  find: (key: string) => KubeObject | undefined,
+): PointObject[] {
+  const system = new Set(entries.filter(({ key }) => isSystemNamespace(parseRefKey(key)?.namespace)));
+  if (system.size === 0) return entries;
+  const objects = [...system].flatMap(({ key }) => find(key) ?? []);
+  // A restored copy no longer shows who created the original.
+  const earlier = new Set(arrayAt(scenarioRecord, 'placement', 'active', 'spared'));
+  const ofControllers = new Set(
+    [...system].flatMap(({ key, makers }) => (makers?.some(isUserManager) === false ? key : [])),
+  );
+  const servesCluster = clusterServiceMatcher(entries.flatMap(({ key }) => find(key) ?? []));
+  const workloads = objects.filter((one) => podTemplatesOf(one).length > 0);
+  const components = workloads.filter(
+    (one) =>
+      isEvidentComponent(one) ||
+      earlier.has(`${one.kind}/${one.metadata.namespace}/${one.metadata.name}`) ||
+      (!mountsPvcs(one) && (ofControllers.has(objectKey(one)) || servesCluster(one))),
+  );
+  const kept = partsOf(components, objects);
+  const roots = [
+    ...workloads.filter((one) => (mountsPvcs(one) ? !components.includes(one) : !kept.has(one))),
+    ...dataOf(
+      objects.filter((one) => !kept.has(one) || one.kind === 'PersistentVolumeClaim'),
+      components,
+    ),
+  ];
+  const parts = [...partsOf(roots, objects)].filter((one) => !kept.has(one) && !isEvidentComponent(one));
+  const moved = new Set([...roots, ...parts].map((one) => objectKey(one)));
+  return entries.map((one) => (system.has(one) && !moved.has(one.key) ? { ...one, isSpared: true } : one));
+}
+
+/** Matches workloads that run on every node, have cluster-wide permissions, or serve a webhook or API. */
+function clusterServiceMatcher(all: readonly KubeObject[]): (workload: KubeObject) => boolean {
+  const accounts = new Set(all.filter(({ kind }) => kind === 'ClusterRoleBinding').flatMap(granteesOf));
+  const servers = platformOf(all).controllers.filter(({ extensions }) => extensions.length > 0);
+  return (workload) =>
+    workload.kind === 'DaemonSet' ||
+    servers.some((server) => server.workload === workload) ||
+    podTemplatesOf(workload).some((pod) =>
+      accounts.has(`${workload.metadata.namespace}/${serviceAccountOf(pod)}`),
+    );
+}
+
+/** Lists the PVCs that no component uses, and the custom resources that they name. */
+function dataOf(objects: readonly KubeObject[], components: readonly KubeObject[]): readonly KubeObject[] {
+  const used = withSupport(components, objects);
+  const pvcs = objects.filter((one) => one.kind === 'PersistentVolumeClaim' && !used.has(objectKey(one)));
+  const names = new Set(
+    pvcs.flatMap(({ metadata: { labels = {}, ownerReferences = [] } }) => [
+      ...Object.values(labels),
+      ...ownerReferences.map(({ name }) => name),
+    ]),
+  );
+  return [
+    ...pvcs,
+    ...objects.filter((one) => isCustom(groupOf(one.apiVersion)) && names.has(one.metadata.name)),
+  ];
+}
+
+/** Finds the roots, the rest of their releases, and what they use. The default ServiceAccount is nobody's. */
+function partsOf(roots: readonly KubeObject[], objects: readonly KubeObject[]): ReadonlySet<KubeObject> {
+  const releases = new Set(roots.flatMap((root) => releaseOf(root) ?? []));
+  const installed = objects.filter((one) =>
+    releases.has(
+      (historyOf(objectKey(one)) === undefined ? releaseOf(one) : one.metadata.labels?.['name']) ?? '',
+    ),
+  );
+  const used = withSupport([...new Set([...roots, ...installed])], objects);
+  return new Set(
+    objects.filter(
+      (one) => used.has(objectKey(one)) && !/^ServiceAccount\/.*\/default$/.test(objectKey(one)),
+    ),
+  );
+}
+
+export const movedObjects = <T extends Pick<PointObject, 'key' | 'isSpared'>>(
+  objects: readonly T[],
+): readonly T[] => objects.filter(({ isSpared }) => isSpared !== true);
+
+export const isSparedIn = ({ objects }: PointManifest, object: KubeObject): boolean =>
+  isSystemNamespace(object.metadata.namespace) &&
+  objects.some(({ key, isSpared }) => isSpared && key === objectKey(object));
