@@ -34,6 +34,9 @@ const DISTRIBUTION_NAME =
 const DISTRIBUTION_MANAGER =
   /^(kubeadm|kubelet|kube-apiserver|kube-controller-manager|kube-addon-manager|eks|k3s|rke2|k0s|talos|cluster-version-operator)([-@]|$)|^deploy@/;
 
+/** Kubernetes writes these for applications too. */
+const GENERATED_KINDS = new Set(['Pod', 'ReplicaSet', 'Job', 'PersistentVolumeClaim']);
+
 const EDITOR = /^kubectl-(annotate|edit|label|patch|rollout|set)$/;
 
 export const isWrittenByUser = (object: KubeObject): boolean => fieldManagersOf(object).some(isUserManager);
@@ -56,8 +59,7 @@ function isOfDistribution(object: KubeObject): boolean {
     Object.keys({ ...labels, ...annotations }).some((key) => DISTRIBUTION_LABEL.test(key)) ||
     annotations?.['objectset.rio.cattle.io/owner-gvk']?.startsWith('k3s.cattle.io/') === true ||
     (managers.length > 0 &&
-      // Kubernetes writes the PVCs of every StatefulSet.
-      object.kind !== 'PersistentVolumeClaim' &&
+      !GENERATED_KINDS.has(object.kind) &&
       managers.every((manager) => DISTRIBUTION_MANAGER.test(manager)) &&
       annotations?.[SOURCE_UID_ANNOTATION] === undefined) ||
     ownerReferences.some(({ kind }) => kind === 'Node') ||
