@@ -11,6 +11,7 @@ import {
   deploysTo,
   type Interference,
   interferenceWith,
+  syncInterference,
 } from '../domain/gitops/deployers.ts';
 import { describeTracker, type Tracker, trackerOf } from '../domain/gitops/tracking.ts';
 import { groupBy } from '../domain/graph/group-by.ts';
@@ -87,17 +88,19 @@ export async function visitDeployers<T>(
     : { ...remote, results: [...local.results, ...remote.results] };
 }
 
-/** Only Services and workloads are examined: they decide whether the application keeps serving. */
+/** Services and workloads decide whether the application keeps serving, and Argo CD can prune a restored PVC. */
+const isExamined = (object: KubeObject, spec: DRScenarioSpec): boolean =>
+  object.kind === 'PersistentVolumeClaim'
+    ? trackerOf(object)?.kind === 'Application'
+    : isServiceOrWorkload(object) && (adoptionPolicyOf(spec) === 'All' || trackerOf(object) !== undefined);
+
 async function trackedObjects(
   { point, spec, region: { cluster } }: Search,
   signal: AbortSignal,
 ): Promise<readonly Tracked[]> {
   const candidates = point.manifest.objects
     .flatMap(({ key }) => (/^(Secret|ConfigMap)\//.test(key) ? [] : (point.object(key) ?? [])))
-    .filter(
-      (object) =>
-        isServiceOrWorkload(object) && (adoptionPolicyOf(spec) === 'All' || trackerOf(object) !== undefined),
-    );
+    .filter((object) => isExamined(object, spec));
   const tracked = await inParallel(candidates, PARALLEL, async (captured) => {
     const type = await cluster.typeFor(refOf(captured), signal);
     const existing = type && (await cluster.get(type, captured.metadata, signal));
@@ -121,11 +124,15 @@ async function deployersOf(
   });
 }
 
-const firstUndone = (deployer: KubeObject, deployed: readonly Deployed[]): FoundDeployer['undoes'] =>
-  deployed.flatMap((pair) => {
+/** A lasting interference comes first, because it decides how long a suspension lasts. */
+function firstUndone(deployer: KubeObject, deployed: readonly Deployed[]): FoundDeployer['undoes'] {
+  for (const pair of deployed) {
     const interference = interferenceWith(deployer, pair);
-    return interference === undefined ? [] : [{ ...interference, key: objectKey(pair.captured) }];
-  })[0];
+    if (interference !== undefined) return { ...interference, key: objectKey(pair.captured) };
+  }
+  const [first, sync] = [deployed[0], syncInterference(deployer)];
+  return first && sync && { ...sync, key: objectKey(first.captured) };
+}
 
 /** Lists instead of reading by name, because an Application's tracking mark usually lacks its namespace. */
 async function deployersNamed({ kind, namespace, name }: Tracker, cluster: Cluster, signal: AbortSignal) {

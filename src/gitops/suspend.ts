@@ -11,6 +11,7 @@ import {
   deploysTo,
   isSuspended,
   resumeCommand,
+  resumption,
   suspension,
 } from '../domain/gitops/deployers.ts';
 import { type Clock, seconds } from '../domain/time.ts';
@@ -27,6 +28,9 @@ type Until = 'ExecutionEnds' | 'ApplicationLeaves';
 const suspensionsOf = ({ metadata }: KubeObject): readonly string[] =>
   Object.keys(metadata.labels ?? {}).filter((key) => key.startsWith(SUSPENSION_LABEL_PREFIX));
 
+export const isSuspendedByUser = (deployer: KubeObject): boolean =>
+  isSuspended(deployer) && suspensionsOf(deployer).length === 0;
+
 /** An ApplicationSet watches its Applications, and resets them within this time unless it is busy. */
 const RESET_TIME = seconds(2);
 
@@ -42,15 +46,17 @@ export async function suspendDeployer(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const label = suspensionLabel(scenario);
-  if (isSuspended(object) && suspensionsOf(object).length === 0) return undefined;
+  if (isSuspendedByUser(object)) return undefined;
   // An earlier attempt may already have overwritten the fields that showed the interference.
-  const isHeld = undoes !== undefined || (isSuspended(object) && isHeldBy(object, label));
+  const isHeld =
+    (undoes !== undefined && undoes.endsWithSuspension !== true) ||
+    (isSuspended(object) && isHeldBy(object, label));
   const until: Until = isHeld ? 'ApplicationLeaves' : 'ExecutionEnds';
-  const { annotations, spec } = suspension(object, true);
+  const { annotations, body } = suspension(object, clock.now());
   await cluster.mergePatch(
     type,
     object.metadata,
-    { metadata: { labels: { [label]: until }, annotations }, spec },
+    { metadata: { labels: { [label]: until }, annotations }, ...body },
     signal,
   );
   const owner = applicationSetOf(object);
@@ -81,10 +87,10 @@ export async function resumeDeployers(
       held.push(object);
       continue;
     }
-    const { annotations, spec } = suspensionsOf(object).length === 1 ? suspension(object, false) : {};
+    const { annotations, body } = suspensionsOf(object).length === 1 ? resumption(object) : {};
     const { resourceVersion } = object.metadata;
     const metadata = { resourceVersion, labels: { [label]: null }, annotations };
-    await cluster.mergePatch(type, object.metadata, { metadata, spec }, signal);
+    await cluster.mergePatch(type, object.metadata, { metadata, ...body }, signal);
   }
   return held;
 }

@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { deploys, deploysTo, interferenceWith } from './deployers.ts';
+import { instant } from '../time.ts';
+import {
+  deploys,
+  deploysTo,
+  interferenceWith,
+  resumption,
+  suspension,
+  syncInterference,
+} from './deployers.ts';
 import { describeTracker, trackerOf } from './tracking.ts';
 
 const web = (replicas: number, metadata: Fields = {}): KubeObject => ({
@@ -144,4 +152,40 @@ test.each<[string, Fields, boolean, boolean]>([
     within,
     outside,
   ]);
+});
+
+test.for([
+  [{}, true],
+  [{ 'argocd.argoproj.io/hook': 'PreSync' }, false],
+  [{ 'argocd.argoproj.io/tracking-id': 'shop:example.com/Database:shop/web' }, false],
+] as const)('Argo CD prunes an object that is not in Git and has %j: %s', ([more, isPruned]) => {
+  const annotations = { 'argocd.argoproj.io/tracking-id': 'shop:apps/Deployment:shop/web', ...more };
+  const application = deployer('Application', { syncPolicy: { automated: { prune: true } } });
+  const pair = { captured: web(1, { annotations }), existing: undefined };
+  expect(interferenceWith(application, pair) !== undefined).toBe(isPruned);
+});
+
+test.for([
+  [{ revision: 'b' }, { revision: 'a' }, true],
+  [{ revisions: ['a', 'b'] }, { revision: '', revisions: ['a', 'a'] }, true],
+  [{ revision: 'a' }, { revision: 'a', resources: [{ hookType: 'PreSync', hookPhase: 'Running' }] }, true],
+  [{ revision: 'a' }, { revision: 'a', resources: [{ hookPhase: 'Running' }] }, false],
+] as const)('with Git at %j, the sync %j interferes while it runs: %s', ([sync, syncResult, interferes]) => {
+  const ended = deployer('Application', {}, { sync, operationState: { syncResult } });
+  expect(syncInterference({ ...ended, operation: {} }) !== undefined).toBe(interferes);
+  expect(syncInterference(ended)).toBeUndefined();
+});
+
+test('suspending an Application cancels its sync and its queued refresh, and keeps the result of an ended sync', () => {
+  const idle = deployer('Application', {});
+  const reconciledAt = '1970-01-01T00:01:00.000Z';
+  expect(suspension(idle, instant(0)).body).toEqual({ status: { reconciledAt } });
+  expect(suspension({ ...idle, operation: {} }, instant(0)).body).toEqual({
+    operation: null,
+    status: { reconciledAt, operationState: null },
+  });
+});
+
+test('an Application that a user has resumed keeps its running sync', () => {
+  expect(resumption({ ...deployer('Application', {}), operation: {} }).body).toBeUndefined();
 });

@@ -6,7 +6,9 @@
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject, refOf } from '../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
+import { type Instant, laterBy, seconds, toRfc3339 } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
+import { harmOfRunningSync, isHook, isSyncing } from './argo-sync.ts';
 
 export const DEPLOYER_GROUPS = {
   Kustomization: 'kustomize.toolkit.fluxcd.io',
@@ -27,14 +29,39 @@ export const isSuspended = (deployer: KubeObject): boolean =>
     ? deployer.metadata.annotations?.[SKIP_RECONCILE] === 'true'
     : at(deployer, 'spec', 'suspend') === true;
 
-/** Returns the parts of a merge patch that suspend or resume a deployer. */
-export const suspension = (
-  { kind }: KubeObject,
-  isOn: boolean,
-): { readonly annotations?: Fields; readonly spec?: Fields } =>
-  kind === 'Application'
-    ? { annotations: { [SKIP_RECONCILE]: isOn ? 'true' : null } }
-    : { spec: { suspend: isOn ? true : null } };
+/** The parts of a merge patch. An Application has no status subresource. */
+interface DeployerPatch {
+  readonly annotations?: Fields;
+  readonly body?: Fields;
+}
+
+/** Argo CD's default for the longest delay of a periodic refresh. */
+const REFRESH_JITTER = seconds(60);
+
+/** Terminating the sync instead would need the Git server, and would turn off self-healing until the next commit. */
+const withoutSync = (application: KubeObject, status: Fields): Fields =>
+  isSyncing(application) ? { operation: null, status: { ...status, operationState: null } } : { status };
+
+/**
+ * Argo CD reads its annotation only when it queues work. A periodic refresh that is already queued still runs and
+ * self-heals, unless `reconciledAt` shows that it is no longer due.
+ */
+export const suspension = (deployer: KubeObject, now: Instant): DeployerPatch =>
+  deployer.kind === 'Application'
+    ? {
+        annotations: { [SKIP_RECONCILE]: 'true' },
+        body: withoutSync(deployer, { reconciledAt: toRfc3339(laterBy(now, REFRESH_JITTER)) }),
+      }
+    : { body: { spec: { suspend: true } } };
+
+/** An Application starts again from the newest commit. A sync that began despite the suspension is outdated by now. */
+export const resumption = (deployer: KubeObject): DeployerPatch =>
+  deployer.kind === 'Application'
+    ? {
+        annotations: { [SKIP_RECONCILE]: null, 'argocd.argoproj.io/refresh': 'normal' },
+        ...(isSuspended(deployer) && { body: withoutSync(deployer, {}) }),
+      }
+    : { body: { spec: { suspend: null } } };
 
 export const resumeCommand = ({ kind, metadata: { namespace, name } }: KubeObject): string =>
   kind === 'Application'
@@ -111,6 +138,15 @@ export interface Interference {
   readonly effect: string;
   /** The setting of the deployer that prevents it. */
   readonly setting: string;
+  /** Set if a suspension removes the cause, so that the deployer can be resumed after the move. */
+  readonly endsWithSuspension?: true;
+}
+
+export function syncInterference(deployer: KubeObject): Interference | undefined {
+  const effect = harmOfRunningSync(deployer);
+  const { namespace, name } = deployer.metadata;
+  const setting = `repeat "argocd app terminate-op ${namespace}/${name}" until no sync is running`;
+  return effect === undefined ? undefined : { effect, setting, endsWithSuspension: true };
 }
 
 /** Returns how the deployer, while it is not suspended, would undo the restore of an object. */
@@ -142,8 +178,14 @@ const isPruned = (deployer: KubeObject, object: KubeObject): boolean =>
   isAutomated(deployer) &&
   at(deployer, 'spec', 'syncPolicy', 'automated', 'prune') === true &&
   !isInApplication(deployer, object) &&
+  !isHook(object) &&
+  isTrackedAsItself(object) &&
   object.metadata.ownerReferences === undefined &&
   object.metadata.annotations?.['argocd.argoproj.io/sync-options']?.includes('Prune=false') !== true;
+
+/** Argo CD ignores a tracking ID that an operator has copied from another object, or that names another namespace. */
+const isTrackedAsItself = ({ kind, metadata: { namespace, name, annotations } }: KubeObject): boolean =>
+  annotations?.['argocd.argoproj.io/tracking-id']?.endsWith(`/${kind}:${namespace}/${name}`) !== false;
 
 export const isKeptStopped = ({ captured, existing }: Deployed): boolean =>
   existing !== undefined && stoppingField(captured, existing) !== undefined;

@@ -74,3 +74,10 @@ it("an injected CA bundle is left to the recovery cluster, and a user's own is k
   ).toBeUndefined();
   expect(normalize(anObject('ConfigMap', 'shop/ca', { data }))['data']).toEqual(data);
 });
+
+it("restores a running hook without Argo CD's finalizer, and keeps the form of its stored digest", () => {
+  const finalizers = ['argocd.argoproj.io/hook-finalizer', 'example.com/other'];
+  const hook = anObject('Job', 'shop/migrate', { apiVersion: 'batch/v1', metadata: { finalizers } });
+  expect(normalize(hook).metadata.finalizers).toEqual(['example.com/other']);
+  expect(normalize(hook, 2).metadata.finalizers).toEqual(finalizers);
+});

@@ -5,6 +5,7 @@
  */
 import { isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { HOOK_FINALIZER } from '../../domain/gitops/argo-sync.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import { drop, edit, omit, withoutKeys } from './editing.ts';
 
@@ -59,7 +60,16 @@ const STATUS_ANNOTATIONS: Readonly<Record<string, readonly string[]>> = {
   ServiceAccount: ['openshift.io/internal-registry-pull-secret-ref'],
 };
 
-export function withoutPlatformState(object: KubeObject): KubeObject {
+/** No sync of Argo CD knows the copy, so it could never be deleted. */
+function withoutHookFinalizer(object: KubeObject): KubeObject {
+  if (object.metadata.finalizers?.includes(HOOK_FINALIZER) !== true) return object;
+  const { finalizers: all, ...metadata } = object.metadata;
+  const finalizers = all.filter((name) => name !== HOOK_FINALIZER);
+  return { ...object, metadata: finalizers.length === 0 ? metadata : { ...metadata, finalizers } };
+}
+
+export function withoutPlatformState(captured: KubeObject): KubeObject {
+  const object = withoutHookFinalizer(captured);
   const kind = kindOf(object);
   if (kind === 'ConfigMap') return withoutInjectedBundle(object);
   if (hasGeneratedHost(object))

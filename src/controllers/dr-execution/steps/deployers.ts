@@ -5,6 +5,7 @@ import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts'
 import { hasBegun, isCommitted } from '../../../domain/execution/rollback.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { resumeCommand } from '../../../domain/gitops/deployers.ts';
+import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { millis, parseDuration, seconds } from '../../../domain/time.ts';
 import { type DeployerCheck, unseenFinding } from '../../../gitops/deployer-findings.ts';
 import {
@@ -13,8 +14,14 @@ import {
   localHost,
   type TimeLimit,
 } from '../../../gitops/deployer-hosts.ts';
-import { visitDeployers } from '../../../gitops/find-deployers.ts';
-import { resumeDeployers, suspendDeployer, suspensionLabel } from '../../../gitops/suspend.ts';
+import { type FoundDeployer, visitDeployers } from '../../../gitops/find-deployers.ts';
+import {
+  isSuspendedByUser,
+  resumeDeployers,
+  suspendDeployer,
+  suspensionLabel,
+} from '../../../gitops/suspend.ts';
+import { releaseHooks } from '../../../gitops/sync-hooks.ts';
 import { classifyFailure } from '../../../request-outcome.ts';
 import { regionFacts } from '../gather.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
@@ -48,6 +55,35 @@ export const deployerCheckOf = ({
   clock: deps.clock,
 });
 
+/** A refusal must not keep the application down. @returns its message. @throws any other error */
+function refusalIn(error: unknown): string {
+  const failure = classifyFailure(error);
+  if (failure?.error.code !== 'Forbidden') throw error;
+  return failure.error.message;
+}
+
+/** @returns notes. @throws KubeError */
+function cleanUpSyncs(
+  { region, spec }: DeployerCheck,
+  suspended: readonly FoundDeployer[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const titles = suspended.flatMap(({ object, title }) =>
+    object.kind === 'Application' && !isSuspendedByUser(object) ? [title] : [],
+  );
+  return releaseHooks(
+    region.cluster,
+    spec.resources.namespaces.map(namespaceMapper(spec)),
+    titles,
+    signal,
+  ).then(
+    () => [],
+    (error: unknown) => [
+      `Argo CD's unfinished hook Jobs may block its next sync, so remove their finalizers and delete them: ${refusalIn(error)}`,
+    ],
+  );
+}
+
 export const suspend: StepActions = {
   where: ({ recoveryRegion }) => recoveryRegion,
   act: (context, signal) =>
@@ -56,12 +92,9 @@ export const suspend: StepActions = {
       const check = { ...deployerCheckOf(restoring), ...managementLimit(context) };
       const { results, unseen, problem } = await visitDeployers(check, signal, async (deployer, bounded) => ({
         ...deployer,
-        failure: await suspendDeployer(identity, deployer, deps.clock, bounded).catch((error: unknown) => {
-          // A refusal must not keep the application down.
-          const failure = classifyFailure(error);
-          if (failure?.error.code !== 'Forbidden') throw error;
-          return `was not suspended and may undo the move: ${failure.error.message}`;
-        }),
+        failure: await suspendDeployer(identity, deployer, deps.clock, bounded).catch(
+          (error: unknown) => `was not suspended and may undo the move: ${refusalIn(error)}`,
+        ),
       }));
       const failed = results.filter(({ failure }) => failure !== undefined);
       const missed = unseen.filter((tracked) => unseenFinding(tracked, check, problem) !== undefined);
@@ -76,11 +109,13 @@ export const suspend: StepActions = {
       const mayRefuse = world.plan.move?.planned === true && world.execution.spec.skipPreflight !== true;
       if (mayRefuse && (missed.length > 0 || failed.some(({ undoes }) => undoes !== undefined)))
         return { kind: 'failed', message: `${firstFew(notes, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}` };
-      const suspended = results.flatMap(({ title, failure }) => (failure === undefined ? [title] : []));
+      const suspended = results.filter(({ failure }) => failure === undefined);
+      notes.push(...(await cleanUpSyncs(check, suspended, signal)));
+      const titles = suspended.map(({ title }) => title);
       const message =
         suspended.length === 0
           ? `no deployer was suspended in ${target.name}`
-          : `suspended ${firstFew(suspended, 5)}`;
+          : `suspended ${firstFew(titles, 5)}`;
       return { kind: 'done', message, notes };
     }),
 };
