@@ -72,6 +72,7 @@ function serve(request: IncomingMessage, response: ServerResponse, environment: 
     PATH_INFO: pathname,
     QUERY_STRING: search.slice(1),
     REQUEST_METHOD: request.method,
+    HTTP_CONTENT_ENCODING: request.headers['content-encoding'],
     CONTENT_TYPE: request.headers['content-type'],
   };
   const backend = execFile('git', ['http-backend'], { env, encoding: 'buffer' }, (error, output) => {

@@ -1,7 +1,6 @@
 /** Downloads a module's programs from conda-forge instead of compiling them. They are older than the pinned versions. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import type { BinaryModule, BinaryName } from '../binaries.ts';
 import { LabError } from '../errors.ts';
 
 const FETCH = join(import.meta.dirname, '..', 'prebuilt', 'fetch.sh');
@@ -11,10 +10,10 @@ const UNAVAILABLE = 3;
  * @returns the path of each program, or why they cannot be downloaded
  * @throws LabError 'CommandFailed' if a package does not have its checksum or cannot be unpacked
  */
-export function fetchPrebuilt(
-  { executable, names }: Pick<BinaryModule, 'executable' | 'names'>,
+export function fetchPrebuilt<Name extends string>(
+  { executable, names }: { readonly executable: string; readonly names: readonly Name[] },
   environment: NodeJS.ProcessEnv,
-): Promise<ReadonlyMap<BinaryName, string> | string> {
+): Promise<ReadonlyMap<Name, string> | string> {
   return new Promise((resolve, reject) => {
     execFile(FETCH, [executable], { env: environment }, (error, stdout, stderr) => {
       if (error === null) resolve(new Map(names.map((name) => [name, join(stdout.trim(), 'bin', name)])));

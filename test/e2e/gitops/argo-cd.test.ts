@@ -1,143 +1,282 @@
 /**
- * Argo CD is simulated: these tests apply objects with its tracking annotation and field manager, and `selfHeal` below
- * follows its documentation. The health script runs in a real Lua interpreter.
+ * Takes the setups of docs/configure/gitops.md through releases, a DR test, a region loss and a failback, with the real
+ * Argo CD in both regions. Every Application prunes and self-heals, and the standby's belong to an app of apps.
  */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LuaFactory } from 'wasmoon';
-
-import type { Lab } from '../../../hack/lab/types.ts';
-import { type Fields, textAt } from '../../../src/api/fields.ts';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { type LabArgoCd, startArgoCd } from '../../../hack/harness/argo-cd.ts';
+import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
+import { aClaim } from '../../../hack/harness/csi-claims.ts';
+import { type GitServer, startGitServer } from '../../../hack/harness/git-server.ts';
+import { readRows } from '../../../hack/harness/writer.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { arrayAt, textAt } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
-import { BOTH_WAYS, recoveryNodes, removeFromRegions } from '../moves/support.ts';
+import { addRows } from '../moves/database.ts';
+import { removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, conditionIn, installOn } from '../support/antipode.ts';
-import { SCENARIOS, smallApp } from '../support/small-app.ts';
-import { anArgoCrd, deployAsArgo as deploy, example, exampleSpec, fieldOf } from './support.ts';
+import { type SmallApp, smallApp } from '../support/small-app.ts';
+import { anApplication, applicationIn, isPaused, untilRefreshed } from './argo-cd.ts';
+import {
+  aJob,
+  asYaml,
+  aWorkload,
+  exampleSpec,
+  expectSuccess,
+  fieldOf,
+  jobPodsIn,
+  notesOf,
+  untilCaptured,
+  untilFinding,
+} from './support.ts';
 
-const CRD = 'applications.argoproj.io';
-const NAMES = ['argo-heals', 'argo-ignores', 'argo-prunes', 'argo-rollback'];
+const PRIMARY_ONLY = 'argo-primary';
+const ZERO_REPLICAS = 'argo-zero';
+/** The same manifests in both regions, with sync hooks, which cannot finish in a fenced region. */
+const HOOKS = 'argo-hooks';
+/** Zero replicas without ignore rules. */
+const HEALS = 'argo-heals';
+/** The standby's manifests lack the PVC. */
+const PRUNES = 'argo-prunes';
+const SETTINGS = {
+  [PRIMARY_ONLY]: exampleSpec('primary-only')['gitOps'],
+  [ZERO_REPLICAS]: exampleSpec('zero-replicas')['gitOps'],
+  [HOOKS]: exampleSpec('same-manifests')['gitOps'],
+  [HEALS]: { adopt: 'Tracked' },
+  [PRUNES]: { adopt: 'Tracked' },
+};
+const NAMES = Object.keys(SETTINGS);
+const HELD = [HEALS, PRUNES];
+const objectives = { rpo: '1m', rto: '5m' };
+
 let lab: Lab;
+let csi: LabCsi;
 let antipode: Antipode;
+let git: GitServer;
+let revision: string;
+const argo = new Map<LabCluster, LabArgoCd>();
+const rows = new Map<string, number>();
 
-const isPaused = async (name: string) =>
-  (await fieldOf(
-    lab.recovery,
-    'argocd',
-    `${CRD}/${name}`,
-    '.metadata.annotations.argocd\\.argoproj\\.io/skip-reconcile',
-  )) === 'true';
+const app = (name: string) => smallApp(lab, antipode, name);
+const eachApp = (work: (one: SmallApp) => Promise<unknown>, names = NAMES) =>
+  Promise.all(names.map((name) => work(app(name))));
 
-const selfHeal = async (name: string) => (await isPaused(name)) || deploy(lab.recovery, name, 0);
+const aHook = (namespace: string, name: string, deletion: string) => ({
+  ...aJob(namespace, name),
+  metadata: {
+    namespace,
+    name,
+    annotations: { 'argocd.argoproj.io/hook': 'PreSync', 'argocd.argoproj.io/hook-delete-policy': deletion },
+  },
+});
 
-async function protect(name: string, spec: Fields, application: Fields = {}) {
-  const destination = { server: 'https://kubernetes.default.svc', namespace: name };
-  for (const region of [lab.source, lab.recovery])
-    await apply(region, [
-      {
-        apiVersion: 'argoproj.io/v1alpha1',
-        kind: 'Application',
-        metadata: { namespace: 'argocd', name },
-        spec: { ...exampleSpec('argo-cd/zero-replicas'), destination, ...application },
-      },
-    ]);
-  await deploy(lab.source, name, 1);
-  const app = smallApp(lab, antipode, name);
-  await app.declare(spec);
-  await app.untilProtectedIn(lab.source);
-  return app;
+/** The PVC arrives with release 2, so a sync of release 1 would prune it. */
+function manifests(name: string, release: number, replicas: number) {
+  const hasPvc = release > 1 && (replicas > 0 || name !== PRUNES);
+  const pod = hasPvc ? { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }] } : {};
+  return asYaml([
+    aNamespace(name),
+    aWorkload(name, 'db', { replicas, image: `db:${release}`, pod }),
+    ...(hasPvc ? [aClaim({ namespace: name, name: 'db' })] : []),
+    ...([PRIMARY_ONLY, HOOKS].includes(name)
+      ? [aHook(name, 'migrate', 'BeforeHookCreation'), aHook(name, 'check', 'HookSucceeded')]
+      : []),
+  ]);
 }
 
-async function healthOf(object: string) {
-  const resource = JSON.parse(await lab.objective.kubectl(['-n', SCENARIOS, 'get', object, '-o', 'json']));
-  const lua = await new LuaFactory().createEngine({ enableProxy: false });
-  lua.global.set('obj', resource);
-  const { status } = await lua.doString(
-    textAt(
-      example('argo-cd/health'),
-      'data',
-      `resource.customizations.health.antipode.dev_${resource.kind}`,
-    ) ?? '',
+async function commitRelease(release: number) {
+  const { syncPolicy, ignoreDifferences } = exampleSpec('argo-cd/zero-replicas');
+  const standby = [
+    anApplication(git, HOOKS, `${HOOKS}/running`),
+    anApplication(git, HEALS, `${HEALS}/standby`),
+    ...[ZERO_REPLICAS, PRUNES].map((name) =>
+      anApplication(git, name, `${name}/standby`, { syncPolicy, ignoreDifferences }),
+    ),
+  ];
+  const files = NAMES.flatMap((name) => [
+    [`${name}/running/app.yaml`, manifests(name, release, 1)],
+    [`${name}/standby/app.yaml`, manifests(name, release, 0)],
+  ]);
+  revision = await git.commit({ ...Object.fromEntries(files), 'root/apps.yaml': asYaml(standby) });
+}
+
+async function expectRelease(one: SmallApp, cluster: LabCluster, release: number) {
+  const isHeld = cluster === lab.recovery && HELD.includes(one.name);
+  expect(await isPaused(cluster, one.name), one.name).toBe(isHeld);
+  if (!isHeld) await untilRefreshed(cluster, one.name, revision);
+  const running = await fieldOf(
+    cluster,
+    one.name,
+    'deployment/db',
+    '.spec.replicas} {.spec.template.spec.containers[0].image',
   );
-  lua.global.close();
-  return status;
+  expect(running, one.name).toBe(`1 db:${isHeld ? 2 : release}`);
+  await one.expectApps(cluster, ['db']);
 }
+
+async function expectStandby(one: SmallApp, cluster: LabCluster) {
+  const waitsForHooks = [PRIMARY_ONLY, HOOKS].includes(one.name);
+  await untilRefreshed(cluster, one.name, revision, waitsForHooks ? 'OutOfSync, syncing' : undefined);
+  await one.expectApps(cluster, []);
+}
+
+const volumeOf = ({ name }: SmallApp, cluster: LabCluster) =>
+  (cluster === lab.source ? csi.source : csi.recovery).volumePath(name, 'db');
+const write = async (one: SmallApp, cluster: LabCluster) =>
+  rows.set(one.name, await addRows(await volumeOf(one, cluster)));
+
+async function expectData(one: SmallApp, cluster: LabCluster) {
+  expect(await fieldOf(cluster, one.name, 'pvc/db', '.metadata.deletionTimestamp'), one.name).toBe('');
+  expect(await readRows(await volumeOf(one, cluster)), one.name).toMatchObject({
+    rows: rows.get(one.name),
+    corrupt: [],
+  });
+  expect(await fieldOf(cluster, one.name, 'secret/generated', '.data.key')).toBe(btoa('first'));
+}
+
+const syncedRevisions = async (cluster: LabCluster, name: string) =>
+  arrayAt(await applicationIn(cluster, name), 'status', 'history').map((entry) => textAt(entry, 'revision'));
 
 beforeAll(async () => {
   lab = await getLab();
-  for (const region of [lab.source, lab.recovery])
-    await apply(region, [aNamespace('argocd'), anArgoCrd('Application')]);
-  antipode = await installOn(lab, BOTH_WAYS);
-});
+  csi = await ensureCsi(lab, { backend: 'shared' });
+  git = await startGitServer();
+  await commitRelease(1);
+  for (const cluster of [lab.source, lab.recovery]) argo.set(cluster, await startArgoCd(lab, cluster));
+  antipode = await installOn(lab, { regionValues: ['bothWays=true', 'recovery.tests=true'] });
+}, ADD_ON_TIMEOUT_MS);
 
 afterAll(async () => {
+  await lab.source.start();
   await antipode?.remove();
-  await recoveryNodes(lab, 'uncordon');
-  for (const region of [lab.source, lab.recovery]) await region.kubectl(['delete', 'crd', CRD]);
-  await removeFromRegions(lab, [...NAMES, 'argocd']);
+  for (const controllers of argo.values()) await controllers.remove();
+  await git?.remove();
+  await removeFromRegions(lab, NAMES);
 });
 
-test('self-healing blocks a switchover until Antipode may suspend it, and is resumed after the failback', async () => {
-  const name = 'argo-heals';
-  await deploy(lab.recovery, name, 0);
-  const app = await protect(name, { gitOps: { adopt: 'Tracked' } }, { ignoreDifferences: [] });
-  expect((await app.untilReason('Feasible', 'DeployerInterferes'))?.message).toContain(
-    'RespectIgnoreDifferences=true',
+test('releases run in the primary region, and neither workloads nor hooks run in the standby', async () => {
+  await apply(
+    lab.source,
+    NAMES.map((name) => anApplication(git, name, `${name}/running`)),
   );
-  expect((await app.execute('refused', { kind: 'Switchover' })).phase).toBe('Failed');
-  expect(await healthOf('drx/refused')).toBe('Degraded');
+  await eachApp((one) => expectRelease(one, lab.source, 1));
+  for (const [name, gitOps] of Object.entries(SETTINGS)) await app(name).declare({ objectives, gitOps });
+  await app(HOOKS).untilReason('Fenced', 'OtherRegionClosed');
+  await apply(lab.recovery, [anApplication(git, 'root', 'root')]);
+  await eachApp((one) => expectStandby(one, lab.recovery), NAMES.slice(1));
 
-  await app.declare({ gitOps: { adopt: 'Tracked', suspend: true } });
-  await app.untilReason('Feasible', 'Feasible');
-  const away = await app.execute('away', { kind: 'Switchover' });
-  await selfHeal(name);
+  await commitRelease(2);
 
-  expect(
-    away.steps?.map(({ id }) => id),
-    away.message,
-  ).toEqual(expect.arrayContaining(['suspend', 'resume']));
-  expect(await fieldOf(lab.recovery, name, 'deployment/web', '.spec.replicas')).toBe('1');
-  expect(await healthOf('drx/away')).toBe('Healthy');
-  expect((await app.execute('home', { kind: 'Failback' })).phase).toBe('Succeeded');
-  await app.untilProtectedIn(lab.source);
-  expect(await isPaused(name)).toBe(false);
+  await eachApp(async (one) => {
+    await expectRelease(one, lab.source, 2);
+    await lab.source.kubectl([
+      '-n',
+      one.name,
+      'create',
+      'secret',
+      'generic',
+      'generated',
+      '--from-literal=key=first',
+    ]);
+    await write(one, lab.source);
+    if (one.name !== PRIMARY_ONLY) await expectStandby(one, lab.recovery);
+    await untilCaptured(one);
+  });
 });
 
-test('a rollback resumes the Application', async () => {
-  const name = 'argo-rollback';
-  await deploy(lab.recovery, name, 0);
-  const spec = { gitOps: { adopt: 'Tracked', suspend: true }, failover: { stepTimeout: '10s' } };
-  const app = await protect(name, spec, { ignoreDifferences: [] });
-  await recoveryNodes(lab, 'cordon');
-
-  const status = await app.execute('rolled-back', { kind: 'Switchover', skipPreflight: true });
-  await recoveryNodes(lab, 'uncordon');
-
-  expect(conditionIn(status, 'Stalled')?.reason).toBe('RolledBack');
-  expect(status.steps?.find(({ id }) => id === 'suspend')?.message).toContain(name);
-  expect(await isPaused(name)).toBe(false);
+test.each([
+  [HEALS, 'RespectIgnoreDifferences=true'],
+  [PRUNES, 'automated.prune'],
+])('a switchover of %s is refused, and Feasible names %s', async (name, setting) => {
+  expect((await app(name).execute(`${name}-refused`, { kind: 'Switchover' })).phase).toBe('Failed');
+  expect(await untilFinding(app(name), setting)).toBe('DeployerInterferes');
 });
 
-test('the Application of the example has no finding', async () => {
-  await deploy(lab.recovery, 'argo-ignores', 0);
-  const app = await protect('argo-ignores', { gitOps: { adopt: 'Tracked' } });
-  expect((await app.untilReason('Feasible', 'Feasible'))?.status).toBe('True');
+test('Argo CD does not prune the copies of a DR test', async () => {
+  const before = await applicationIn(lab.recovery, ZERO_REPLICAS);
+
+  expect(conditionIn(await expectSuccess(app(ZERO_REPLICAS), 'Test'), 'Ready')?.status).toBe('True');
+
+  expect(await applicationIn(lab.recovery, ZERO_REPLICAS)).toHaveProperty(
+    'status.operationState.startedAt',
+    textAt(before, 'status', 'operationState', 'startedAt'),
+  );
 });
 
-test('an Application that would prune the restored workload is reported', async () => {
-  const app = await protect('argo-prunes', {});
-  expect((await app.untilReason('Feasible', 'DeployerInterferes'))?.message).toContain('automated.prune');
+test('a failover needs neither a commit nor the Git server', async () => {
+  await eachApp((one) => one.declare({ objectives, gitOps: { adopt: 'Tracked', suspend: true } }), HELD);
+  await eachApp(untilCaptured);
+  await git.stop();
+  await argo.get(lab.source)?.stop();
+  await lab.source.kill();
+
+  await eachApp(async (one) => {
+    const status = await expectSuccess(one, 'Failover');
+    expect
+      .soft(notesOf(status).includes('kubectl -n argocd annotate'), one.name)
+      .toBe(HELD.includes(one.name));
+  });
+
+  await git.start();
+  await apply(lab.recovery, [anApplication(git, PRIMARY_ONLY, `${PRIMARY_ONLY}/running`)]);
+  await untilRefreshed(lab.recovery, 'root', revision);
 });
 
-test('the health script follows the state of a scenario and a region', async () => {
-  const app = smallApp(lab, antipode, 'argo-ignores');
-  expect([await healthOf('drs/argo-ignores'), await healthOf('rh/eu-west')]).toEqual(['Healthy', 'Healthy']);
-  await app.declare({ suspend: true });
-  await app.until('is suspended', ({ phase }) => phase === 'Suspended');
-  expect(await healthOf('drs/argo-ignores')).toBe('Suspended');
-  await app.declare({ recovery: { region: 'unknown' } });
-  await app.untilReason('Reconciling', 'RegionNotFound');
-  expect(await healthOf('drs/argo-ignores')).toBe('Progressing');
-  await app.declare({ dependencies: { readiness: [{ name: 'broken', match: '(', ready: 'true' }] } });
-  await app.untilReason('Stalled', 'InvalidRule');
-  expect(await healthOf('drs/argo-ignores')).toBe('Degraded');
+test.each(NAMES)('Argo CD neither undoes the failover of %s nor repeats its migration', async (name) => {
+  await expectRelease(app(name), lab.recovery, 2);
+  await expectData(app(name), lab.recovery);
+  expect(await jobPodsIn(lab.recovery, name, 'migrate')).toBe('');
+});
+
+test('releases while away run in the recovery region only', async () => {
+  await lab.source.start();
+  await eachApp((one) => one.untilReason('Fenced', 'OtherRegionClosed'));
+  await argo.get(lab.source)?.start();
+
+  for (const release of [3, 4]) {
+    await commitRelease(release);
+    await eachApp(async (one) => {
+      await expectRelease(one, lab.recovery, release);
+      await expectStandby(one, lab.source);
+    });
+  }
+
+  expect(await jobPodsIn(lab.recovery, HOOKS, 'migrate')).not.toBe('');
+  await eachApp((one) => write(one, lab.recovery));
+});
+
+test('a sync that waits in the fenced region blocks a failback that would not cancel it', async () => {
+  const one = app(PRIMARY_ONLY);
+  await one.untilProtectedIn(lab.recovery);
+
+  const status = await one.execute('stale-sync', { kind: 'Failback' });
+
+  expect(status.phase).toBe('Failed');
+  expect(JSON.stringify(status)).toContain('terminate-op');
+});
+
+test('a failback brings the rows and ends Synced, without a sync of an older release', async () => {
+  const before = await syncedRevisions(lab.source, HOOKS);
+  await app(PRIMARY_ONLY).declare({ objectives, gitOps: { suspend: true } });
+
+  await eachApp(async (one) => {
+    await one.untilProtectedIn(lab.recovery);
+    await untilCaptured(one);
+    await expectSuccess(one, 'Failback');
+    await expectRelease(one, lab.source, 4);
+    await expectData(one, lab.source);
+  });
+
+  expect(await syncedRevisions(lab.source, HOOKS)).toEqual(before);
+});
+
+test('the next release runs in the primary region, and the standby is resumed', async () => {
+  await commitRelease(5);
+
+  await eachApp(async (one) => {
+    await expectRelease(one, lab.source, 5);
+    await expectData(one, lab.source);
+    await expectStandby(one, lab.recovery);
+  });
 });

@@ -20,8 +20,10 @@ import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } f
 import { POLLING, SCENARIOS, type SmallApp, smallApp } from '../support/small-app.ts';
 import {
   aJob,
+  asYaml,
   aWorkload,
   exampleSpec,
+  expectSuccess,
   fieldOf,
   jobPodsIn,
   notesOf,
@@ -51,8 +53,6 @@ const rows = new Map<string, number>();
 const app = (name: string) => smallApp(lab, antipode, name);
 const eachApp = (work: (one: SmallApp) => Promise<unknown>, names = NAMES) =>
   Promise.all(names.map((name) => work(app(name))));
-const asYaml = (objects: readonly object[]) =>
-  objects.map((object) => JSON.stringify(object)).join('\n---\n');
 
 function manifests(name: string, release: number, replicas: number) {
   const settings = `settings-${release}`;
@@ -130,12 +130,6 @@ async function expectRelease(one: SmallApp, cluster: LabCluster, release: number
   await expect
     .poll(() => fieldOf(cluster, name, `job/migrate-${release}`, '.status.succeeded'), POLLING)
     .toBe(WITH_JOBS.includes(name) ? '1' : '');
-}
-
-async function expectSuccess(one: SmallApp, kind: string) {
-  const status = await one.execute(`${one.name}-${kind.toLowerCase()}`, { kind });
-  expect(status.phase, `${one.name}: ${status.message}`).toBe('Succeeded');
-  return status;
 }
 
 beforeAll(async () => {

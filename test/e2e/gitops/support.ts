@@ -7,7 +7,6 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt } from '../../../src/api/fields.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { aNamespace } from '../support/antipode.ts';
 import { POLLING, type SmallApp } from '../support/small-app.ts';
 
 /** Returns the spec of a file in examples/gitops. */
@@ -66,28 +65,13 @@ export const applyAs = (manager: string, cluster: LabCluster, items: readonly ob
     input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
   });
 
-export function deployAsArgo(cluster: LabCluster, name: string, replicas: number) {
-  const annotations = { 'argocd.argoproj.io/tracking-id': `${name}:apps/Deployment:${name}/web` };
-  return applyAs('argocd-controller', cluster, [
-    aNamespace(name),
-    aWorkload(name, 'web', { replicas, metadata: { annotations } }),
-  ]);
-}
+export const asYaml = (objects: readonly object[]) =>
+  objects.map((object) => `---\n${JSON.stringify(object)}\n`).join('');
 
-export function anArgoCrd(kind: string): Fields {
-  const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.argoproj.io` },
-    spec: {
-      group: 'argoproj.io',
-      scope: 'Namespaced',
-      names: { kind, plural },
-      versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
-    },
-  };
+export async function expectSuccess(one: SmallApp, kind: string) {
+  const status = await one.execute(`${one.name}-${kind.toLowerCase()}`, { kind });
+  expect(status.phase, `${one.name}: ${status.message}`).toBe('Succeeded');
+  return status;
 }
 
 /** Requests a reconciliation, so that Flux has had the chance to undo whatever happened before. */
