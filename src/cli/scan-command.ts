@@ -201,7 +201,7 @@ ${objectsBlock(objects)}  tiers:
     replication:
       store:
         s3: { bucket: BUCKET, region: BUCKET_REGION, credentialsSecret: bucket }
-      # Without snapshots, this copies the files of running applications, other than databases.
+      # Without snapshots, this copies the files of running applications, other than the databases that scan lists.
       # volumes: { mover: { allowLiveCopy: ["*/*"] } }
       # Profiles can pause writes during each capture, mostly without snapshots: see docs/configure/databases.md.
       databases: { enabled: ${applications.some(({ pvcs }) => pvcs.length > 0)} }

@@ -34,3 +34,15 @@ it('suggests what no application or ignored add-on holds, without dependencies, 
     'Tenant.teams.example/acme',
   ]);
 });
+
+it('uses a wildcard only if the names do not fit, because it also selects the roles of ignored add-ons', () => {
+  const includeOf = (length: number) =>
+    unheldObjects(
+      Array.from({ length }, (_, index) => anObject('ClusterRole', `role-${index}`)),
+      new Set(),
+      [],
+    ).include;
+
+  expect(includeOf(40)).toHaveLength(40);
+  expect(includeOf(300)).toEqual(['ClusterRole.rbac.authorization.k8s.io/*']);
+});

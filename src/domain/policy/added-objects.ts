@@ -99,7 +99,7 @@ export interface UnheldObjects {
   readonly include: readonly string[];
 }
 
-/** More names of one kind are replaced by a wildcard. */
+/** If the names do not fit into a policy, a kind with more than this gets a wildcard, which also selects others' objects. */
 const MAX_NAMES = 16;
 
 /** Predicts the gaps without an installation. @param ignored the namespaces that each region runs for itself */
@@ -140,7 +140,7 @@ export function unheldObjects(
     const names = new Set(
       all.map(({ metadata }) => textAt(metadata, 'generateName')?.concat('*') ?? metadata.name),
     );
-    return (names.size > MAX_NAMES ? ['*'] : [...names]).map(
+    return (roots.length > MAX_OBJECT_PATTERNS && names.size > MAX_NAMES ? ['*'] : [...names]).map(
       (name) => `${place}${name.replaceAll(/\s/g, '*')}`,
     );
   });
