@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../api/object.ts';
 import type { TestScope } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import { firstFew } from '../first-few.ts';
-import { kindOf } from '../graph/kinds.ts';
 import { isLoadBalancer } from '../platform/load-balancers.ts';
 import type { PointManifest } from '../protection/point.ts';
 
@@ -21,7 +20,8 @@ export const objectsDigestOf = ({ objects }: Objects): string =>
     .slice(0, 16);
 
 /** A test has its own namespaces, and its PVCs get a volume only if their class works in the recovery region. */
-const EXERCISED = ['Namespace', 'StorageClass.storage.k8s.io'];
+export const isExercised = (key: string): boolean =>
+  /^(Namespace|StorageClass\.storage\.k8s\.io)\//.test(key);
 
 export function testScopeOf(
   {
@@ -32,7 +32,7 @@ export function testScopeOf(
 ): TestScope {
   const kinds = manifest.objects.flatMap(({ key }) => {
     const found = object(key);
-    if (found === undefined || EXERCISED.includes(kindOf(found))) return [];
+    if (found === undefined || isExercised(key)) return [];
     if (isOmitted(key)) return found.kind;
     // Its copy has no external address, which a failover waits for.
     return isLoadBalancer(found) ? 'LoadBalancer' : [];

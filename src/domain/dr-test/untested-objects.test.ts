@@ -32,3 +32,7 @@ test('after a failure, every custom resource is a warning', () => {
     notes: [],
   });
 });
+
+test('a StorageClass is tested through its PVCs', () => {
+  expect(findings([anObject('StorageClass', 'fast')])).toEqual({ warnings: [], notes: [] });
+});

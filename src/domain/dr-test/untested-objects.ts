@@ -10,6 +10,7 @@ import { groupBy } from '../graph/group-by.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { podTemplatesOf } from '../graph/pod-template.ts';
 import { isolated } from './isolate-object.ts';
+import { isExercised } from './test-scope.ts';
 
 const MAX_LISTED = 5;
 
@@ -25,10 +26,7 @@ export function untestedFindings(
   point: { readonly object: (key: string) => KubeObject | undefined },
   hasFailed: boolean,
 ): Record<'warnings' | 'notes', readonly string[]> {
-  // The DR test creates its own namespaces under different names.
-  const entries = [...omitted]
-    .filter(([key]) => !key.startsWith('Namespace/'))
-    .map(([key, reason]) => ({ key, reason }));
+  const entries = [...omitted].filter(([key]) => !isExercised(key)).map(([key, reason]) => ({ key, reason }));
   const objects = entries
     .flatMap(({ key }) => point.object(key) ?? [])
     .filter(({ metadata }) => metadata.namespace !== undefined);

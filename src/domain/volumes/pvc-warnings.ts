@@ -17,24 +17,31 @@ export function emptyPvcs(
   return volumesWithoutData.filter((claim) => !notEmpty.has(claim));
 }
 
+/** It names no PVC, so that the report of a region has it once. */
+const LIVE_FILES =
+  "Files were restored from a live copy, so they may be from different moments. Each scenario's report lists those PVCs: check any that hold a database, queue or index.";
+
 function consistencyWarnings(volumes: readonly PointVolume[]): readonly string[] {
   const list = (has: (volume: PointVolume) => boolean) =>
     firstFew(
       volumes.filter(has).map(({ claim }) => claim),
       MAX_LISTED_PVCS,
     );
-  const live = list(({ consistency }) => consistency === 'None');
+  const isLive = ({ consistency }: PointVolume): boolean => consistency === 'None';
+  const live = list((volume) => isLive(volume) && databaseStatus(volume) !== undefined);
+  const hasLiveFiles = volumes.some((volume) => isLive(volume) && databaseStatus(volume) === undefined);
   const unflushed = list((volume) => databaseStatus(volume)?.unflushed === true);
   return [
     ...(live === ''
       ? []
       : [
-          `Restored from a live copy, whose files may be from different moments: ${live}. Check any database on them.`,
+          `A database was restored from a live copy, whose files may be from different moments: ${live}. Run its integrity check.`,
         ]),
+    ...(hasLiveFiles ? [LIVE_FILES] : []),
     ...(unflushed === ''
       ? []
       : [
-          `The data loss may be higher than reported, because an in-memory database was not flushed to ${unflushed}.`,
+          `The data loss may be higher than reported, because an in-memory database was not flushed to ${unflushed}. Check its newest entries.`,
         ]),
   ];
 }

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
-import { depsOf, engineOf, openPoint, worldOf } from '../../../../test/support/dr-execution/world.ts';
+import {
+  clockOf,
+  depsOf,
+  engineOf,
+  openPoint,
+  worldOf,
+} from '../../../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { runningSteps } from '../../../domain/execution/reducer.ts';
 import type { PointObject } from '../../../domain/protection/point.ts';
@@ -71,4 +77,32 @@ test.each(rows)('%s', async (_, baseline, available, expected) => {
   );
 
   expect(result.get(step.id)).toEqual(expected);
+});
+
+test('a custom resource that no operator has picked up is noted for the report', async () => {
+  const type = { apiVersion: 'web.example/v1', kind: 'Site' };
+  const site = { ...type, metadata: { namespace: 'shop', name: 'a' } };
+  const ownerReferences = [{ ...type, name: 'a', uid: '1', controller: true }];
+  const web = { ...withReplicas(3), metadata: { namespace: 'shop', name: 'web', ownerReferences } };
+  const key = objectKey(site);
+  const entry = { apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };
+  const point = {
+    ...openPoint(),
+    manifest: manifestOf({
+      units: [key],
+      objects: [
+        { ...entry, key, shown: ['Ready'] },
+        { ...entry, key: KEY },
+      ],
+    }),
+    object: (wanted: string) => [site, web].find((one) => objectKey(one) === wanted),
+  };
+  const engine = engineOf({ point, restore: () => [{ kind: 'applied', object: site }] });
+  const step: StepStatus = { id: `restore/${key}`, kind: 'Restore', phase: 'Running' };
+  const [cache, deps] = [emptyCache(), depsOf({ engine: () => engine, clock: clockOf(20_000) })];
+  const pass = () => act(runningSteps([step]), worldOf([step]), cache, deps, new AbortController().signal);
+
+  await pass();
+
+  expect((await pass()).get(step.id)).toMatchObject({ kind: 'done', notes: [expect.stringContaining(key)] });
 });

@@ -222,7 +222,7 @@ function objectState(
   const { stood, ran } = manifestEntry(point.manifest, key) ?? {};
   const { state, remark } = compareWithBaseline(stood, readinessOf(object, readiness), object);
   if (state.kind === 'progressing' && hasNoRunningOperator(object, age, point))
-    return { key, state: { kind: 'ready' }, remark: NO_OPERATOR_REMARK };
+    return { key, state: { kind: 'ready' }, remark: NO_OPERATOR_REMARK, needsAttention: true };
   if (state.kind !== 'ready' && mayUseCopiedSecrets(object, age, point))
     return {
       key,
