@@ -12,6 +12,12 @@ export function fieldManagersOf(object: KubeObject): readonly string[] {
   return [...new Set(names)].toSorted(compareText);
 }
 
+const EDITOR = /^kubectl-(annotate|edit|label|patch|rollout|set)$/;
+
+/** Returns the field managers that may have created an object, without those that only edit. */
+export const creatorsOf = (object: KubeObject): readonly string[] =>
+  fieldManagersOf(object).filter((manager) => !EDITOR.test(manager));
+
 /**
  * Prefixes of the field manager names that users write under: CLIs, deployment tools, consoles and client libraries.
  * A client that sets no name gets its user agent up to the first slash.

@@ -4,11 +4,16 @@
  * another, so no selection copies them. Pure.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import { groupOf, type KubeObject, objectKey, refOf } from '../../api/object.ts';
+import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { FIELD_MANAGER, SOURCE_UID_ANNOTATION } from '../../api/ownership.ts';
-import { fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
+import { creatorsOf, fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
 import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
-import { isSuppliedByCluster, isSystemNamespace } from './cluster-supplied.ts';
+import {
+  hasDistributionLabel,
+  isAddedPermission,
+  isSuppliedObject,
+  isSystemNamespace,
+} from './cluster-supplied.ts';
 import { inclusions } from './inclusions.ts';
 import { affinityRule } from './infer/affinity.ts';
 import { controllerKeyRule } from './infer/controller-keys.ts';
@@ -27,8 +32,6 @@ export const isInfrastructureKind = (kind: string): boolean =>
     kind,
   );
 
-const DISTRIBUTION_LABEL =
-  /^(kubernetes\.io\/(bootstrapping|cluster-service)$|addonmanager\.kubernetes\.io\/|addon\.kops\.k8s\.io\/|eks\.amazonaws\.com\/component$|components\.gke\.io\/|kubernetes\.azure\.com\/managedby$|include\.release\.openshift\.io\/|apf\.kubernetes\.io\/)/;
 const DISTRIBUTION_NAME =
   /^(system|kubeadm|eks|aks|gce|gke):|^(aws-auth$|bootstrap-token-)|\.(k8s\.aws|amazonaws\.com|gke\.io|openshift\.io)$/;
 const DISTRIBUTION_MANAGER =
@@ -37,8 +40,6 @@ const DISTRIBUTION_MANAGER =
 /** Kubernetes writes these for applications too. */
 const GENERATED_KINDS = new Set(['Pod', 'ReplicaSet', 'Job', 'PersistentVolumeClaim']);
 
-const EDITOR = /^kubectl-(annotate|edit|label|patch|rollout|set)$/;
-
 export const isWrittenByUser = (object: KubeObject): boolean => fieldManagersOf(object).some(isUserManager);
 
 /** Whether no application's namespace holds the object. */
@@ -46,17 +47,14 @@ export const isClusterLevel = ({ metadata: { namespace } }: KubeObject): boolean
   namespace === undefined || isSystemNamespace(namespace);
 
 function isOfDistribution(object: KubeObject): boolean {
-  const { name, labels, annotations, ownerReferences = [] } = object.metadata;
-  // An edit does not change who created the object.
-  const managers = fieldManagersOf(object).filter(
-    (manager) => manager !== FIELD_MANAGER && !EDITOR.test(manager),
-  );
+  const { name, annotations, ownerReferences = [] } = object.metadata;
+  const managers = creatorsOf(object).filter((manager) => manager !== FIELD_MANAGER);
   const urls = arrayAt(object, 'webhooks').map((webhook) => textAt(webhook, 'clientConfig', 'url') ?? '');
   return (
-    isSuppliedByCluster(refOf(object)) ||
+    isSuppliedObject(object) ||
     isInfrastructureKind(object.kind === 'CustomResourceDefinition' ? name : kindOf(object)) ||
-    DISTRIBUTION_NAME.test(name) ||
-    Object.keys({ ...labels, ...annotations }).some((key) => DISTRIBUTION_LABEL.test(key)) ||
+    (DISTRIBUTION_NAME.test(name) && !isAddedPermission(object)) ||
+    hasDistributionLabel(object) ||
     annotations?.['objectset.rio.cattle.io/owner-gvk']?.startsWith('k3s.cattle.io/') === true ||
     (managers.length > 0 &&
       !GENERATED_KINDS.has(object.kind) &&
@@ -129,7 +127,7 @@ export function withSupport(
   others: readonly KubeObject[],
 ): ReadonlyMap<string, Inclusion> {
   const keys = new Set(roots.map((root) => objectKey(root)));
-  const rest = others.filter((object) => !keys.has(objectKey(object)) && !isSuppliedByCluster(refOf(object)));
+  const rest = others.filter((object) => !keys.has(objectKey(object)) && !isSuppliedObject(object));
   const follows = (rule: string): boolean => USE_RULES.has(rule);
   return inclusions([...roots, ...rest], keys, { infer: true, follows });
 }

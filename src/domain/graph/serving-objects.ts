@@ -13,7 +13,7 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
 import { helmReleasesOf } from '../gitops/helm-releases.ts';
 import { describeTracker, helmReleaseOf, isHelmRecord } from '../gitops/tracking.ts';
-import { isSuppliedByCluster } from './cluster-supplied.ts';
+import { isAddedPermission, isSuppliedObject } from './cluster-supplied.ts';
 import { groupBy } from './group-by.ts';
 import { aggregationSelectors } from './infer/access.ts';
 import { backendsOf, WEBHOOK_KINDS } from './infer/extension.ts';
@@ -53,7 +53,7 @@ export function findServingObjects(
   const index = indexKnown(known, lookup);
   return candidates.flatMap((object) => {
     const ref = refOf(object);
-    if (index.keys.has(refKey(ref)) || isSuppliedByCluster(ref) || excluded(ref)) return [];
+    if (index.keys.has(refKey(ref)) || isSuppliedObject(object) || excluded(ref)) return [];
     const served = reasonToServe(object, index);
     return served === undefined ? [] : [{ object, ...served }];
   });
@@ -111,7 +111,7 @@ function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefine
     return servedBy(index, index.releases.get(describeTracker(release)), 'helm-release', 'metadata.labels');
   switch (kind) {
     case 'ClusterRole.rbac.authorization.k8s.io':
-      return partOfRole(object, index);
+      return partOfRole(object, index) ?? grantedRole(object, index);
     case 'APIService.apiregistration.k8s.io':
       return servingVersion(object, index) ?? backedByKnown(object, index);
     case 'EndpointSlice.discovery.k8s.io':
@@ -244,6 +244,16 @@ function partOfRole(role: KubeObject, { aggregating }: KnownIndex): Reason | und
     field: 'metadata.labels',
     certainty: 'certain',
   };
+}
+
+/** References to roles with a reserved name are not followed, because nearly all of those are built in. */
+function grantedRole(role: KubeObject, index: KnownIndex): Reason | undefined {
+  if (!isAddedPermission(role)) return undefined;
+  const binding = [...index.inventory.objects.values()].find(
+    (one) =>
+      textAt(one, 'roleRef', 'kind') === role.kind && textAt(one, 'roleRef', 'name') === role.metadata.name,
+  );
+  return servedBy(index, binding && objectKey(binding), 'binding-role', 'roleRef.name');
 }
 
 /** Matches a workload behind a known Service, because a Service is useless without its backends. */

@@ -234,3 +234,25 @@ describe('a collection and kube-system', () => {
     expect(found.unknownNameWarnings).toEqual([expect.stringContaining('Tenant/typo')]);
   });
 });
+
+it.each([
+  { managers: ['helm'], label: 'app', isCopied: true },
+  { managers: ['kubectl'], label: 'addonmanager.kubernetes.io/mode', isCopied: false },
+  { managers: ['platform-operator', 'kubectl'], label: 'app', isCopied: false },
+  { managers: ['kubectl-edit'], label: 'app', isCopied: false },
+])(
+  'copies permissions with a reserved name only if a user created them: $managers, $label',
+  async ({ managers, label, isCopied }) => {
+    const managedFields = managers.map((manager) => ({ manager }));
+    const permissions = [
+      aBinding('system:adapter', 'system:adapter', 'shop/default'),
+      anObject('ClusterRole', 'system:adapter'),
+      anObject('ClusterRole', 'system:named'),
+      anObject('ClusterRole', 'system:unused'),
+    ].map((one) => ({ ...one, metadata: { ...one.metadata, labels: { [label]: 'a' }, managedFields } }));
+
+    const { keys } = await collected([shop, web, ...permissions], { include: ['ClusterRole/system:named'] });
+
+    expect(keys).toEqual(keysOf(shop, web, ...(isCopied ? permissions.slice(0, 3) : [])));
+  },
+);
