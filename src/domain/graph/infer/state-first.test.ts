@@ -84,13 +84,6 @@ describe('objects that still come after their owner', () => {
     expect(appliedIn([service, database])).toEqual([DATABASE, 'Service/shop/db']);
   });
 
-  it('include a Secret owned by a workload', () => {
-    const driver = aWorkload('Deployment', 'shop/driver');
-    const made = anObject('Secret', 'shop/made', { metadata: controlledBy(driver) });
-
-    expect(appliedIn([made, driver])).toEqual(['Deployment.apps/shop/driver', 'Secret/shop/made']);
-  });
-
   it('include the Secret of a SealedSecret, whose controller rejects one that it does not own yet', () => {
     const sealed = anObject('SealedSecret', 'shop/pw', { apiVersion: 'bitnami.com/v1alpha1' });
     const opened = anObject('Secret', 'shop/pw', { metadata: controlledBy(sealed) });
@@ -220,4 +213,11 @@ describe('state without a controlling owner', () => {
     expect(omissionChecker(new Map())(podSet)).toBe('GeneratedByController');
     expect(awaitedBy(labelled('Service', spilo), zalando)).toEqual([objectKey(zalando)]);
   });
+});
+
+it('applies a Secret before the workload that owns it, even if no Pod mounts it', () => {
+  const operator = aWorkload('Deployment', 'shop/operator');
+  const ca = anObject('Secret', 'shop/ca', { metadata: controlledBy(operator) });
+
+  expect(appliedIn([operator, ca])).toEqual([objectKey(ca), objectKey(operator)]);
 });

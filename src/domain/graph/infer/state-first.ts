@@ -13,7 +13,12 @@ import { KAFKA_NODE_POOL } from '../operators/state.ts';
 import { isOfUnknownOperator } from '../operators.ts';
 import type { ObjectEdge } from '../types.ts';
 import { needsOf } from '../workload-needs.ts';
-import { managingResourcesOf, resourcesByName, resourcesByOwner } from './managing-resources.ts';
+import {
+  type ManagingResource,
+  managingResourcesOf,
+  resourcesByName,
+  resourcesByOwner,
+} from './managing-resources.ts';
 import { CUSTOM, type RuleDescription } from './rule.ts';
 
 /** Edges of this rule are the first to be dropped when they lie on a cycle. See certain-order.ts. */
@@ -25,7 +30,7 @@ export const stateRule: RuleDescription = {
   reads: 'the owners, labels and names of Secrets, ConfigMaps, PVCs and their workloads, and names in spec',
   certainty: 'certain',
   description:
-    'A custom resource comes after the Secrets, ConfigMaps and PVCs that its operator manages, so that the operator reuses them.',
+    'A custom resource comes after the Secrets, ConfigMaps and PVCs that its operator manages, so that the operator reuses them. A workload likewise comes after those that it owns.',
 };
 
 /** The kinds that hold state, with the words in the path of a field that names one. */
@@ -40,7 +45,18 @@ const isState = (object: KubeObject): boolean =>
 
 /** Whether an object is operator-managed state, and therefore comes before its owners. */
 export const isOperatorState = (object: KubeObject, inventory: Inventory): boolean =>
-  isState(object) && resourcesByOwner(object, inventory).length > 0;
+  isState(object) && [resourcesByOwner, owningWorkloads].some((find) => find(object, inventory).length > 0);
+
+/** A workload may generate state for itself in the same way, as CloudNativePG's operator does with its CA. */
+function owningWorkloads({ metadata }: KubeObject, { objects }: Inventory): readonly ManagingResource[] {
+  return (metadata.ownerReferences ?? [])
+    .filter(({ apiVersion }) => groupOf(apiVersion) === 'apps')
+    .map(({ kind, name }) => ({
+      key: `${kind}.apps/${metadata.namespace}/${name}`,
+      field: 'metadata.ownerReferences',
+    }))
+    .filter(({ key }) => objects.has(key));
+}
 
 type Link = Pick<ObjectEdge, 'from' | 'to' | 'field'>;
 
@@ -68,6 +84,7 @@ export function stateEdges(
   const uses = inferred.filter(({ to, certainty }) => certainty === 'certain' && state.has(to));
   const links = [
     ...[...state].flatMap((key) => linksThrough(key, key, find)),
+    ...[...state].flatMap((key) => linksThrough(key, key, owningWorkloads)),
     ...uses.flatMap(({ from, to, field }) => linksThrough(from, to, find, field)),
     ...(infer ? namedInSpecs(inventory) : []),
   ];
