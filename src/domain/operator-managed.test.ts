@@ -55,3 +55,18 @@ test('a custom resource without a status has no operator after a timeout, if the
     false,
   );
 });
+
+test('copies do not stand in for an operator that creates the Pods itself', () => {
+  const service = { ...owned('Service', database), spec: { selector: { role: 'primary' } } };
+  const server = {
+    ...owned('Deployment', database),
+    spec: {
+      template: { metadata: { labels: { role: 'primary' } }, spec: { containers: [{ name: 'server' }] } },
+    },
+  };
+  const standsInWith = (...others: KubeObject[]) =>
+    hasNoRunningOperator(database, seconds(30), pointOf(database, service, ...others));
+
+  expect([standsInWith(), standsInWith(owned('Deployment', database))]).toEqual([false, false]);
+  expect([standsInWith(server), standsInWith(owned('StatefulSet', database))]).toEqual([true, true]);
+});

@@ -8,8 +8,10 @@ import { controllerOf, groupOf, type KubeObject, objectKey, parseRefKey, refKey 
 import { groupBy } from './graph/group-by.ts';
 import { OWNER_RULE } from './graph/infer/structure.ts';
 import { isCustom, kindOf } from './graph/kinds.ts';
+import { labelsAt, matches } from './graph/labels.ts';
 import { ownerByLabel } from './graph/operators/state.ts';
 import { keepsPodsRunning, podTemplatesOf } from './graph/pod-template.ts';
+import { hasSelector } from './graph/serving-objects.ts';
 import type { PointManifest } from './protection/point.ts';
 import { isIdentityField } from './status-identity.ts';
 import { type Millis, seconds } from './time.ts';
@@ -52,10 +54,27 @@ export const OPERATOR_STATUS_TIMEOUT = seconds(20);
 export function hasNoRunningOperator(live: KubeObject, waited: Millis, point: Point): boolean {
   if (waited < OPERATOR_STATUS_TIMEOUT || !isCustom(groupOf(live.apiVersion))) return false;
   if (hasOperatorStatus(live)) return false;
-  return point.manifest.objects.some(({ key }) => {
-    const owned = point.object(key);
-    return owned !== undefined && owningCustomResource(owned, point) === objectKey(live);
-  });
+  const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
+  return runsWithoutOperator(
+    objects.filter((object) => owningCustomResource(object, point) === objectKey(live)),
+    objects,
+  );
+}
+
+/**
+ * Whether the copies of a custom resource's objects can stand in for its operator. They cannot if the operator creates
+ * the Pods behind its Services itself, as CloudNativePG and Strimzi do, because those Pods are not replicated.
+ */
+export function runsWithoutOperator(owned: readonly KubeObject[], all: readonly KubeObject[]): boolean {
+  const services = owned.filter((object) => kindOf(object) === 'Service' && hasSelector(object));
+  if (services.length === 0) return owned.length > 0;
+  // A database's Services often select labels that its Pods get only at run time.
+  if (owned.some((object) => kindOf(object) === 'StatefulSet.apps')) return true;
+  return all
+    .flatMap(podTemplatesOf)
+    .some(({ labels }) =>
+      services.some((service) => matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, labels)),
+    );
 }
 
 /** Cached, because the step of every custom resource needs it. */

@@ -4,11 +4,17 @@ import { textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../api/v1alpha1/dr-scenario-region.ts';
+import { groupBy } from '../graph/group-by.ts';
 import { definedKinds, pluralOf } from '../graph/kind-names.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { containersOf, podTemplatesOf } from '../graph/pod-template.ts';
 import { hostnamesRoutedBy } from '../graph/routed-hostnames.ts';
-import { hasOperatorStatus, OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../operator-managed.ts';
+import {
+  hasOperatorStatus,
+  OPERATOR_STATUS_TIMEOUT,
+  owningCustomResource,
+  runsWithoutOperator,
+} from '../operator-managed.ts';
 import type { PointManifest, PointObject } from '../protection/point.ts';
 import { mayUseCopiedSecrets } from '../secret-providers.ts';
 import { type Millis } from '../time.ts';
@@ -72,7 +78,7 @@ export function describeSilentController(live: KubeObject, waited: Millis): stri
 export function needsOf(point: Point): readonly Need[] {
   const objects = objectsIn(point);
   const defined = definedKinds(objects);
-  const owners = new Set(objects.map((object) => owningCustomResource(object, point)));
+  const byOwner = groupBy(objects, (object) => owningCustomResource(object, point));
   const needs = point.manifest.objects.flatMap(({ key, shown = [], stood }): Need | readonly Need[] => {
     const object = point.object(key);
     if (object === undefined) return [];
@@ -89,9 +95,10 @@ export function needsOf(point: Point): readonly Need[] {
       group,
       resource: defined(group, object.kind)?.resource ?? pluralOf(object.kind.toLowerCase()),
     };
-    if (owners.has(key) || mayUseCopiedSecrets(object, OPERATOR_STATUS_TIMEOUT, point))
+    const owned = byOwner.get(key) ?? [];
+    if (runsWithoutOperator(owned, objects) || mayUseCopiedSecrets(object, OPERATOR_STATUS_TIMEOUT, point))
       return { ...subject, impact: 'unmanaged', kind: 'resource', resource };
-    return impact === 'timeout' || hostnamesRoutedBy(object).length > 0
+    return impact === 'timeout' || owned.length > 0 || hostnamesRoutedBy(object).length > 0
       ? { ...subject, impact, kind: 'resource', resource }
       : [];
   });
