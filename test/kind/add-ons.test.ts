@@ -82,7 +82,7 @@ describe.each([
     await site.run(`base64 -d <<<${ca} >ca.crt`);
     expect(await ordersOverHttps('eu-west')).toBe(1000);
 
-    const policy = (await dr('scan --context eu-west -o policy'))
+    const policy = (await site.run('kubectl dr scan --context eu-west -o policy'))
       .replace('SOURCE', 'eu-west')
       .replace('RECOVERY', 'eu-north')
       .replace('BUCKET_REGION', `eu-central-1, endpoint: "${await s3Endpoint()}", forcePathStyle: true`)

@@ -3,9 +3,16 @@ kind: ServiceAccount
 metadata: { name: cloud, namespace: kube-system }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: cloud }
+rules:
+  - { apiGroups: [""], resources: [services], verbs: [list] }
+  - { apiGroups: [""], resources: [services/status], verbs: [patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: { name: cloud }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cloud }
 subjects: [{ kind: ServiceAccount, name: cloud, namespace: kube-system }]
 ---
 apiVersion: apps/v1

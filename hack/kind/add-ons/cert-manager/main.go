@@ -52,7 +52,10 @@ func must[T any](value T, err error) T {
 
 // Leaders are elected as in the real commands, because that needs the chart's Roles in kube-system.
 func newManager(lease string) runtime.Manager {
-	return must(runtime.NewManager(runtime.GetConfigOrDie(), runtime.Options{
+	config := runtime.GetConfigOrDie()
+	// This is also the field manager.
+	config.UserAgent = "cert-manager-" + *part
+	return must(runtime.NewManager(config, runtime.Options{
 		Scheme: must(api.Scheme, scheme.AddToScheme(api.Scheme)), LeaderElection: true, LeaderElectionID: lease, LeaderElectionNamespace: *leaseNamespace,
 		LeaseDuration: new(60 * time.Second), RenewDeadline: new(40 * time.Second), RetryPeriod: new(15 * time.Second),
 		LeaderElectionReleaseOnCancel: true, HealthProbeBindAddress: ":9403", LivenessEndpointName: "/livez",
