@@ -63,8 +63,8 @@ async function expectWorkingAddOns(region: string) {
 }
 
 describe.each([
-  { cluster: 'empty', regions: 'eu-west', moving: [...ADD_ONS, 'store'].toSorted() },
-  { cluster: 'prepared', regions: 'eu-west eu-north', moving: ['store'] },
+  { cluster: 'empty', regions: 'eu-west', moving: [...ADD_ONS, 'kube-system', 'store'] },
+  { cluster: 'prepared', regions: 'eu-west eu-north', moving: ['kube-system', 'store'] },
 ])('with a recovery cluster that is $cluster', ({ regions, moving }) => {
   beforeAll(async () => {
     site = await makeSite('apart');
@@ -94,7 +94,13 @@ describe.each([
       await waitFor({ what: `every scenario to be ${condition}`, seconds: 900, every: 3000 }, () =>
         site.run(`kubectl -n dr wait --for=condition=${condition} drs ${moving.join(' ')}`),
       );
-    await dr('region status eu-west');
+    const predicted = async () => {
+      const { scenarios } = JSON.parse(await site.run('kubectl dr region status eu-west -n dr -o json'));
+      return Object.fromEntries(scenarios.map((one: Record<string, string>) => [one['key'], one['outcome']]));
+    };
+    await expect
+      .poll(predicted, POLLING)
+      .toEqual(Object.fromEntries(moving.map((name) => [`dr/${name}`, 'Expected'])));
   });
 
   test('after the loss of the region, the store serves HTTPS with its data', { timeout }, async () => {
