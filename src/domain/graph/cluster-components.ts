@@ -8,12 +8,8 @@ import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { FIELD_MANAGER, SOURCE_UID_ANNOTATION } from '../../api/ownership.ts';
 import { creatorsOf, fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
 import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
-import {
-  hasDistributionLabel,
-  isAddedPermission,
-  isSuppliedObject,
-  isSystemNamespace,
-} from './cluster-supplied.ts';
+import { hasDistributionLabel, isAddedPermission, isSuppliedObject } from './added-permissions.ts';
+import { isSystemNamespace } from './cluster-supplied.ts';
 import { inclusions } from './inclusions.ts';
 import { affinityRule } from './infer/affinity.ts';
 import { controllerKeyRule } from './infer/controller-keys.ts';

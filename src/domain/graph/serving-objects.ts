@@ -13,7 +13,7 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
 import { helmReleasesOf } from '../gitops/helm-releases.ts';
 import { describeTracker, helmReleaseOf, isHelmRecord } from '../gitops/tracking.ts';
-import { isAddedPermission, isSuppliedObject } from './cluster-supplied.ts';
+import { isAddedPermission, isSuppliedObject } from './added-permissions.ts';
 import { groupBy } from './group-by.ts';
 import { aggregationSelectors } from './infer/access.ts';
 import { backendsOf, WEBHOOK_KINDS } from './infer/extension.ts';
