@@ -648,7 +648,8 @@ describe('a zone', () => {
       status: { activeRegion: 'north', gates: [{ region: 'west', state: 'Closed' }] },
     });
     await run(seconds(1));
-    scenarios = [fenced];
+    const addOn = { activeRegion: 'west', platform: { addOn: 'Provided' } };
+    scenarios = [fenced, anObject('DRScenario', 'dr/traefik', { status: addOn })];
     for (const zone of ZONES) west.refusing.add(`west-1-${zone}`);
     await run(seconds(120));
     expect(objective.status('west').verdict).toBe('Healthy');

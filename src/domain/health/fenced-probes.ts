@@ -2,6 +2,7 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { isProvided } from '../region/order.ts';
 
 /** The scenarios that have an application in one region, as `namespace/name`. */
 export interface Tenancy {
@@ -15,7 +16,8 @@ export function tenancyOf(region: string, scenarios: readonly KubeObject[]): Ten
     isFenced: status?.gates?.some(
       (gate) => gate.region === region && gate.state !== undefined && gate.state !== 'Open',
     ),
-    isActive: status?.activeRegion === region,
+    // An add-on that both regions have stays behind when the applications move.
+    isActive: status?.activeRegion === region && !isProvided({ status }),
     // A planned move fences its source before the scenario's status shows it.
     isMoving: status?.phase === 'FailingOver' && status.lastExecution?.kind !== 'Failover',
   }));
