@@ -2,6 +2,7 @@
  * Orders scenarios: dependencies first, then by priority. A dependency inherits the priority of its dependents, and the
  * scenarios of a cycle start together. The operator, the previews and `antipode recover` all use this order. Pure.
  */
+import type { PlatformStatus } from '../../api/v1alpha1/dr-scenario-region.ts';
 import { counted } from '../counted.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { firstFew } from '../first-few.ts';
@@ -55,8 +56,11 @@ export const currentNamespaces = (scenario: ScenarioObject): readonly string[] =
   oriented(specOf(scenario), scenario.status.placement).resources.namespaces;
 
 /** Whether it is an add-on of which the recovery region has its own installation. */
-export const isProvided = ({ status }: Pick<ScenarioObject, 'status'>): boolean =>
-  status.platform?.addOn === 'Provided';
+export const isProvided = ({
+  status,
+}: {
+  readonly status: { readonly platform?: Pick<PlatformStatus, 'addOn'> | undefined };
+}): boolean => status.platform?.addOn === 'Provided';
 
 /** The scenarios whose failure keeps this one from failing over. It only waits for the others. */
 export const requiredBefore = (
