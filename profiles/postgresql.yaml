@@ -148,7 +148,7 @@ backup: |
 health: |
   connect
   receiver="SELECT pid FROM pg_stat_wal_receiver WHERE coalesce(status, 'streaming') = 'streaming'
-    AND pg_last_wal_replay_lsn() <= pg_last_wal_receive_lsn()"
+    AND pg_last_wal_replay_lsn() <= greatest(pg_last_wal_receive_lsn(), latest_end_lsn)"
   state=$(sql -F ' ' -c "SELECT system_identifier, pg_is_in_recovery(),
     CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - '0/0'::pg_lsn,
     coalesce(($receiver), 0),
