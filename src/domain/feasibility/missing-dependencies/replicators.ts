@@ -1,6 +1,6 @@
 /** Finds databases for which copies of their volumes are not enough. Pure. */
 import { numberAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey } from '../../../api/object.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../graph/kinds.ts';
 import type { MissingDependency } from './missing-dependency.ts';
 
@@ -14,8 +14,8 @@ export const missingReplicators = (objects: readonly KubeObject[]): readonly Mis
     .filter(
       (one) => kindOf(one) === 'Cluster.postgresql.cnpg.io' && (numberAt(one, 'spec', 'instances') ?? 1) > 1,
     )
-    .map((cluster) => ({
-      object: `a replicator for ${objectKey(cluster)}`,
+    .map(({ metadata }) => ({
+      object: `a replicator for Cluster ${metadata.name} in namespace ${metadata.namespace}`,
       message:
         'CloudNativePG may promote the copy of a standby, which loses the transactions that it had not received, even in a planned move',
       remedy:
