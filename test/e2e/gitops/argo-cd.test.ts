@@ -78,7 +78,7 @@ function manifests(name: string, release: number, replicas: number) {
   return asYaml([
     aNamespace(name),
     aWorkload(name, 'db', { replicas, image: `db:${release}`, pod }),
-    ...(hasPvc ? [aClaim({ namespace: name, name: 'db' })] : []),
+    ...(hasPvc ? [aClaim({ namespace: name, name: 'db' }, { labels: { app: 'db' } })] : []),
     ...([PRIMARY_ONLY, HOOKS].includes(name)
       ? [aHook(name, 'migrate', 'BeforeHookCreation'), aHook(name, 'check', 'HookSucceeded')]
       : []),
