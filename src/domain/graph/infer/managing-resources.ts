@@ -129,7 +129,11 @@ function topmostCustomResource(last: string | undefined, inventory: Inventory): 
 }
 
 /** Returns the key of an owner, if it is among the objects. */
-function ownerKey(object: KubeObject, owner: Owner | undefined, inventory: Inventory): string | undefined {
+export function ownerKey(
+  object: KubeObject,
+  owner: Owner | undefined,
+  inventory: Inventory,
+): string | undefined {
   if (owner === undefined) return undefined;
   const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
   if (OWNER_FIRST_KINDS.includes(kindName(ref.group, ref.kind))) return undefined;

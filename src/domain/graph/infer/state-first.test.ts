@@ -221,3 +221,23 @@ it('applies a Secret before the workload that owns it, even if no Pod mounts it'
 
   expect(appliedIn([operator, ca])).toEqual([objectKey(ca), objectKey(operator)]);
 });
+
+it.each([true, false])(
+  'applies a PVC before the StatefulSet that owns it, without a cycle (infer: %s)',
+  (infer) => {
+    const set = aWorkload(
+      'StatefulSet',
+      'shop/db',
+      {},
+      { volumeClaimTemplates: [{ metadata: { name: 'data' } }] },
+    );
+    const pvc = anObject('PersistentVolumeClaim', 'shop/data-db-0', { metadata: controlledBy(set) });
+
+    // In a unit of its own, a PVC that binds on first use would never become ready.
+    expect(graph([set, pvc], [], infer)).toMatchObject({
+      units: [{ objects: [objectKey(pvc), objectKey(set)] }],
+      edges: [],
+    });
+    expect(appliedIn([owned(set), pvc, database], infer)).toEqual([objectKey(pvc), DATABASE, objectKey(set)]);
+  },
+);

@@ -16,6 +16,7 @@ import { needsOf } from '../workload-needs.ts';
 import {
   type ManagingResource,
   managingResourcesOf,
+  ownerKey,
   resourcesByName,
   resourcesByOwner,
 } from './managing-resources.ts';
@@ -48,14 +49,11 @@ export const isOperatorState = (object: KubeObject, inventory: Inventory): boole
   isState(object) && [resourcesByOwner, owningWorkloads].some((find) => find(object, inventory).length > 0);
 
 /** A workload may generate state for itself in the same way, as CloudNativePG's operator does with its CA. */
-function owningWorkloads({ metadata }: KubeObject, { objects }: Inventory): readonly ManagingResource[] {
-  return (metadata.ownerReferences ?? [])
+function owningWorkloads(object: KubeObject, inventory: Inventory): readonly ManagingResource[] {
+  return (object.metadata.ownerReferences ?? [])
     .filter(({ apiVersion }) => groupOf(apiVersion) === 'apps')
-    .map(({ kind, name }) => ({
-      key: `${kind}.apps/${metadata.namespace}/${name}`,
-      field: 'metadata.ownerReferences',
-    }))
-    .filter(({ key }) => objects.has(key));
+    .flatMap((owner) => ownerKey(object, owner, inventory) ?? [])
+    .map((key) => ({ key, field: 'metadata.ownerReferences' }));
 }
 
 type Link = Pick<ObjectEdge, 'from' | 'to' | 'field'>;
