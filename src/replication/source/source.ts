@@ -172,11 +172,12 @@ async function readOne(
 function withRemedy(error: KubeError, type: ResourceType, verb: 'get' | 'list'): KubeError {
   if (error.denial === 'access') return error;
   const kind = kindName(type.group, type.kind);
-  const excludeRemedy = `exclude it with resources.excludeKinds: [${kind}]`;
+  // The selected namespaces are read whatever the scenario excludes.
+  const orExclude = kind === 'Namespace' ? '' : `, or exclude it with resources.excludeKinds: [${kind}]`;
   const remedy =
     error.code === 'Forbidden'
-      ? `grant the operator's user in ${error.cluster} permission to ${verb} ${type.resource}, or ${excludeRemedy}`
-      : `nothing was captured, because the recovery point would lack ${kind}; if this cannot be fixed, ${excludeRemedy}`;
+      ? `grant the operator's user in ${error.cluster} permission to ${verb} ${type.resource}${orExclude}`
+      : `nothing was captured, because the recovery point would lack ${kind}; check the API server of ${error.cluster}${orExclude}`;
   const { cluster, status, denial } = error;
   return new KubeError(error.code, `${error.message} (${remedy})`, {
     cluster,
