@@ -158,6 +158,10 @@ function scanText({ applications, addOnReasons, objects }: Scanned): string {
       objects.keys.map((key) => [key]),
     ),
     section(
+      'Not replicated, as presumed cluster components (move applications out of the system namespace)',
+      Object.entries(objects.presumedComponents),
+    ),
+    section(
       'Writes that each capture would pause',
       each(({ pauses }) => pauses),
     ),

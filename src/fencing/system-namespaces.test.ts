@@ -129,3 +129,10 @@ it.each([
 
   expect(decide(captured, existing, { ...scenario, adoption }, { isSpared }).kind).toBe(kind);
 });
+
+it('reads Pod fields only through dyn, because the policy is also type-checked for Jobs and PVCs', () => {
+  const policy = JSON.stringify(fencePolicy(scenario, leaving(side), side));
+
+  expect(policy).toContain('dyn(object).spec');
+  expect(policy).not.toContain('object.spec');
+});

@@ -75,7 +75,22 @@ const PLUGIN_IMAGE =
 const PLUGIN_FLAG = /^--?(csi-address|cloud-provider)(=|$)/;
 
 /** Whether a workload is the network, DNS, storage or cloud plugin of its cluster, or otherwise runs the cluster. */
-export function isClusterPlugin(workload: KubeObject): boolean {
+export const isClusterPlugin = (workload: KubeObject): boolean =>
+  isKnownPlugin(workload) || criticalSettingOf(workload) !== undefined;
+
+/** Returns the setting that alone makes a workload count as a component, although an application may have it too. */
+export const presumedComponentCause = (workload: KubeObject): string | undefined =>
+  isKnownPlugin(workload) || isOfDistribution(workload) ? undefined : criticalSettingOf(workload);
+
+function criticalSettingOf(workload: KubeObject): string | undefined {
+  if (!isSystemNamespace(workload.metadata.namespace)) return undefined;
+  const specs = podTemplatesOf(workload).map(({ spec }) => spec);
+  if (specs.some((spec) => at(spec, 'hostNetwork') === true)) return 'hostNetwork';
+  const isCritical = specs.some((spec) => textAt(spec, 'priorityClassName')?.startsWith('system-') === true);
+  return isCritical ? 'a system- PriorityClass' : undefined;
+}
+
+function isKnownPlugin(workload: KubeObject): boolean {
   return podTemplatesOf(workload).some(
     ({ spec, labels }) =>
       arrayAt(spec, 'volumes').some((volume) => PLUGIN_PATH.test(textAt(volume, 'hostPath', 'path') ?? '')) ||
@@ -84,21 +99,19 @@ export function isClusterPlugin(workload: KubeObject): boolean {
         .flatMap((container) => [...arrayAt(container, 'command'), ...arrayAt(container, 'args')])
         .some((argument) => PLUGIN_FLAG.test(String(argument))) ||
       (isSystemNamespace(workload.metadata.namespace) &&
-        (at(spec, 'hostNetwork') === true ||
-          /^(kube-dns|coredns)$/.test(labels['k8s-app'] ?? '') ||
-          textAt(spec, 'priorityClassName')?.startsWith('system-') === true)),
+        /^(kube-dns|coredns)$/.test(labels['k8s-app'] ?? '')),
   );
 }
 
 const celMatch = (text: string, { source }: RegExp): string => `${text}.matches(${JSON.stringify(source)})`;
 
-/** {@link isClusterPlugin} in CEL, for a Pod in a system namespace. */
+/** {@link isClusterPlugin} in CEL, for a Pod in a system namespace. Without `dyn`, the type check warns about other kinds. */
 export const IS_CLUSTER_PLUGIN = [
-  `object.spec.?volumes.orValue([]).exists(v, has(v.hostPath) && ${celMatch('v.hostPath.path', PLUGIN_PATH)})`,
-  `object.spec.?containers.orValue([]).exists(c, ${celMatch('c.image', PLUGIN_IMAGE)} || [c.?command.orValue([]), c.?args.orValue([])].exists(l, l.exists(a, ${celMatch('a', PLUGIN_FLAG)})))`,
-  'object.spec.?hostNetwork.orValue(false)',
+  `dyn(object).spec.?volumes.orValue([]).exists(v, has(v.hostPath) && ${celMatch('v.hostPath.path', PLUGIN_PATH)})`,
+  `dyn(object).spec.?containers.orValue([]).exists(c, ${celMatch('c.image', PLUGIN_IMAGE)} || [c.?command.orValue([]), c.?args.orValue([])].exists(l, l.exists(a, ${celMatch('a', PLUGIN_FLAG)})))`,
+  'dyn(object).spec.?hostNetwork.orValue(false)',
   "variables.labels[?'k8s-app'].orValue('') in ['kube-dns', 'coredns']",
-  "object.spec.?priorityClassName.orValue('').matches('^system-')",
+  "dyn(object).spec.?priorityClassName.orValue('').matches('^system-')",
 ].join(' || ');
 
 /** The part of {@link clusterComponents} that one object shows. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ADDED, aBinding, COMPONENTS, SEALER } from '../../../test/support/cluster-level.ts';
+import { ADDED, aBinding, COMPONENTS, SEALER, writtenBy } from '../../../test/support/cluster-level.ts';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { objectKey } from '../../api/object.ts';
 import { unheldObjects } from './added-objects.ts';
@@ -45,4 +45,20 @@ it('uses a wildcard only if the names do not fit, because it also selects the ro
 
   expect(includeOf(40)).toHaveLength(40);
   expect(includeOf(300)).toEqual(['ClusterRole.rbac.authorization.k8s.io/*']);
+});
+
+it.each([
+  [{ hostNetwork: true }, 'hostNetwork'],
+  [{ priorityClassName: 'system-cluster-critical' }, 'a system- PriorityClass'],
+])('names a workload that only %j makes a component, and does not suggest it', (spec, cause) => {
+  const objects = [
+    aWorkload('Deployment', 'kube-system/mailer', spec),
+    aWorkload('DaemonSet', 'kube-system/net', { ...spec, volumes: [{ hostPath: { path: '/etc/cni' } }] }),
+  ].map((object) => writtenBy('helm', object));
+
+  expect(unheldObjects(objects, new Set(), [])).toEqual({
+    keys: [],
+    include: [],
+    presumedComponents: { 'Deployment.apps/kube-system/mailer': cause },
+  });
 });

@@ -7,6 +7,7 @@ import {
   clusterComponents,
   isClusterLevel,
   isWrittenByUser,
+  presumedComponentCause,
   releaseOf,
   withSupport,
   writtenGroupsOf,
@@ -23,6 +24,8 @@ export interface AddedObject {
   readonly key: string;
   /** A user installed it, but it belongs to the cluster itself. */
   readonly isComponent: boolean;
+  /** The setting that is the only evidence for that. */
+  readonly presumedFrom: string | undefined;
   /** The namespace of the application or add-on that it serves or was installed with. */
   readonly home: string | undefined;
 }
@@ -57,6 +60,7 @@ export function addedObjects(objects: readonly KubeObject[]): readonly AddedObje
     .map((object) => ({
       key: objectKey(object),
       isComponent: components.has(objectKey(object)),
+      presumedFrom: presumedComponentCause(object),
       home: homeOf(object),
     }))
     .toSorted((a, b) => compareText(a.key, b.key));
@@ -97,6 +101,8 @@ export interface UnheldObjects {
   readonly keys: readonly string[];
   /** The entries for `spec.objects.include` that would protect them. */
   readonly include: readonly string[];
+  /** The workloads that count as cluster components only because of a setting, with that setting. */
+  readonly presumedComponents: Readonly<Record<string, string>>;
 }
 
 /** If the names do not fit into a policy, a kind with more than this gets a wildcard, which also selects others' objects. */
@@ -144,5 +150,10 @@ export function unheldObjects(
       (name) => `${place}${name.replaceAll(/\s/g, '*')}`,
     );
   });
-  return { keys: [...keys], include: include.toSorted().slice(0, MAX_OBJECT_PATTERNS) };
+  const presumedComponents = Object.fromEntries(
+    added.flatMap(({ key, presumedFrom }) =>
+      presumedFrom === undefined ? [] : [[key, presumedFrom] as const],
+    ),
+  );
+  return { keys: [...keys], include: include.toSorted().slice(0, MAX_OBJECT_PATTERNS), presumedComponents };
 }

@@ -59,6 +59,12 @@ type Verdict = 'Protected' | 'Present' | Omit<ObjectCoverage['entries'][number],
 const ignored = (message: string): Verdict => ({ state: 'Ignored', message });
 const unprotected = (message: string): Verdict => ({ state: 'Unprotected', message });
 const ON_PURPOSE = ignored('the policy ignores or excludes it');
+const asComponent = (region: string, presumedFrom: string | undefined): Verdict =>
+  ignored(
+    presumedFrom === undefined
+      ? `it belongs to the cluster itself, so ${region} needs its own`
+      : `it counts as a cluster component because it uses ${presumedFrom} in a system namespace: install it in ${region}, or move it to another namespace`,
+  );
 
 /**
  * @param held the keys in the newest recovery points of the region's scenarios
@@ -78,7 +84,7 @@ export function objectCoverageOf(
       .filter((one) => !isSystemNamespace(one.name) && whyIgnored(one, spec.namespaces?.ignore) !== undefined)
       .map(({ name }) => name),
   );
-  const verdictOf = ({ key, isComponent, home = '' }: AddedObject): Verdict => {
+  const verdictOf = ({ key, isComponent, presumedFrom, home = '' }: AddedObject): Verdict => {
     const wanted = intent(parseRefKey(key));
     // The preflight checks judge an application's roles and bindings.
     const isChecked = held.has(key) && !key.startsWith('Secret/');
@@ -89,7 +95,7 @@ export function objectCoverageOf(
     if (held.has(key)) return 'Protected';
     if (present.has(key)) return 'Present';
     if (wanted === 'ignore') return ON_PURPOSE;
-    if (isComponent) return ignored(`it belongs to the cluster itself, so ${region} needs its own`);
+    if (isComponent) return asComponent(region, presumedFrom);
     if (wanted === 'include')
       return unprotected(
         `it is selected, but in no recovery point: see the scenario of ${parseRefKey(key)?.namespace ?? KUBE_SYSTEM}`,
