@@ -9,7 +9,7 @@ import { conditionOf } from './assessment.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from './facts.ts';
 import { lossWith } from './figures.ts';
 import { isDown } from './returned-region.ts';
-import { gapWarnings } from './scenario-verdict.ts';
+import { gapWarnings, liveCopyWarnings } from './scenario-verdict.ts';
 
 export interface FailoverPreview {
   readonly from: string;
@@ -62,9 +62,19 @@ export function failoverWarnings(facts: ScenarioFacts, { point }: FailoverPrevie
   const feasible = conditionOf(facts, 'Feasible');
   const preflight = feasible?.status === 'False' ? [feasible.message] : [];
   if (point === recoveryPoint?.name)
-    return [...gapWarnings(facts, 'VolumeDataNotCopied', 'PreflightFailed'), ...preflight];
+    return [
+      ...gapWarnings(facts, 'VolumeDataNotCopied', 'PreflightFailed'),
+      ...liveCopyWarnings(facts),
+      ...preflight,
+    ];
   const { unmetNeeds, damage } = recoveryPoints?.find(({ name }) => name === point) ?? {};
-  return [unmetNeeds ?? [], damage ?? [], gapWarnings(facts, ...OF_NEWEST_POINT), preflight].flat();
+  return [
+    unmetNeeds ?? [],
+    damage ?? [],
+    gapWarnings(facts, ...OF_NEWEST_POINT),
+    liveCopyWarnings(facts),
+    preflight,
+  ].flat();
 }
 
 export const OF_NEWEST_POINT = [

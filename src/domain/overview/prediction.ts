@@ -142,7 +142,11 @@ export function whyNotCovered(
 /** `Incomplete`: a PVC starts empty or has a damaged copy. `Doubtful`: a copy is stale, inconsistent or unchecked. */
 export type DataPrediction = 'None' | 'Complete' | 'Doubtful' | 'Incomplete';
 
-export function predictData(facts: ScenarioFacts, point: PointStatus): DataPrediction {
+export function predictData(
+  facts: ScenarioFacts,
+  point: PointStatus,
+  hasLiveCopies: boolean,
+): DataPrediction {
   const { recoveryPoint: newest, replicators = [] } = facts.scenario.status;
   const gaps = gapsOf(facts);
   const isNewest = point.name === newest?.name;
@@ -155,7 +159,7 @@ export function predictData(facts: ScenarioFacts, point: PointStatus): DataPredi
   const isDoubtful = isNewest
     ? has('PointIncomplete', 'DeletionUnconfirmed') || gaps.some(({ pvcs }) => pvcs !== undefined)
     : has('DatabaseNotFlushed', 'LiveCopyNotAllowed');
-  return isDoubtful ? 'Doubtful' : 'Complete';
+  return isDoubtful || hasLiveCopies ? 'Doubtful' : 'Complete';
 }
 
 /** For an earlier point, whose PVCs the status does not name. */

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { ago, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
 import { app } from '../../../test/support/overview/region.ts';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ScenarioObject } from '../overview/facts.ts';
 import { recordCalls } from './earlier-time.ts';
 import { confirmedGroup, planRegion } from './plan.ts';
@@ -184,3 +185,29 @@ it('does not miss an add-on of which the recovery region has its own', () => {
 
   expect(scenarios).toMatchObject([{ key: 'dr/shop', outcome: 'Expected', warnings: [] }]);
 });
+
+it.each([
+  [['*/*'], 'None', 'Doubtful', [expect.stringContaining('shop/kafka-0')]],
+  [['*/*'], 'Crash', 'Complete', []],
+  [['*/*', 'shop/kafka-0'], 'None', 'Complete', []],
+] as const)(
+  'with allowLiveCopy %j, a copy of consistency %s is %s',
+  (allowLiveCopy, consistency, data, warnings) => {
+    const claim = 'PersistentVolumeClaim/shop/kafka-0';
+    const shop = app(
+      'shop',
+      [],
+      {},
+      {
+        recoveryPoint: { ...point, claims: 1, claimsWithData: 1 },
+        volumes: [{ claim, strategy: 'Mover', consistency, restored: { region: 'north', at: ago(60) } }],
+      },
+    );
+    const spec = drScenarioSpec.parse({
+      ...shop.spec,
+      replication: { ...shop.spec.replication, volumes: { mover: { allowLiveCopy } } },
+    });
+
+    expect(plan([{ ...shop, spec }]).scenarios).toMatchObject([{ data, warnings }]);
+  },
+);

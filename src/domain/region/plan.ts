@@ -33,7 +33,7 @@ import {
   predictData,
 } from '../overview/prediction.ts';
 import { isDown } from '../overview/returned-region.ts';
-import { gapWarnings } from '../overview/scenario-verdict.ts';
+import { gapWarnings, liveCopyWarnings } from '../overview/scenario-verdict.ts';
 import { isRejected, standsForNamespace } from '../ownership/owners.ts';
 import type { LeftOutScenario } from '../ownership/states.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
@@ -146,12 +146,16 @@ function planPoint(
   const point = plannedPoint(facts, wanted);
   const lossMillis =
     request.kind === 'Failover' ? previewFailover(facts, wanted.recoveryPoint).lossMillis : undefined;
-  const warnings = [...gapWarnings(facts, 'PreflightFailed'), ...uncopied];
+  const live = request.kind === 'Failover' ? liveCopyWarnings(facts) : [];
+  const warnings = [...gapWarnings(facts, 'PreflightFailed'), ...uncopied, ...live];
   if (typeof point === 'string') return { point: undefined, lossMillis, data: 'Incomplete', warnings };
-  const known = { point: point.name, lossMillis, data: predictData(facts, point) };
+  const known = { point: point.name, lossMillis, data: predictData(facts, point, live.length > 0) };
   return point.name === facts.scenario.status.recoveryPoint?.name
     ? { ...known, ...(uncopied.length > 0 && { data: 'Incomplete' }), warnings }
-    : { ...known, warnings: [...emptyPvcWarnings(point), ...gapWarnings(facts, ...OF_NEWEST_POINT)] };
+    : {
+        ...known,
+        warnings: [...emptyPvcWarnings(point), ...gapWarnings(facts, ...OF_NEWEST_POINT), ...live],
+      };
 }
 
 function warningFinder(

@@ -40,6 +40,19 @@ export const isLiveCopyAllowed = (
     (pattern) => matchesWildcard(pattern, claim) && (content === 'Files' || !/\*.*\//.test(pattern)),
   );
 
+/** The live copies that only a pattern for many namespaces accepts. Any of them may hold an unrecognised database. */
+export const unreviewedLiveCopies = (
+  volumes: readonly VolumeStatus[],
+  { replication }: Spec,
+): readonly string[] =>
+  volumes
+    .filter(({ consistency, database }) => consistency === 'None' && database === undefined)
+    .map(({ claim }) => pvcNameFromKey(claim))
+    .filter(
+      (pvc) =>
+        isLiveCopyAllowed(pvc, replication, 'Files') && !isLiveCopyAllowed(pvc, replication, 'Database'),
+    );
+
 /** Most urgent first. */
 export const unprotectedOf = (volumes: readonly VolumeStatus[], spec: Spec): readonly Unprotected[] =>
   volumes
