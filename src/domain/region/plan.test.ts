@@ -200,7 +200,9 @@ it.each([
       {},
       {
         recoveryPoint: { ...point, claims: 1, claimsWithData: 1 },
-        volumes: [{ claim, strategy: 'Mover', consistency, restored: { region: 'north', at: ago(60) } }],
+        volumes: [
+          { claim, strategy: 'Mover', reason: '', consistency, restored: { region: 'north', at: ago(60) } },
+        ],
       },
     );
     const spec = drScenarioSpec.parse({

@@ -14,7 +14,7 @@ it.each([
     namespaced: false,
     verbs: ['get'],
   };
-  const fail = () => Promise.reject(new KubeError('Timeout', 'timed out', { cluster: 'west' }));
+  const fail = () => Promise.reject(new KubeError('Unreachable', 'timed out', { cluster: 'west' }));
   const source = { kinds: { all: [type], lookup: () => type, failed: [] }, get: fail, list: fail };
 
   const message = await readAll(
