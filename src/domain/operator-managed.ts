@@ -13,7 +13,7 @@ import { ownerByLabel } from './graph/operators/state.ts';
 import { keepsPodsRunning, podTemplatesOf } from './graph/pod-template.ts';
 import { hasSelector } from './graph/serving-objects.ts';
 import type { PointManifest } from './protection/point.ts';
-import { isIdentityField } from './status-identity.ts';
+import { isRestoredField } from './status-identity.ts';
 import { type Millis, seconds } from './time.ts';
 
 interface Point {
@@ -38,9 +38,8 @@ export function owningCustomResource(object: KubeObject, point: Pick<Point, 'obj
   return keys.find((key) => point.object(key) !== undefined);
 }
 
-/** The identity in a status does not count, because a restore writes it. */
 export const hasOperatorStatus = (live: KubeObject): boolean =>
-  Object.keys(fieldsAt(live, 'status') ?? {}).some((field) => !isIdentityField(live, field));
+  Object.keys(fieldsAt(live, 'status') ?? {}).some((field) => !isRestoredField(live, field));
 
 /** A running operator is expected to write a restored custom resource's status within this time. */
 export const OPERATOR_STATUS_TIMEOUT = seconds(20);
@@ -70,11 +69,12 @@ export function runsWithoutOperator(owned: readonly KubeObject[], all: readonly 
   if (services.length === 0) return owned.length > 0;
   // A database's Services often select labels that its Pods get only at run time.
   if (owned.some((object) => kindOf(object) === 'StatefulSet.apps')) return true;
-  return all
-    .flatMap(podTemplatesOf)
-    .some(({ labels }) =>
-      services.some((service) => matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, labels)),
-    );
+  return services.some((service) =>
+    all
+      .filter(({ metadata }) => metadata.namespace === service.metadata.namespace)
+      .flatMap(podTemplatesOf)
+      .some(({ labels }) => matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, labels)),
+  );
 }
 
 /** Cached, because the step of every custom resource needs it. */

@@ -6,6 +6,12 @@
 import { at, type Fields, fieldsAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { IDENTITY_PENDING_ANNOTATION } from '../api/ownership.ts';
+import {
+  type CopiedObjects,
+  coldStartStatus,
+  copiedPrimary,
+  RESTART_PHASE,
+} from './cloudnative-pg/cold-start.ts';
 import { kindOf } from './graph/kinds.ts';
 import { STATUS_IDENTITIES } from './graph/operators/state.ts';
 import { isOfUnknownOperator } from './graph/operators.ts';
@@ -16,7 +22,7 @@ import { isStandby } from './standby/annotation.ts';
 /** Other IDs, such as `id` or `instanceId`, usually name a cloud resource, which a copy must not take over. */
 const IDENTITY_FIELD = /^(cluster|system|node|member|broker)_?(id|uuid|identifier)s?$/i;
 
-export const isIdentityField = (object: KubeObject, field: string): boolean =>
+const isIdentityField = (object: KubeObject, field: string): boolean =>
   STATUS_IDENTITIES.get(kindOf(object))?.fields.includes(field) ??
   (IDENTITY_FIELD.test(field) && isOfUnknownOperator(object));
 
@@ -40,7 +46,7 @@ interface Restored {
   readonly key: string;
   readonly captured: KubeObject;
   readonly existing: KubeObject | undefined;
-  readonly manifest: PointManifest;
+  readonly point: CopiedObjects & { readonly manifest: PointManifest };
 }
 
 /** The value of the annotation if Antipode has paused the resource, and must therefore resume it. */
@@ -51,21 +57,50 @@ const PAUSED = 'paused';
  * same write, so a restore that is interrupted continues from it.
  */
 export function withPendingIdentity(wanted: KubeObject, restored: Restored): KubeObject {
-  const { captured, existing } = restored;
-  if (isStandby(wanted) || lostFields(captured, existing).length === 0) return wanted;
-  // The identity follows the data: one that the target already has may belong to volumes that stay there.
-  const isNew = existing === undefined || identityOf(existing) === undefined;
-  if (!(isNew && requiresIdentity(captured)) && !hasVolumeData(restored)) return wanted;
-  const pause = STATUS_IDENTITIES.get(kindOf(wanted))?.pausedBy;
-  const before = wanted.metadata.annotations;
-  const annotations =
-    pause === undefined || before?.[pause] === 'true'
-      ? { [IDENTITY_PENDING_ANNOTATION]: 'true', ...before }
-      : { ...before, [IDENTITY_PENDING_ANNOTATION]: PAUSED, [pause]: 'true' };
+  if (isStandby(wanted) || !lacksIdentity(restored)) return wanted;
+  const annotations = { ...wanted.metadata.annotations, ...pausingAnnotations(wanted) };
   return { ...wanted, metadata: { ...wanted.metadata, annotations } };
 }
 
-function hasVolumeData({ key, manifest }: Restored): boolean {
+function isPaused(object: KubeObject): boolean {
+  const pause = STATUS_IDENTITIES.get(kindOf(object))?.pausedBy;
+  return pause !== undefined && object.metadata.annotations?.[pause.key] === pause.value;
+}
+
+export function pausingAnnotations(object: KubeObject): Readonly<Record<string, string>> {
+  const pause = STATUS_IDENTITIES.get(kindOf(object))?.pausedBy;
+  const before = object.metadata.annotations;
+  return pause === undefined || isPaused(object)
+    ? { [IDENTITY_PENDING_ANNOTATION]: before?.[IDENTITY_PENDING_ANNOTATION] ?? 'true' }
+    : { [IDENTITY_PENDING_ANNOTATION]: PAUSED, [pause.key]: pause.value };
+}
+
+function lacksIdentity(restored: Restored): boolean {
+  const { captured, existing, point } = restored;
+  // An existing Cluster is marked when its PVCs are replaced. Otherwise its own primary has the newest data.
+  if (copiedPrimary(captured, point) !== undefined)
+    return existing === undefined || (isIdentityPending(existing) && isPaused(existing));
+  if (lostFields(captured, existing).length === 0) return false;
+  // The identity follows the data: one that the target already has may belong to volumes that stay there.
+  const isNew = existing === undefined || identityOf(existing) === undefined;
+  return (isNew && requiresIdentity(captured)) || hasVolumeData(restored);
+}
+
+/** The status fields that a marked resource gets before its operator is resumed. */
+export function restoredStatus(
+  captured: KubeObject,
+  live: KubeObject,
+  point: CopiedObjects,
+): Fields | undefined {
+  const primary = copiedPrimary(captured, point);
+  return primary === undefined || !isPaused(live) ? identityOf(captured) : coldStartStatus(live, primary);
+}
+
+/** Whether a status field may come from a restore, and is therefore no sign of an operator. */
+export const isRestoredField = (live: KubeObject, field: string): boolean =>
+  isIdentityField(live, field) || at(live, 'status', field) === RESTART_PHASE;
+
+function hasVolumeData({ key, point: { manifest } }: Restored): boolean {
   return [
     ...(objectsOfUnit(manifest, key) ?? []),
     ...manifest.edges.flatMap(({ from, because }) => (from === key ? because.map(({ to }) => to) : [])),
@@ -78,8 +113,11 @@ export const isIdentityPending = ({ metadata }: KubeObject): boolean =>
 /** The merge patch for the annotations that undoes {@link withPendingIdentity}. */
 export function resumingAnnotations(live: KubeObject): Fields {
   const pause = STATUS_IDENTITIES.get(kindOf(live))?.pausedBy;
-  const isPaused = live.metadata.annotations?.[IDENTITY_PENDING_ANNOTATION] === PAUSED;
-  return { [IDENTITY_PENDING_ANNOTATION]: null, ...(isPaused && pause !== undefined && { [pause]: null }) };
+  const mustResume = live.metadata.annotations?.[IDENTITY_PENDING_ANNOTATION] === PAUSED;
+  return {
+    [IDENTITY_PENDING_ANNOTATION]: null,
+    ...(mustResume && pause !== undefined && { [pause.key]: null }),
+  };
 }
 
 /** @returns a remark that follows the object's name, or undefined if it has the identity that it had in the source */

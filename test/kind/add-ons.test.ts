@@ -36,6 +36,8 @@ const ordersOverHttps = async (region: string) =>
 const ordersInEachInstance = (region: string) =>
   site.run(`k="kubectl --context ${region} -n store"
     for pod in $($k get pods -l cnpg.io/podRole=instance -o name); do $k exec $pod -c postgres -- psql app -Atc 'SELECT count(*) FROM orders'; done`);
+const primaryIn = (region: string) =>
+  get(region, '-n store cluster/db', '.status.currentPrimary}{" on timeline "}{.status.timelineID');
 const untilVerdict = (verdict: string) =>
   site.run(`kubectl wait --for=jsonpath={.status.verdict}=${verdict} --timeout=10m rh/eu-west`);
 
@@ -113,9 +115,21 @@ describe.each([
     await order('eu-north', 500);
     await expect.poll(() => ordersInEachInstance('eu-north'), POLLING).toBe('1500\n1500');
     await expectWorkingAddOns('eu-north');
+    expect(await primaryIn('eu-north')).toBe('db-1 on timeline 1');
   });
 
-  test('it fails back with its new data, and ends Synced', { timeout }, async () => {
+  test('the database changes its primary there', { timeout }, async () => {
+    await site.run(
+      `kubectl --context eu-north -n store patch cluster/db --subresource=status --type=merge -p '{"status":{"targetPrimary":"db-2"}}'`,
+    );
+
+    await expect.poll(() => primaryIn('eu-north'), POLLING).toBe('db-2 on timeline 2');
+    await expect
+      .poll(() => get('eu-north', '-n store cluster/db', '.status.readyInstances'), POLLING)
+      .toBe('2');
+  });
+
+  test('it fails back with the data that only the primary has, and ends Synced', { timeout }, async () => {
     await startNode('eu-west', sourceAddress);
     await untilVerdict('Healthy');
     for (const condition of ['Fenced', 'Ready', 'Feasible'])
@@ -123,11 +137,17 @@ describe.each([
     expect(await get('eu-west', '-n store pods', '.items[?(@.status.phase=="Running")].metadata.name')).toBe(
       '',
     );
+    // CloudNativePG lets the standby log in again when the primary next starts.
+    await site.run(
+      `kubectl --context eu-north -n store exec db-2 -c postgres -- psql -c 'ALTER ROLE streaming_replica NOLOGIN' -c 'SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_replication'`,
+    );
     await order('eu-north', 1);
+    expect(await ordersInEachInstance('eu-north')).toBe('1500\n1501');
 
     await dr('region failback eu-west --yes');
 
     expect(await ordersOverHttps('eu-west')).toBe(1501);
+    expect(await primaryIn('eu-west')).toBe('db-2 on timeline 2');
     await order('eu-west', 1);
     await expect.poll(() => ordersInEachInstance('eu-west'), POLLING).toBe('1502\n1502');
     await expectWorkingAddOns('eu-west');

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { fromRfc3339, type Instant, toRfc3339 } from '../time.ts';
 
+export const CLUSTER_KIND = 'Cluster.postgresql.cnpg.io';
 export const CLUSTER_LABEL = 'cnpg.io/cluster';
 /** The epoch of the last role change. The chart's admission policy refuses a promotion that does not raise it. */
 export const EPOCH_ANNOTATION = 'antipode.dev/epoch';
@@ -46,6 +47,10 @@ export const describePhase = (cluster: KubeObject): string =>
 /** False while its first volume is being filled. */
 export const hasInstance = (cluster: KubeObject): boolean =>
   (textAt(cluster, 'status', 'currentPrimary') ?? '') !== '';
+
+/** Whether instances are stopped on purpose. */
+export const isHalted = ({ metadata: { annotations } }: KubeObject): boolean =>
+  annotations?.['cnpg.io/hibernation'] === 'on' || (annotations?.[FENCED_ANNOTATION] ?? '[]') !== '[]';
 
 /** Each Cluster generates its own CA unless it is given one, so the other region would refuse these clients. */
 export const needsSharedCa = (cluster: KubeObject): boolean =>

@@ -187,8 +187,8 @@ function assess(
     ],
     gaps: [
       ...pvcs.flatMap((pvc) => {
-        if (pvc.metadata.labels?.['cnpg.io/cluster'] !== undefined)
-          return `${objectKey(pvc)} belongs to CloudNativePG: add a replicator for its Cluster`;
+        if (lacksSnapshots(pvc) && pvc.metadata.labels?.['cnpg.io/cluster'] !== undefined)
+          return `${objectKey(pvc)} belongs to CloudNativePG and has no VolumeSnapshotClass: add one, or a replicator for its Cluster`;
 
         return lacksSnapshots(pvc) && !isOfDatabase(pvc)
           ? `${objectKey(pvc)} has no VolumeSnapshotClass: add one, a held hook, or mover.allowLiveCopy`

@@ -37,7 +37,7 @@ function aRegion(owner = 'dr.shop') {
     clear: () =>
       clear(
         place,
-        { replaced: [CLAIM], stale: [], stopped: [], removed: [] },
+        { replaced: [CLAIM], stale: [], stopped: [], paused: [], removed: [] },
         { point: 'new', until },
         signal,
       ),

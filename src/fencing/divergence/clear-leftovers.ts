@@ -6,6 +6,7 @@
 
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
+import { copiedPrimary, isOfCluster } from '../../domain/cloudnative-pg/cold-start.ts';
 import { movedObjects } from '../../domain/fencing/spared-objects.ts';
 import { historyOf } from '../../domain/gitops/helm-releases.ts';
 import { isSystemComponent } from '../../domain/graph/cluster-components.ts';
@@ -14,6 +15,7 @@ import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
+import { isIdentityPending, pausingAnnotations } from '../../domain/status-identity.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../../kube/requests.ts';
@@ -30,6 +32,8 @@ export interface Clearing {
   /** The PVCs that are left unchanged, because the point has no data for them. */
   readonly stale: readonly string[];
   readonly stopped: readonly string[];
+  /** The resources whose operator would start the new data with the old status. Their restore resumes them. */
+  readonly paused: readonly string[];
   readonly removed: readonly string[];
 }
 
@@ -78,6 +82,10 @@ export function clearingFor(
     replaced: incoming.filter((key) => copied.has(key)),
     stale: volumesWithoutData,
     stopped: incoming.filter((key) => runsPods(key) && !RECREATED_KINDS.test(key)),
+    paused: incoming.filter((key) => {
+      const object = point.object(key);
+      return object !== undefined && copiedPrimary(object, point) !== undefined;
+    }),
     removed: [...deleted, ...incoming.filter((key) => RECREATED_KINDS.test(key))],
   };
 }
@@ -90,7 +98,7 @@ export function clearingFor(
  */
 export async function clear(
   place: FenceTarget,
-  { replaced, stopped, removed }: Clearing,
+  { replaced, stopped, paused, removed }: Clearing,
   { point, until }: { readonly point: string; readonly until: string },
   signal: AbortSignal,
 ): Promise<readonly string[]> {
@@ -105,6 +113,17 @@ export async function clear(
   });
   const pvcs = await ours([...replaced, ...removed.filter(isPvcKey)]);
   const old = pvcs.filter(({ object }) => object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] !== point);
+  await inParallel(await ours(paused), MAX_PARALLEL_REQUESTS, async ({ type, object }) => {
+    // After an earlier attempt with the same point, the database may have run, and chosen another primary.
+    const hasNewData = pvcs.some((pvc) => isOfCluster(pvc.object, object) && !old.includes(pvc));
+    if (hasNewData || isIdentityPending(object)) return;
+    await cluster.mergePatch(
+      type,
+      object.metadata,
+      { metadata: { annotations: pausingAnnotations(object) } },
+      signal,
+    );
+  });
   const namespaces = [...new Set(old.flatMap(({ object }) => object.metadata.namespace ?? []))];
   const pods = await listIn(cluster, PODS, { namespaces }, signal);
   const awaited = await inParallel(old, MAX_PARALLEL_REQUESTS, async ({ key, object }) => {

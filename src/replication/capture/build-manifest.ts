@@ -5,7 +5,6 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { missingBalancers } from '../../domain/feasibility/missing-dependencies/hosts.ts';
 import { missingInjectors } from '../../domain/feasibility/missing-dependencies/injectors.ts';
 import { missingPodIdentities } from '../../domain/feasibility/missing-dependencies/pod-identities.ts';
-import { missingReplicators } from '../../domain/feasibility/missing-dependencies/replicators.ts';
 import { missingUnprotectedReferences } from '../../domain/feasibility/missing-dependencies/unprotected-references.ts';
 import { markSpared } from '../../domain/fencing/spared-objects.ts';
 import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
@@ -129,7 +128,6 @@ function missingDependenciesOf(
     ...missingUnprotectedReferences(unprotected, recovery.region, support.denial),
     ...denied,
     ...missingBalancers(objects, regions),
-    ...missingReplicators(objects),
     ...missingPodIdentities(
       objects,
       [...listed.values()].map(({ object }) => object),

@@ -2,9 +2,9 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
 import {
-  identityOf,
   isIdentityPending,
   requiresIdentity,
+  restoredStatus,
   resumingAnnotations,
 } from '../../domain/status-identity.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -19,7 +19,7 @@ import { withNote } from './object.ts';
  * @throws KubeError, and leaves the resource paused, if an identity that the operator requires cannot be written
  */
 export async function restoreIdentity(
-  { target: { cluster }, scenario }: RestoreContext,
+  { target: { cluster }, scenario, point }: RestoreContext,
   captured: KubeObject,
   outcome: ApplyOutcome,
   signal: AbortSignal,
@@ -29,16 +29,17 @@ export async function restoreIdentity(
   if (!isIdentityPending(live) || !isOurs(live, scenario)) return outcome;
   const type = await cluster.typeFor(live, signal);
   if (type === undefined) return notServed(objectKey(live), live.apiVersion, cluster.name);
-  const status = identityOf(captured) ?? {};
-  const written = await applyStatus(cluster, live, status, signal).catch<KubeObject | string>(
-    (error: unknown) => {
-      if (!(error instanceof KubeError)) throw error;
-      // Without the subresource, the status is an ordinary field.
-      if (error.code === 'NotFound') return cluster.mergePatch(type, live.metadata, { status }, signal);
-      if (requiresIdentity(live) || (error.code !== 'Invalid' && error.code !== 'Forbidden')) throw error;
-      return `its identity could not be written to its status: ${error.message}`;
-    },
-  );
+  const status = restoredStatus(captured, live, point);
+  const written =
+    status === undefined
+      ? live
+      : await applyStatus(cluster, live, status, signal).catch<KubeObject | string>((error: unknown) => {
+          if (!(error instanceof KubeError)) throw error;
+          // Without the subresource, the status is an ordinary field.
+          if (error.code === 'NotFound') return cluster.mergePatch(type, live.metadata, { status }, signal);
+          if (requiresIdentity(live) || (error.code !== 'Invalid' && error.code !== 'Forbidden')) throw error;
+          return `its identity could not be written to its status: ${error.message}`;
+        });
   const isRefused = typeof written === 'string';
   // If the operator has replaced the status meanwhile, this conflicts, and the next attempt writes it again.
   const unchanged = !isRefused &&

@@ -131,7 +131,7 @@ async function prepared(
   const plan = prepare(captured, owners, scenario, point.manifest);
   const placed = await volumes?.placed(key, plan.object, existing, signal);
   const wanted = withDesiredDigest(placed?.object ?? plan.object);
-  const object = withPendingIdentity(wanted, { key, captured, existing, manifest: point.manifest });
+  const object = withPendingIdentity(wanted, { key, captured, existing, point });
   return { ...plan, ...placed, object };
 }
 

@@ -56,12 +56,12 @@ async function namespacesInUse(
 /** Labels the objects that a deployer has created and that are to be stopped or replaced. @throws KubeError */
 async function adoptDeployed(
   fence: FenceContext,
-  { replaced, stopped, removed }: Clearing,
+  { replaced, stopped, paused, removed }: Clearing,
   { point, identity, target }: RestoreContext,
   signal: AbortSignal,
 ): Promise<void> {
   const context = { cluster: target, point, scenario: identity };
-  const live = await liveObjects(target, [...replaced, ...stopped, ...removed], signal);
+  const live = await liveObjects(target, [...replaced, ...stopped, ...paused, ...removed], signal);
   const keys = await inParallel(live, MAX_PARALLEL_REQUESTS, async ({ key, type, object: existing }) => {
     const captured = point.object(key);
     const decision = captured && (await decideInTarget(context, key, { captured, existing, type }, signal));

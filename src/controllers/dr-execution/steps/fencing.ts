@@ -16,6 +16,7 @@ import { startMembersTogether } from '../../../replication/restore/joint-start.t
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { classifyFailure } from '../../../request-outcome.ts';
 import { needsFinishing, releaseMembers } from '../../../startup/after-start.ts';
+import { keepPrimaries } from '../../../startup/keep-primaries.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { finishAll, prepareAll, startContext, withUnfinished } from './startup.ts';
@@ -110,6 +111,7 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
     const preparing = await prepareAll(await own(STATEFUL_SETS), preparation, signal);
     if (preparing !== undefined) return preparing;
   }
+  if (age < limit && !start.memory.has('unfenced')) await keepPrimaries(side, start, signal);
   const opened = await liftFence(wakePods)(fence, context, signal);
   if (opened.kind !== 'done') return opened;
   start.memory.set('unfenced', deps.clock.tick());

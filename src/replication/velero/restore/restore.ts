@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { DATA_VOLUME } from '../../../domain/kubevirt/kinds.ts';
 import { owningCustomResource } from '../../../domain/operator-managed.ts';
-import { identityOf } from '../../../domain/status-identity.ts';
+import { identityOf, requiresIdentity } from '../../../domain/status-identity.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { StoreError } from '../../../store/store.ts';
 import type { ApplyOutcome, RestoreOptions } from '../../apply-outcome.ts';
@@ -66,6 +66,7 @@ const needsDecision = (object: KubeObject | undefined, point: OpenPoint): boolea
   object !== undefined &&
   (owningCustomResource(object, point) !== undefined ||
     identityOf(object) !== undefined ||
+    requiresIdentity(object) ||
     isDefault(object) ||
     kindOf(object) === DATA_VOLUME);
 

@@ -1,0 +1,50 @@
+/**
+ * Keeps the primary of a Cluster whose instances all start at once. CloudNativePG would promote the instance that is
+ * ready first, or the one that an old status names, and rewind the real primary. That loses a standby's lag. Pure.
+ */
+import { type Fields, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { kindOf } from '../graph/kinds.ts';
+import type { PointManifest } from '../protection/point.ts';
+import { CLUSTER_KIND, CLUSTER_LABEL, hasInstance, isHalted, isReplica } from './cluster.ts';
+
+/** In this phase, CloudNativePG promotes no standby. It leaves the phase once all instances are ready. */
+export const RESTART_PHASE = 'Primary instance is being restarted without a switchover';
+
+export interface CopiedObjects {
+  readonly manifest: Pick<PointManifest, 'objects' | 'volumesWithoutData'>;
+  object(key: string): KubeObject | undefined;
+}
+
+export const isOfCluster = ({ metadata }: KubeObject, cluster: KubeObject): boolean =>
+  metadata.namespace === cluster.metadata.namespace &&
+  metadata.labels?.[CLUSTER_LABEL] === cluster.metadata.name;
+
+/** @returns undefined unless the object is a Cluster, and the point has the data of exactly one primary instance */
+export function copiedPrimary(cluster: KubeObject, point: CopiedObjects): string | undefined {
+  if (kindOf(cluster) !== CLUSTER_KIND) return undefined;
+  const { objects, volumesWithoutData } = point.manifest;
+  const prefix = `PersistentVolumeClaim/${cluster.metadata.namespace}/${cluster.metadata.name}-`;
+  const names = objects
+    .filter(({ key }) => key.startsWith(prefix) && !volumesWithoutData.includes(key))
+    .flatMap(({ key }) => point.object(key) ?? [])
+    .filter((pvc) => isOfCluster(pvc, cluster) && pvc.metadata.labels?.['cnpg.io/instanceRole'] === 'primary')
+    .map(({ metadata }) => metadata.labels?.['cnpg.io/instanceName']);
+  return new Set(names).size === 1 ? names[0] : undefined;
+}
+
+/** A new Cluster finds its primary by the labels of the PVCs that it adopts, which may be newer than the point's. */
+export const coldStartStatus = (live: KubeObject, primary: string): Fields => ({
+  ...(!isHalted(live) && { phase: RESTART_PHASE }),
+  ...(hasInstance(live) && { currentPrimary: primary, targetPrimary: primary }),
+});
+
+/** @returns the primary of a Cluster whose Pods were all stopped, unless it was being replaced */
+export function stoppedPrimary(live: KubeObject, pods: readonly KubeObject[]): string | undefined {
+  const primary = textAt(live, 'status', 'currentPrimary');
+  const isRunning = pods.some(
+    (pod) => isOfCluster(pod, live) && pod.metadata.deletionTimestamp === undefined,
+  );
+  const isSettled = hasInstance(live) && primary === textAt(live, 'status', 'targetPrimary');
+  return isSettled && !isRunning && !isReplica(live) ? primary : undefined;
+}

@@ -1,0 +1,40 @@
+/** Prepares CloudNativePG Clusters for the end of a fence. See domain/cloudnative-pg/cold-start.ts. */
+import { objectKey } from '../api/object.ts';
+import type { Side } from '../api/v1alpha1/placement.ts';
+import { CLUSTER_LABEL } from '../domain/cloudnative-pg/cluster.ts';
+import { coldStartStatus, isOfCluster, stoppedPrimary } from '../domain/cloudnative-pg/cold-start.ts';
+import { belongsTo } from '../domain/fencing/pod-membership.ts';
+import { hasTerminated } from '../domain/pod-phase.ts';
+import { listIn, listOf } from '../kube/requests.ts';
+import { PODS, PVCS } from '../kube/resource-types.ts';
+import { applyStatus } from '../replication/restore/apply-status.ts';
+import { CNPG_CLUSTERS } from '../replicators/cloudnative-pg/site.ts';
+import { outcomeOf } from '../request-outcome.ts';
+import type { StartContext } from './context.ts';
+
+/** Idempotent. A refusal only warns, because the application must start again. @throws KubeError */
+export async function keepPrimaries(
+  side: Side,
+  { cluster, warn }: Pick<StartContext, 'cluster' | 'warn'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const pvcs = (await listIn(cluster, PVCS, side, signal))
+    .filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] !== undefined)
+    .filter(belongsTo(side));
+  for (const namespace of new Set(pvcs.flatMap(({ metadata }) => metadata.namespace ?? []))) {
+    const pods = (await listOf(cluster, PODS, { namespace }, signal)).filter((pod) => !hasTerminated(pod));
+    for (const live of await listOf(cluster, CNPG_CLUSTERS, { namespace }, signal)) {
+      const primary = stoppedPrimary(live, pods);
+      if (primary === undefined || !pvcs.some((pvc) => isOfCluster(pvc, live))) continue;
+      const outcome = await outcomeOf(
+        applyStatus(cluster, live, coldStartStatus(live, primary), signal),
+        signal,
+      );
+      if (outcome.kind === 'refused')
+        warn(
+          `${objectKey(live)} may promote a standby: ${outcome.error.message}. Check that ${primary} is still its primary`,
+        );
+      else if (outcome.kind !== 'done') throw outcome.error;
+    }
+  }
+}
