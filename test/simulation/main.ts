@@ -49,11 +49,13 @@ async function runSweeps(
   run: Run,
   names: readonly string[],
   sample?: { readonly size: number; readonly seed: number },
+  settings: readonly string[] = [],
 ): Promise<void> {
   const chosen = Object.entries(OPERATIONS).filter(([name]) => names.includes(name) || names.includes('all'));
   await Promise.all(
     chosen.map(async ([name, operation]) => {
-      const [all, random] = [await sweepOf(operation, run), dice(`${name} ${sample?.seed}`)];
+      const setup = [operation.setup, ...settings].join(' ');
+      const [all, random] = [await sweepOf({ ...operation, setup }, run), dice(`${name} ${sample?.seed}`)];
       const sequences =
         sample === undefined ? all : [...new Set(range(0, sample.size).map(() => random.pick(all)))];
       console.log(`Sweeping ${name}: ${sequences.length} of ${all.length} sequences`);
@@ -93,6 +95,7 @@ async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<
       run,
       SWEEP,
       SEQUENCES === undefined ? undefined : { size: SEQUENCES, seed: SEED[0] ?? 1 },
+      WITH,
     );
   else if (STEPS !== undefined)
     await Promise.all(

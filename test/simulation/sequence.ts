@@ -1,5 +1,6 @@
 /** A sequence is a setup and named steps. It is stored as text, with one step on each line. Pure. */
 import { z } from 'zod';
+import { STORAGE_TYPES } from './kubernetes/storage-system.ts';
 
 export const APPLICATIONS = ['shop', 'login', 'blog', 'site'] as const;
 /** `openshift` is a system namespace. Only stored sequences deploy an application there. */
@@ -20,6 +21,10 @@ const setupSchema = z.strictObject({
   cutover: z.enum(['AfterReady', 'OnRequest']).default('AfterReady'),
   copies: z.enum(['live', 'snapshots']).default('live'),
   binding: z.enum(['Immediate', 'WaitForFirstConsumer']).default('Immediate'),
+  /** Cloud disks and local pools always wait for the first consumer, whatever `binding` is. */
+  storage: z.enum(STORAGE_TYPES).default('instant'),
+  /** How many cloud disks a node can attach, or how many volumes and snapshots fit in its local pool. */
+  volumesPerNode: z.coerce.number().int().positive().default(25),
   operators: z.enum(['one', 'sharded']).default('one'),
   replicator: z.enum(['none', 'webhook']).default('none'),
   /** Makes `login`, which must be the only application, a clustered database. */

@@ -6,7 +6,7 @@ import { usablePoints } from '../invariants/history.ts';
 import { byUser } from '../invariants/last-copy.ts';
 import { recordKeys } from '../invariants/records.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
-import { CHECK_PERIOD_SECONDS, RPO_SECONDS } from '../world/installation.ts';
+import { CHECK_PERIOD_SECONDS } from '../world/installation.ts';
 import { applicationOf } from '../world/resources.ts';
 import type { Harm, World } from '../world/world.ts';
 import {
@@ -19,8 +19,8 @@ import {
 } from './action.ts';
 
 /** From docs/operate/volume-checks.md and docs/configure/retention.md, with time for the check itself. */
-const WITH_THE_NEXT_COPY = RPO_SECONDS + 60;
-const WITH_THE_NEXT_READ = CHECK_PERIOD_SECONDS + RPO_SECONDS + 60;
+const withTheNextCopy = (world: World): number => world.rpoSeconds + 60;
+const withTheNextRead = (world: World): number => CHECK_PERIOD_SECONDS + world.rpoSeconds + 60;
 const WITH_THE_DAILY_CHECK = 86_400;
 
 const harming = (world: World, label: string, harm: Omit<Harm, 'at'>, act: () => void): Choice[] =>
@@ -34,20 +34,22 @@ const corrupt = ({ bucket: { objects } }: World, key: string): void =>
 
 const remove = ({ bucket }: World, key: string): void => bucket.delete(key);
 
-const toPacks = (seconds: number, act: typeof remove): Action['choices'] =>
+const toPacks = (secondsIn: (world: World) => number, act: typeof remove): Action['choices'] =>
   forEachApplication((world, application) => {
     const keys = packKeys(world.bucket).filter((key) => key.includes(`${application}.`));
     return (
       keys.length > 0 &&
-      harming(world, '', { application, to: 'packs', seconds }, () => keys.forEach((key) => act(world, key)))
+      harming(world, '', { application, to: 'packs', seconds: secondsIn(world) }, () =>
+        keys.forEach((key) => act(world, key)),
+      )
     );
   });
 
 export const DAMAGE_ACTIONS: Actions = {
-  'delete-packs': { weight: 2, choices: toPacks(WITH_THE_NEXT_COPY, remove) },
+  'delete-packs': { weight: 2, choices: toPacks(withTheNextCopy, remove) },
   'corrupt-packs': {
     // Only file contents, because the next copy would find a damaged listing.
-    choices: toPacks(WITH_THE_NEXT_READ, (world, key) => {
+    choices: toPacks(withTheNextRead, (world, key) => {
       if (/^.{0,80} document-\d/.test(Buffer.from(world.bucket.objects.get(key) ?? []).toString()))
         corrupt(world, key);
     }),
@@ -63,13 +65,13 @@ export const DAMAGE_ACTIONS: Actions = {
           ...harming(
             world,
             `${volume} emptied`,
-            { ...harm, seconds: WITH_THE_NEXT_COPY },
+            { ...harm, seconds: withTheNextCopy(world) },
             () => (disk.files = new Map()),
           ),
           ...harming(
             world,
             `${volume} altered`,
-            { ...harm, seconds: WITH_THE_NEXT_READ },
+            { ...harm, seconds: withTheNextRead(world) },
             () => (disk.files = altered),
           ),
         ];
@@ -108,7 +110,7 @@ export const DAMAGE_ACTIONS: Actions = {
         await world.until(360, () => world.repeatPrune !== undefined);
         const [{ repeatPrune }, { size }] = [world, world.verifiedPoints];
         if (repeatPrune === undefined) return false;
-        await world.until(RPO_SECONDS, () => world.verifiedPoints.size > size);
+        await world.until(world.rpoSeconds, () => world.verifiedPoints.size > size);
         return repeatPrune();
       }),
   },

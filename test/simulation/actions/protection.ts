@@ -6,7 +6,7 @@ import type { Application } from '../sequence.ts';
 import { TEAM_OF, TEAMS } from '../world/applications.ts';
 import {
   ADMIN_NAMESPACE,
-  OBJECTIVES,
+  objectivesOf,
   partialScenarioSpec,
   policySpec,
   scenarioSpec,
@@ -109,7 +109,14 @@ export const PROTECTION_ACTIONS: Actions = {
     choices: inObjective((world) =>
       policies(world).flatMap((policy) =>
         Object.entries({
-          'other-tier': { tiers: [{ name: 'gold', objectives: { ...OBJECTIVES, rpo: '90s' } }] },
+          'other-tier': {
+            tiers: [
+              {
+                name: 'gold',
+                objectives: { ...objectivesOf(world.setup), rpo: `${world.rpoSeconds - 30}s` },
+              },
+            ],
+          },
           'ignore-shop': { namespaces: { ignore: ['shop'] } },
           'ignore-nothing': { namespaces: null },
         }).flatMap(([label, spec]) =>

@@ -19,6 +19,8 @@ export const CHECKS = {
   'outage-not-shown': 'Databases work',
   'members-diverged': 'Databases work',
   'lock-stays': 'Databases work',
+  'production-starved': 'Production comes first',
+  'volume-not-free': 'Production comes first',
   'split-brain': 'One region runs an application',
   'retired-application-started': 'One region runs an application',
   'dependency-separated': 'One region runs an application',

@@ -1,13 +1,12 @@
 /** A clustered database is reported as it is, keeps one history, and is never left locked. */
 import { drTestNamespace } from '../../../src/domain/dr-test/namespace-names.ts';
 import { PRIMARY, REPLICA } from '../world/database.ts';
-import { RPO_SECONDS } from '../world/installation.ts';
 import { type Execution, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
 /** Until the next capture has ended. */
-const NOTICE_SECONDS = RPO_SECONDS + 60;
+const noticeSeconds = (world: World): number => world.rpoSeconds + 60;
 
 export function checkDatabase(world: World, stopwatch: Stopwatch): void {
   const { database, faults } = world;
@@ -16,7 +15,7 @@ export function checkDatabase(world: World, stopwatch: Stopwatch): void {
     const { region, container, isLocked } = member;
     const name = `${container.namespace}/${container.podName} in ${region.name}`;
     const lasts = (problem: string) =>
-      isUndisturbed && stopwatch.secondsOf(problem) > NOTICE_SECONDS && problem;
+      isUndisturbed && stopwatch.secondsOf(problem) > noticeSeconds(world) && problem;
     world.judge(
       'members-diverged',
       database.hasDiverged(member) && `${name} has a row that its primary lacks`,

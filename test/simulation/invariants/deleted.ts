@@ -1,6 +1,5 @@
 /** `--include-deleted` brings back an application that was protected until its namespace was deleted. */
 import type { Application } from '../sequence.ts';
-import { RPO_SECONDS } from '../world/installation.ts';
 import { applicationOf, scenarios, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { usablePoints } from './history.ts';
@@ -20,7 +19,7 @@ export function recoverableDeletions(world: World, region: string): Application[
       scenario.status?.ownership?.state === 'NamespaceDeleted' &&
       scenario.spec?.suspend !== true &&
       usablePoints(world, scenario).length > 0 &&
-      world.faults.quietSeconds() > (world.now - deletion.at) / 1000 + RPO_SECONDS;
+      world.faults.quietSeconds() > (world.now - deletion.at) / 1000 + world.rpoSeconds;
     return isIntact && deletion.region.name === region ? application : [];
   });
   return deleted.length === troubled.length ? deleted : [];

@@ -3,7 +3,7 @@ import { cutPower, failStore } from '../actions/outages.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { dr } from '../world/cli.ts';
-import { hostnameOf, RPO_SECONDS } from '../world/installation.ts';
+import { hostnameOf } from '../world/installation.ts';
 import {
   conditionOf,
   executions,
@@ -136,7 +136,7 @@ async function failOverRegion(
 
 /** The condition does not promise that a refresh in progress can finish. */
 const needsNoStore = (world: World, application: Application): boolean =>
-  world.faults.quietSeconds() > RPO_SECONDS &&
+  world.faults.quietSeconds() > world.rpoSeconds &&
   world.recentHarms(application).length === 0 &&
   unfinished(world).length === 0 &&
   world.regions.every(({ api }) =>

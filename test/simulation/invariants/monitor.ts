@@ -22,6 +22,7 @@ import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.t
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
 import { Stopwatch } from './stopwatch.ts';
+import { checkHandOver, checkStarvation } from './storage.ts';
 import { checkTestCopies } from './teams.ts';
 
 const ROUND_SECONDS = 10;
@@ -45,6 +46,7 @@ export function monitor(world: World): Stopwatch {
     checkRecords(world, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkRetired(world);
+    if (world.setup.storage !== 'instant') checkStarvation(world, stopwatch);
     if (world.setup.database === 'cluster') checkDatabase(world, stopwatch);
     checkDestructions(world, stored, stopwatch);
     checkListedSnapshots(world, stored);
@@ -90,8 +92,9 @@ export function monitor(world: World): Stopwatch {
     if (spec?.group !== undefined) checkDependencies(world, execution);
     else if (status?.phase === 'Succeeded') checkMove(world, execution);
   });
-  for (const { api } of regions)
-    api.onChange(({ object }) => {
+  for (const region of regions)
+    region.api.onChange(({ object }) => {
+      if (object.kind === 'Pod') checkHandOver(world, region);
       if (object.kind === 'Pod' && object.metadata.namespace?.startsWith('drill-')) checkTestCopies(world);
     });
   if (world.setup.database === 'cluster') watchServing(world);

@@ -1,7 +1,6 @@
 /** No reader promises a recovery from a point that lacks what a running workload needs. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
-import { RPO_SECONDS } from '../world/installation.ts';
 import { newestPointAt, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { readPromises } from './promises.ts';
@@ -9,7 +8,7 @@ import { readPromises } from './promises.ts';
 /** @returns whether every scenario of the application has captured its present state in time */
 export function untilCaptured(world: World, application: Application): Promise<boolean> {
   const since = world.now + world.faults.maxSkewMillis + 1000;
-  return world.until(RPO_SECONDS, () =>
+  return world.until(world.rpoSeconds, () =>
     scenariosOf(world, application).every((one) => newestPointAt(one) > since),
   );
 }

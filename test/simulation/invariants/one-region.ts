@@ -2,7 +2,6 @@
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { DEPENDENCIES } from '../world/applications.ts';
-import { RPO_SECONDS } from '../world/installation.ts';
 import {
   applicationOf,
   conditionOf,
@@ -81,7 +80,7 @@ export function checkRetired(world: World): void {
       )
       .map(({ metadata }) => Date.parse(metadata.creationTimestamp));
     const knownFor = Math.min(world.now, lostAt, ...confirmedAt) - at;
-    const isWrong = started !== undefined && !isAnnounced && knownFor > RPO_SECONDS * 1000;
+    const isWrong = started !== undefined && !isAnnounced && knownFor > world.rpoSeconds * 1000;
     world.judge(
       'retired-application-started',
       isWrong &&

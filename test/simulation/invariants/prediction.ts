@@ -4,7 +4,6 @@ import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { workloadsOf } from '../world/applications.ts';
 import { query } from '../world/cli.ts';
-import { RPO_SECONDS } from '../world/installation.ts';
 import { keyOf, scenariosOf, unfinished } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
@@ -16,7 +15,9 @@ export interface Predicted extends PlannedScenario {
 
 /** No preview can know of damage that no check has read yet, or of what a fault or another execution will do. */
 export const isPredictable = (world: World): boolean =>
-  world.harms.length === 0 && unfinished(world).length === 0 && world.faults.quietSeconds() > RPO_SECONDS;
+  world.harms.length === 0 &&
+  unfinished(world).length === 0 &&
+  world.faults.quietSeconds() > world.rpoSeconds;
 
 /** Call this while the region is down, because that is when the user reads the preview. */
 export async function readPredictions(world: World, region: ModelCluster): Promise<Predicted[]> {

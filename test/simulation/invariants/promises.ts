@@ -4,7 +4,7 @@ import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { workloadsOf } from '../world/applications.ts';
 import { query, readStatus } from '../world/cli.ts';
-import { ADMIN_NAMESPACE, RPO_SECONDS } from '../world/installation.ts';
+import { ADMIN_NAMESPACE } from '../world/installation.ts';
 import { conditionOf, keyOf, movesOf, policies, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
@@ -39,7 +39,7 @@ export async function readPromises(world: World, region: ModelCluster): Promise<
         own.map(keyOf).includes(key) && blocker === undefined && warnings.length === 0,
     );
     const covered = isCovered(world, region, application)
-      ? (RPO_SECONDS + COVERAGE_LAG_SECONDS) * 1000
+      ? (world.rpoSeconds + COVERAGE_LAG_SECONDS) * 1000
       : undefined;
     const losses = [
       ['status', row?.lossMillis],

@@ -1,7 +1,7 @@
 /** Once faults end, protection returns: on its own after one transient fault, and otherwise by the advice of status. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
-import { hostnameOf, RPO_SECONDS } from '../world/installation.ts';
+import { hostnameOf } from '../world/installation.ts';
 import {
   executions,
   isSuspendedByPolicy,
@@ -49,7 +49,7 @@ function protectionProblem(world: World, application: Application): string | und
     if (serving !== undefined || world.otherRegion(region).isDown) return serving;
     if (phase !== 'Protected' || observedGeneration !== scenario.metadata.generation)
       return `${keyOf(scenario)} is ${phase}`;
-    return newestPointAt(scenario) < Math.max(world.now - RPO_SECONDS * 1000, world.lastEditAt)
+    return newestPointAt(scenario) < Math.max(world.now - world.rpoSeconds * 1000, world.lastEditAt)
       ? `${keyOf(scenario)} has no current point`
       : undefined;
   });

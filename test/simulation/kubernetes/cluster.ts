@@ -1,6 +1,7 @@
 /** A whole cluster: an API server with its controllers, nodes and storage. */
 import type { Disk, Files } from '../data/disk.ts';
 import { ApiServer, type ApiServerOptions } from './api-server.ts';
+import { runAttachments } from './controllers/attachments.ts';
 import { runDeployments } from './controllers/deployments.ts';
 import { runGarbageCollector } from './controllers/garbage-collector.ts';
 import { runJobs } from './controllers/jobs.ts';
@@ -10,18 +11,27 @@ import { runPodScheduler } from './controllers/pod-scheduler.ts';
 import { runServices } from './controllers/services.ts';
 import { runSnapshots } from './controllers/snapshots.ts';
 import { runStatefulSets } from './controllers/stateful-sets.ts';
+import { runStorageCapacity } from './controllers/storage-capacity.ts';
 import { runVolumes } from './controllers/volumes.ts';
 import { type Installation, initialObjects } from './initial-objects.ts';
 import { Kubelet } from './node/kubelet.ts';
 import { withSystemPrograms } from './node/system-programs.ts';
 import { type Pod, timestamp } from './objects.ts';
 import type { Program } from './program.ts';
-import { diskOfClaim, type StorageSystem } from './storage-system.ts';
+import {
+  type Allocation,
+  diskOfClaim,
+  type StorageSystem,
+  type StorageType,
+  type VolumeUser,
+} from './storage-system.ts';
 
 export interface ClusterOptions extends Omit<ApiServerOptions, 'hasSnapshots'>, Installation {
   /** The IP address of its load balancers. */
   readonly address: string;
   readonly program: Program;
+  readonly storageType?: StorageType;
+  readonly volumesPerNode?: number;
 }
 
 export class ModelCluster implements StorageSystem {
@@ -31,6 +41,9 @@ export class ModelCluster implements StorageSystem {
   /** To share an NFS export between clusters, add the same Disk to each before its PersistentVolume is created. */
   readonly disks = new Map<string, Disk>();
   readonly snapshots = new Map<string, Files>();
+  readonly allocations = new Map<string, Allocation>();
+  readonly storageType: StorageType;
+  readonly volumesPerNode: number;
   readonly #manager: Manager;
   readonly #kubelet: Kubelet;
   readonly #retryPods: () => void;
@@ -42,6 +55,8 @@ export class ModelCluster implements StorageSystem {
     const { name, address, scheduler, dice, program } = options;
     this.name = name;
     this.address = address;
+    this.storageType = options.storageType ?? 'instant';
+    this.volumesPerNode = options.volumesPerNode ?? Infinity;
     this.api = new ApiServer(options);
     const manager = new Manager(this.api, scheduler, dice.fork(`${name}/controllers`));
     this.#manager = manager;
@@ -54,10 +69,12 @@ export class ModelCluster implements StorageSystem {
     runJobs(manager);
     runServices(manager, address);
     if (options.hasSnapshots) runSnapshots(manager, this);
+    if (this.storageType === 'cloud') runAttachments(manager, this);
+    if (this.storageType === 'local') runStorageCapacity(manager, this);
     this.#retryClaims = runVolumes(manager, this);
     this.#retryPods = runPodScheduler(manager, this);
     this.#kubelet = new Kubelet(manager, this, withSystemPrograms(this.api, program));
-    for (const object of initialObjects(options, timestamp(this.api.now))) this.api.create(object);
+    for (const object of initialObjects(options, this, timestamp(this.api.now))) this.api.create(object);
   }
 
   get isDown(): boolean {
@@ -91,6 +108,10 @@ export class ModelCluster implements StorageSystem {
   /** The Pods in which a container other than an init container runs, whatever the API reports. */
   runningPods(): Pod[] {
     return this.#kubelet.runningPods();
+  }
+
+  volumeUsers(): VolumeUser[] {
+    return this.#kubelet.volumeUsers();
   }
 
   /** A power loss. The caller must keep requests away from `api` until `start`. */

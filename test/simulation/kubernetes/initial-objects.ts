@@ -3,7 +3,7 @@ import { DEFAULT_CLASS } from './api/assigned-fields.ts';
 import { DEFAULT_SNAPSHOT_CLASS } from './controllers/snapshots.ts';
 import { CLUSTER_DNS } from './node/system-programs.ts';
 import type { Manifest } from './objects.ts';
-import { CSI_DRIVER } from './storage-system.ts';
+import { CSI_DRIVER, type StorageSystem, TOPOLOGY_KEYS } from './storage-system.ts';
 
 export interface Installation {
   /** Also the region of its nodes. */
@@ -56,11 +56,22 @@ const SYSTEM_OBJECTS: readonly Manifest[] = [
       },
     },
   },
-  { kind: 'CSIDriver', metadata: { name: CSI_DRIVER }, spec: { attachRequired: false } },
 ];
 
-function nodeObjects(region: string, zone: string, time: string): Manifest[] {
-  const name = `${zone}-1`;
+function nodeObjects(
+  region: string,
+  zone: string,
+  index: number,
+  { storageType, volumesPerNode }: StorageSystem,
+  time: string,
+): Manifest[] {
+  const name = `${zone}-${index}`;
+  const driver = {
+    name: CSI_DRIVER,
+    nodeID: name,
+    ...(storageType !== 'instant' && { topologyKeys: [TOPOLOGY_KEYS[storageType]] }),
+    ...(storageType === 'cloud' && { allocatable: { count: volumesPerNode } }),
+  };
   const labels = {
     'kubernetes.io/hostname': name,
     'kubernetes.io/os': 'linux',
@@ -76,11 +87,16 @@ function nodeObjects(region: string, zone: string, time: string): Manifest[] {
       metadata: { name, labels },
       status: { capacity, allocatable: capacity, conditions: [ready] },
     },
-    { kind: 'CSINode', metadata: { name }, spec: { drivers: [{ name: CSI_DRIVER, nodeID: name }] } },
+    { kind: 'CSINode', metadata: { name }, spec: { drivers: [driver] } },
   ];
 }
 
-export function initialObjects({ name, hasSnapshots, bindingMode }: Installation, time: string): Manifest[] {
+export function initialObjects(
+  { name, hasSnapshots, bindingMode }: Installation,
+  storage: StorageSystem,
+  time: string,
+): Manifest[] {
+  const isCloud = storage.storageType === 'cloud';
   const snapshotClass = {
     kind: 'VolumeSnapshotClass',
     metadata: { name: 'disk', annotations: { [DEFAULT_SNAPSHOT_CLASS]: 'true' } },
@@ -89,7 +105,14 @@ export function initialObjects({ name, hasSnapshots, bindingMode }: Installation
   };
   return [
     ...SYSTEM_OBJECTS,
-    ...['a', 'b', 'c'].flatMap((zone) => nodeObjects(name, `${name}-${zone}`, time)),
+    {
+      kind: 'CSIDriver',
+      metadata: { name: CSI_DRIVER },
+      spec: { attachRequired: isCloud, ...(storage.storageType === 'local' && { storageCapacity: true }) },
+    },
+    ...['a', 'b', 'c'].flatMap((zone) =>
+      (isCloud ? [1, 2] : [1]).flatMap((index) => nodeObjects(name, `${name}-${zone}`, index, storage, time)),
+    ),
     {
       kind: 'StorageClass',
       metadata: { name: 'disk', annotations: { [DEFAULT_CLASS]: 'true' } },

@@ -359,7 +359,16 @@ export type NetworkPolicy = View<{
 
 export type Node = View<
   { unschedulable?: boolean; taints?: readonly { key: string; value?: string; effect: string }[] },
-  { conditions?: readonly Condition[] }
+  {
+    conditions?: readonly Condition[];
+    volumesInUse?: readonly string[];
+    volumesAttached?: readonly { name: string }[];
+  }
+>;
+
+export type VolumeAttachment = View<
+  { nodeName: string; source: { persistentVolumeName: string } },
+  { attached: boolean; attachError?: { message: string } } | undefined
 >;
 
 interface DataObject extends ApiObject {
@@ -381,6 +390,7 @@ export interface Views {
   Service: Service;
   StatefulSet: StatefulSet;
   StorageClass: StorageClass;
+  VolumeAttachment: VolumeAttachment;
   VolumeSnapshot: VolumeSnapshot;
   VolumeSnapshotContent: VolumeSnapshotContent;
 }

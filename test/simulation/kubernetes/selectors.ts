@@ -1,6 +1,13 @@
 /** Label and field selectors, as objects and as the text of a query. */
 import { NotModelled } from '../kernel/scheduler.ts';
-import { type LabelSelector, type Labels, Refusal, type Requirement } from './objects.ts';
+import {
+  type LabelSelector,
+  type Labels,
+  type Node,
+  type NodeSelector,
+  Refusal,
+  type Requirement,
+} from './objects.ts';
 
 export function meets({ operator, values = [] }: Requirement, value: string | undefined): boolean {
   switch (operator) {
@@ -49,3 +56,10 @@ export function parseLabelSelector(text: string | null): LabelSelector {
     throw new Refusal(400, 'BadRequest', `unable to parse requirement: Invalid value: "${invalid}"`);
   return { matchExpressions };
 }
+
+export const isSelected = ({ metadata }: Node, selector: NodeSelector | undefined): boolean =>
+  selector?.nodeSelectorTerms.some(
+    (term) =>
+      selects(term, metadata.labels) &&
+      (term.matchFields ?? []).every((field) => meets(field, metadata.name)),
+  ) ?? true;

@@ -4,7 +4,7 @@ import { WITH_ADD_ON } from '../actions/add-on.ts';
 import { ACTIONS } from '../actions/catalogue.ts';
 import { WITH_DATABASE } from '../actions/database.ts';
 import { type Dice, dice } from '../kernel/random.ts';
-import { type Setup, settingsOf } from '../sequence.ts';
+import { DEFAULT_SETUP, type Setup, settingsOf } from '../sequence.ts';
 import type { World } from '../world/world.ts';
 
 /** Within an operation, within a capture interval, and beyond the RPO. */
@@ -26,11 +26,14 @@ const SEARCH_LIMIT = 50_000;
 const FIRST_DATABASE_SEED = 10_000_000_000;
 /** Likewise for `WITH=addOn=…`. */
 const FIRST_ADD_ON_SEED = 2 * FIRST_DATABASE_SEED;
+/** Likewise for `WITH=storage=…`. */
+const FIRST_STORAGE_SEED = 3 * FIRST_DATABASE_SEED;
 
 export function randomSetup(seed: number): Setup {
   const random = dice(`setup ${seed}`);
   const protection = random.pick(['scenarios', 'both', 'policy', 'policy'] as const);
-  return {
+  const setup: Setup = {
+    ...DEFAULT_SETUP,
     timing: String(seed),
     applications: random.pick<Setup['applications']>([
       ['shop'],
@@ -56,8 +59,14 @@ export function randomSetup(seed: number): Setup {
     binding: random.pick(['Immediate', 'WaitForFirstConsumer']),
     operators: random.chance(0.15) ? 'sharded' : 'one',
     replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
-    database: 'none',
-    addOn: 'none',
+  };
+  if (seed >= FIRST_STORAGE_SEED) {
+    const storage = random.pick(['cloud', 'local'] as const);
+    // The applications themselves, and the volumes that their moves retain, must fit on one node.
+    return { ...setup, storage, volumesPerNode: random.pick([storage === 'cloud' ? 6 : 12, 25]) };
+  }
+  return {
+    ...setup,
     ...(seed >= FIRST_DATABASE_SEED && { applications: ['login'], replicator: 'none', database: 'cluster' }),
     ...(seed >= FIRST_ADD_ON_SEED && {
       database: 'none',
@@ -93,11 +102,12 @@ function enabledActions(random: Dice, setup: Setup): string[] {
 
 /** The next seeds whose runs enable all of the wanted actions and settings, such as `undo` and `copies=live`. */
 export function seedsWith(wanted: readonly string[], from: number, count: number): number[] {
-  const first = wanted.includes('database=cluster')
-    ? FIRST_DATABASE_SEED + (from % FIRST_DATABASE_SEED)
-    : wanted.some((one) => /^addOn=(?!none)/.test(one))
-      ? FIRST_ADD_ON_SEED + (from % FIRST_DATABASE_SEED)
-      : from;
+  const range = [
+    { setting: /^database=cluster/, start: FIRST_DATABASE_SEED },
+    { setting: /^addOn=(?!none)/, start: FIRST_ADD_ON_SEED },
+    { setting: /^storage=(?!instant)/, start: FIRST_STORAGE_SEED },
+  ].find(({ setting }) => wanted.some((one) => setting.test(one)));
+  const first = range === undefined ? from : range.start + (from % FIRST_DATABASE_SEED);
   const seeds: number[] = [];
   for (let seed = first; seeds.length < count; seed++) {
     if (seed - (seeds.at(-1) ?? first) > SEARCH_LIMIT)

@@ -16,7 +16,9 @@ export const RECEIVER_HOST = 'pager.invalid';
 export const REPLICATOR_HOST = 'replicator.invalid';
 export const SHARD = 'regions';
 
-export const RPO_SECONDS = 120;
+/** A copy from a cloud snapshot takes two minutes, and a point must stay within the RPO until the next is complete. */
+export const rpoSecondsOf = ({ storage, copies }: Setup): number =>
+  storage === 'cloud' && copies === 'snapshots' ? 360 : 120;
 export const HEALTH_INTERVAL_SECONDS = 5;
 export const CHECK_PERIOD_SECONDS = 300;
 
@@ -88,7 +90,7 @@ export function install({ objective, regions, laptop, setup }: World): void {
 }
 
 const REGIONS = { source: { region: 'west' }, recovery: { region: 'north' } };
-export const OBJECTIVES = { rpo: `${RPO_SECONDS}s`, rto: '20m' };
+export const objectivesOf = (setup: Setup): Fields => ({ rpo: `${rpoSecondsOf(setup)}s`, rto: '20m' });
 
 const template = (
   setup: Setup,
@@ -109,7 +111,11 @@ const template = (
       },
     },
   },
-  failover: { mode: setup.failover, maxDataLoss: '1h', stepTimeout: '90s' },
+  failover: {
+    mode: setup.failover,
+    maxDataLoss: '1h',
+    stepTimeout: setup.storage === 'cloud' ? '300s' : '90s',
+  },
 });
 
 export function scenarioSpec(setup: Setup, application: Application): Fields {
@@ -118,7 +124,7 @@ export function scenarioSpec(setup: Setup, application: Application): Fields {
   const replicators = webhookReplication(`https://${REPLICATOR_HOST}/`);
   return {
     ...REGIONS,
-    objectives: OBJECTIVES,
+    objectives: objectivesOf(setup),
     resources: { namespaces: [application] },
     replication: {
       ...replication,
@@ -136,13 +142,13 @@ export function scenarioSpec(setup: Setup, application: Application): Fields {
 export const partialScenarioSpec = (setup: Setup, application: Application): Fields => ({
   ...REGIONS,
   ...template(setup, [application]),
-  objectives: OBJECTIVES,
+  objectives: objectivesOf(setup),
   resources: { namespaces: [application], includeKinds: ['ConfigMap'] },
 });
 
 export const policySpec = (setup: Setup): Fields => ({
   ...REGIONS,
-  tiers: [{ name: 'all', objectives: OBJECTIVES }],
+  tiers: [{ name: 'all', objectives: objectivesOf(setup) }],
   template: template(setup, APPLICATIONS),
   ...(setup.addOn === 'missing' && { namespaces: { ignore: [ADD_ON] } }),
 });
@@ -150,6 +156,6 @@ export const policySpec = (setup: Setup): Fields => ({
 export const addOnScenarioSpec = (setup: Setup): Fields => ({
   ...REGIONS,
   ...template(setup, []),
-  objectives: OBJECTIVES,
+  objectives: objectivesOf(setup),
   resources: { namespaces: [ADD_ON] },
 });

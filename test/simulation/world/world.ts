@@ -15,7 +15,7 @@ import { APPLICATION_IMAGE, applicationNamed, runningWorkloads } from './applica
 import { ModelDatabase } from './database.ts';
 import { type Dns, modelDns } from './dns.ts';
 import { Faults } from './faults.ts';
-import { SHARD } from './installation.ts';
+import { rpoSecondsOf, SHARD } from './installation.ts';
 import { Operator } from './operator.ts';
 import { Truth } from './truth.ts';
 
@@ -100,6 +100,10 @@ export class World {
 
   get now(): number {
     return this.scheduler.now;
+  }
+
+  get rpoSeconds(): number {
+    return rpoSecondsOf(this.setup);
   }
 
   cluster(name: string | undefined): ModelCluster {
@@ -195,7 +199,9 @@ export class World {
       dice: this.dice.fork(name),
       hasAntipodeCrds: name === 'objective',
       hasSnapshots: setup.copies === 'snapshots',
-      bindingMode: setup.binding,
+      bindingMode: setup.storage === 'instant' ? setup.binding : 'WaitForFirstConsumer',
+      storageType: setup.storage,
+      volumesPerNode: setup.volumesPerNode,
     });
     cluster.api.onChange(({ object }) => {
       const application = applicationNamed(object.metadata.namespace);

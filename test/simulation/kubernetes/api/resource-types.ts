@@ -82,6 +82,7 @@ export const BUILT_IN_TYPES: readonly ResourceType[] = [
   served('networking.k8s.io/v1', ['NetworkPolicy'], 'generation'),
   served('networking.k8s.io/v1', ['IngressClass'], 'cluster', 'generation'),
   served('storage.k8s.io/v1', ['CSIDriver', 'CSINode', 'StorageClass', 'VolumeAttachment'], 'cluster'),
+  served('storage.k8s.io/v1', ['CSIStorageCapacity']),
   served('scheduling.k8s.io/v1', ['PriorityClass'], 'cluster', 'generation'),
   served('rbac.authorization.k8s.io/v1', ['Role', 'RoleBinding']),
   served('rbac.authorization.k8s.io/v1', ['ClusterRole', 'ClusterRoleBinding'], 'cluster'),

@@ -8,14 +8,14 @@ import {
   type VolumeSnapshot,
   type VolumeSnapshotContent,
 } from '../objects.ts';
-import { boundVolume, CSI_DRIVER, type StorageSystem } from '../storage-system.ts';
+import { allocate, boundVolume, CSI_DRIVER, POOL_IS_FULL, type StorageSystem } from '../storage-system.ts';
 import type { Enqueue, Manager } from './manager.ts';
 
 export const DEFAULT_SNAPSHOT_CLASS = 'snapshot.storage.kubernetes.io/is-default-class';
 const SNAPSHOT_PROTECTION = 'snapshot.storage.kubernetes.io/volumesnapshot-as-source-protection';
 const CONTENT_PROTECTION = 'snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection';
 const SOURCE_PROTECTION = 'snapshot.storage.kubernetes.io/pvc-as-source-protection';
-const UPLOAD_MILLIS = 500;
+const UPLOAD_MILLIS = { instant: 500, local: 500, cloud: 90_000 };
 
 const belongsTo = (
   { spec: { volumeSnapshotRef: reference } }: VolumeSnapshotContent,
@@ -57,6 +57,9 @@ export function runSnapshots(manager: Manager, storage: StorageSystem): void {
     if (isGone || isTerminating(object))
       enqueueContent(api.get('VolumeSnapshotContent', '', contentNameOf(object)));
     if (isGone || object.status?.readyToUse) releaseSource(sourceOf(manager, object));
+  });
+  manager.on('CSIStorageCapacity', () => {
+    for (const content of api.all('VolumeSnapshotContent')) enqueueContent(content);
   });
   for (const kind of ['PersistentVolumeClaim', 'VolumeSnapshotClass'])
     manager.on(kind, ({ object }) => {
@@ -180,7 +183,10 @@ function reconcileContent(
   const snapshot = api.get('VolumeSnapshot', reference.namespace, reference.name);
   if (isTerminating(content)) {
     if (snapshot !== undefined && snapshot.metadata.uid === reference.uid && !isTerminating(snapshot)) return;
-    if (deletionPolicy === 'Delete') storage.snapshots.delete(snapshotHandle);
+    if (deletionPolicy === 'Delete') {
+      storage.snapshots.delete(snapshotHandle);
+      storage.allocations.delete(snapshotHandle);
+    }
     manager.setFinalizer(content, CONTENT_PROTECTION, false);
     return;
   }
@@ -188,9 +194,10 @@ function reconcileContent(
   if (status?.readyToUse) return;
   if (status?.creationTime !== undefined) {
     const age = api.now - Math.round(status.creationTime / 1e6);
+    const upload = UPLOAD_MILLIS[storage.storageType];
     // A clock that was set back must not delay the upload.
-    return age >= 0 && age < UPLOAD_MILLIS
-      ? enqueue(content, UPLOAD_MILLIS - age)
+    return age >= 0 && age < upload
+      ? enqueue(content, upload - age)
       : manager.setStatus(content, { readyToUse: true });
   }
   const files = storage.snapshots.get(snapshotHandle) ?? storage.disks.get(source.volumeHandle ?? '')?.files;
@@ -198,6 +205,9 @@ function reconcileContent(
     const message = `Failed to check and update snapshot content: can not find ${source.volumeHandle ?? `snapshot for snapshotID ${snapshotHandle}`}`;
     return manager.setStatus(content, { readyToUse: false, error: { message } });
   }
+  const original = storage.allocations.get(source.volumeHandle ?? '');
+  if (original !== undefined && !allocate(storage, snapshotHandle, original))
+    return manager.setStatus(content, { readyToUse: false, error: { message: POOL_IS_FULL } });
   storage.snapshots.set(snapshotHandle, files);
   const restoreSize = bytesOf((snapshot && sourceOf(manager, snapshot)?.status.capacity?.storage) ?? '0');
   manager.setStatus(content, {

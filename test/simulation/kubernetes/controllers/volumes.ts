@@ -8,11 +8,23 @@ import {
   type PersistentVolumeClaim as Claim,
   claimNamesOf,
   isTerminating,
+  type NodeSelector,
   namespaceOf,
   type PersistentVolume,
 } from '../objects.ts';
 import { selects } from '../selectors.ts';
-import { CSI_DRIVER, diskIdOf, diskOfClaim, type StorageSystem } from '../storage-system.ts';
+import {
+  allocate,
+  attachmentsOf,
+  boundVolume,
+  CSI_DRIVER,
+  diskIdOf,
+  diskOfClaim,
+  POOL_IS_FULL,
+  type StorageSystem,
+  TOPOLOGY_KEYS,
+  uniqueNameOf,
+} from '../storage-system.ts';
 import type { Manager } from './manager.ts';
 
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -76,6 +88,9 @@ export function runVolumes(manager: Manager, storage: StorageSystem): () => void
     enqueueClaim(reference && api.get('PersistentVolumeClaim', reference.namespace, reference.name));
   });
   for (const kind of ['PersistentVolume', 'StorageClass', 'VolumeSnapshot']) manager.on(kind, retry);
+  manager.on('VolumeAttachment', ({ isGone }) => {
+    if (isGone) for (const volume of api.all('PersistentVolume')) enqueueVolume(volume);
+  });
   manager.on('Pod', ({ object, isGone }) => {
     if (isGone)
       for (const name of claimNamesOf(object))
@@ -156,6 +171,9 @@ function provision(manager: Manager, storage: StorageSystem, claim: Claim, stora
     spec: { accessModes, volumeMode, resources },
   } = claim;
   const id = `vol-${uid}`;
+  const node = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
+  if (node === '' && storage.storageType !== 'instant')
+    throw new NotModelled('immediate binding with a topology');
   // After a restore of etcd the disk may exist already.
   if (!storage.disks.has(id)) {
     const files =
@@ -164,6 +182,9 @@ function provision(manager: Manager, storage: StorageSystem, claim: Claim, stora
         : 'rpc error: code = ResourceExhausted desc = the disk quota is used up';
     if (typeof files === 'string')
       return fail(`failed to provision volume with StorageClass "${storageClassName}": ${files}`);
+    const refusal = storage.storageType === 'local' && allocateLocally(manager, storage, claim, id, node);
+    if (refusal)
+      return fail(`failed to provision volume with StorageClass "${storageClassName}": ${refusal}`);
     storage.disks.set(id, { id, files });
   }
   manager.create({
@@ -177,8 +198,46 @@ function provision(manager: Manager, storage: StorageSystem, claim: Claim, stora
       claimRef: claimRefTo(claim),
       persistentVolumeReclaimPolicy: reclaimPolicy,
       csi: { driver: provisioner, volumeHandle: id },
+      nodeAffinity: affinityTo(manager.api, storage, node),
     },
   });
+}
+
+function affinityTo(
+  api: ApiServer,
+  { storageType }: StorageSystem,
+  node: string,
+): { required: NodeSelector } | undefined {
+  if (storageType === 'instant') return undefined;
+  const key = TOPOLOGY_KEYS[storageType];
+  const values = [api.get('Node', '', node)?.metadata.labels?.[key] ?? ''];
+  return { required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values }] }] } };
+}
+
+/** @returns why the node's pool cannot hold the volume */
+function allocateLocally(
+  manager: Manager,
+  storage: StorageSystem,
+  claim: Claim,
+  id: string,
+  node: string,
+): string | undefined {
+  const source = storage.allocations.get(sourceHandleOf(manager.api, claim));
+  if (source !== undefined && source.node !== node)
+    return `rpc error: code = InvalidArgument desc = the source is on node ${source.node}`;
+  if (allocate(storage, id, { node, bytes: bytesOf(claim.spec.resources.requests.storage) }))
+    return undefined;
+  // The provisioner lets the scheduler choose again only after ResourceExhausted.
+  manager.patch(claim, { metadata: { annotations: { [SELECTED_NODE]: null } } });
+  return POOL_IS_FULL;
+}
+
+function sourceHandleOf(api: ApiServer, claim: Claim): string {
+  const { kind, name = '' } = claim.spec.dataSource ?? {};
+  if (kind !== 'VolumeSnapshot')
+    return boundVolume(api, namespaceOf(claim), name)?.spec.csi?.volumeHandle ?? '';
+  const content = api.get(kind, namespaceOf(claim), name)?.status?.boundVolumeSnapshotContentName ?? '';
+  return api.get('VolumeSnapshotContent', '', content)?.status?.snapshotHandle ?? '';
 }
 
 /** @returns the content of a new volume, or why its data source cannot be read */
@@ -192,11 +251,10 @@ function initialFiles(api: ApiServer, storage: StorageSystem, claim: Claim): Fil
   const snapshot = api.get(kind, namespaceOf(claim), name);
   if (snapshot?.status?.readyToUse !== true) return `snapshot ${name} is not Ready`;
   if (isTerminating(snapshot)) return `snapshot ${name} is currently being deleted`;
-  const { boundVolumeSnapshotContentName = '', restoreSize = '0' } = snapshot.status;
+  const { restoreSize = '0' } = snapshot.status;
   if (bytesOf(resources.requests.storage) < bytesOf(restoreSize))
     return `requested volume size is less than the size of the source snapshot ${name}`;
-  const handle =
-    api.get('VolumeSnapshotContent', '', boundVolumeSnapshotContentName)?.status?.snapshotHandle ?? '';
+  const handle = sourceHandleOf(api, claim);
   return (
     storage.snapshots.get(handle) ?? `rpc error: code = NotFound desc = snapshot ${handle} does not exist`
   );
@@ -214,6 +272,8 @@ function reconcileVolume(manager: Manager, storage: StorageSystem, volume: Persi
   // The provisioner acts only once it has seen the volume released, and only on its own volumes.
   if (isReclaimed && csi !== undefined && annotations?.[PROVISIONED_BY] === CSI_DRIVER) {
     if (volume.status.phase !== 'Released') return;
+    if (attachmentsOf(manager.api).some(({ uniqueName }) => uniqueName === uniqueNameOf(volume))) return;
+    storage.allocations.delete(csi.volumeHandle);
     storage.disks.delete(csi.volumeHandle);
     manager.api.remove(volume);
   }

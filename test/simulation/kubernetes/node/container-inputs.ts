@@ -5,12 +5,13 @@ import type { ApiServer } from '../api-server.ts';
 import { at } from '../json.ts';
 import { type ContainerSpec, type DataReference, namespaceOf, type Pod, type PodVolume } from '../objects.ts';
 import type { Container } from '../program.ts';
-import { diskOfClaim, type StorageSystem } from '../storage-system.ts';
+import { isSelected } from '../selectors.ts';
+import { csiVolumesOf, diskOfClaim, type StorageSystem, uniqueNameOf } from '../storage-system.ts';
 
 export type Inputs = Pick<Container, 'environment' | 'disks' | 'files'>;
 
 export interface MissingInput {
-  readonly missing: 'volume' | 'variable';
+  readonly missing: 'volume' | 'attachment' | 'variable';
   readonly message: string;
 }
 
@@ -23,6 +24,8 @@ export function inputsOf(
   pod: Pod,
   container: ContainerSpec,
 ): Inputs | MissingInput {
+  const unreachable = unreachableVolume(api, storage, pod);
+  if (unreachable !== undefined) return unreachable;
   const problems: string[] = [];
   const read = reader(api, namespaceOf(pod), problems);
   const [disks, files] = [new Map<string, Disk>(), new Map<string, string>()];
@@ -52,6 +55,24 @@ export function inputsOf(
   return problems[0] === undefined
     ? { environment, disks, files }
     : { missing: 'variable', message: problems[0] };
+}
+
+function unreachableVolume(api: ApiServer, storage: StorageSystem, pod: Pod): MissingInput | undefined {
+  const node = api.get('Node', '', pod.spec.nodeName ?? '');
+  for (const volume of csiVolumesOf(api, pod)) {
+    if (node !== undefined && !isSelected(node, volume.spec.nodeAffinity?.required))
+      return {
+        missing: 'volume',
+        message: `MountVolume.NodeAffinity check failed for volume "${volume.metadata.name}"`,
+      };
+    const name = uniqueNameOf(volume);
+    const isAttached =
+      node?.status.volumesInUse?.includes(name) &&
+      node.status.volumesAttached?.some((one) => one.name === name);
+    if (storage.storageType === 'cloud' && !isAttached)
+      return { missing: 'attachment', message: `${name} is not attached` };
+  }
+  return undefined;
 }
 
 /** The reader adds to `problems` if a required object or key is missing. */

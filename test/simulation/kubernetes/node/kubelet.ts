@@ -2,7 +2,7 @@
 import type { Manager } from '../controllers/manager.ts';
 import { hasEnded, isTerminating, namespaceOf, type Pod } from '../objects.ts';
 import type { Program } from '../program.ts';
-import type { StorageSystem } from '../storage-system.ts';
+import type { StorageSystem, VolumeUser } from '../storage-system.ts';
 import { type Host, PodWorker } from './pod-worker.ts';
 
 export class Kubelet {
@@ -33,6 +33,14 @@ export class Kubelet {
         for (const { pod, obstacle } of this.#workers.values())
           if (obstacle !== undefined && namespaceOf(pod) === namespaceOf(object)) enqueue(pod);
       });
+    manager.on('Node', ({ object }) => {
+      for (const { pod, obstacle } of this.#workers.values())
+        if (obstacle !== undefined && pod.spec.nodeName === object.metadata.name) enqueue(pod);
+    });
+  }
+
+  volumeUsers(): VolumeUser[] {
+    return [...this.#workers.values(), ...this.#abandoned].filter(({ pod }) => !hasEnded(pod));
   }
 
   runningPods(): Pod[] {

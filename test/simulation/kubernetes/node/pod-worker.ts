@@ -7,11 +7,12 @@ import {
   type ContainerStatus,
   isTerminating,
   namespaceOf,
+  type PersistentVolume,
   type Pod,
   timestamp,
 } from '../objects.ts';
 import type { Program } from '../program.ts';
-import type { StorageSystem } from '../storage-system.ts';
+import { csiVolumesOf, type StorageSystem } from '../storage-system.ts';
 import { type Inputs, inputsOf } from './container-inputs.ts';
 
 export interface Host {
@@ -45,6 +46,7 @@ export class PodWorker {
   pod: Pod;
   /** Why a container cannot start. */
   obstacle: string | undefined;
+  volumes: readonly PersistentVolume[] = [];
   readonly #host: Host;
   readonly #address: string;
   readonly #slots: readonly Slot[];
@@ -134,13 +136,15 @@ export class PodWorker {
 
   #tryStart(slot: Slot): void {
     const { manager, storage, enqueue } = this.#host;
+    this.volumes = csiVolumesOf(manager.api, this.pod);
     const remaining = slot.notBefore - manager.scheduler.now;
     if (remaining > 0) return enqueue(this.pod, remaining);
     const inputs = inputsOf(manager.api, storage, this.pod, slot.spec);
     if (!('missing' in inputs)) return this.#start(slot, inputs);
     const { missing, message } = inputs;
     if (missing === 'variable') slot.state = { waiting: { reason: 'CreateContainerConfigError', message } };
-    else if (message !== this.obstacle) manager.warn(this.pod, 'FailedMount', message);
+    else if (missing === 'volume' && message !== this.obstacle)
+      manager.warn(this.pod, 'FailedMount', message);
     this.obstacle = message;
   }
 
