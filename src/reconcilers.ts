@@ -1,6 +1,8 @@
 /** Creates the operator's reconcilers and passes them their dependencies. */
 
+import { at } from './api/fields.ts';
 import type { DRScenarioSpec } from './api/v1alpha1/dr-scenario.ts';
+import { autoscaling } from './api/v1alpha1/region-health.ts';
 import type { DeclareJob } from './controllers/background-jobs.ts';
 import { drExecutionReconciler } from './controllers/dr-execution/controller.ts';
 import { createHookRuns } from './controllers/dr-execution/hook-runs.ts';
@@ -93,7 +95,11 @@ export function createReconcilers(
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
-  const moverServices = { secrets, random, slots: createSlots(), transfers };
+  const autoscalingOf = (name: string) => {
+    const region = watched.regions().find(({ metadata }) => metadata.name === name);
+    return autoscaling.optional().safeParse(at(region, 'spec', 'autoscaling')).data;
+  };
+  const moverServices = { autoscalingOf, secrets, random, slots: createSlots(), transfers };
   const access = createScenarioAccess({
     regions: watched.regions,
     policy: options.access,

@@ -99,7 +99,7 @@ const limit = z.union([z.int(), z.string().max(32)]).meta({
   ],
 });
 
-const autoscaling = z.object({
+export const autoscaling = z.object({
   limits: z
     .object({
       cpu: limit.optional().describe('Total CPU of all nodes, e.g. `200`.'),

@@ -83,3 +83,32 @@ test.for([
 ] as const)('a mover tolerates no more than it must to read a volume if %s', ([, volume, all, keys]) => {
   expect(tolerationsFor(volume, all)).toEqual(keys.map((key) => ({ key, operator: 'Exists' })));
 });
+
+const [ZONE, DISK_ZONE] = ['topology.kubernetes.io/zone', 'topology.ebs.csi.aws.com/zone'];
+const inZoneA = [anObject('Node', 'a', { metadata: { labels: { [HOST]: 'a', [ZONE]: 'a', pool: 'db' } } })];
+const zoneB = { matchExpressions: [{ key: DISK_ZONE, operator: 'In', values: ['b'] }] };
+const diskInZoneB = anObject('PersistentVolume', 'disk', {
+  spec: { nodeAffinity: { required: { nodeSelectorTerms: [zoneB] } } },
+});
+
+test.for([
+  ['a disk in a zone that can get a node', diskInZoneB, { pool: 'db' }, true, false],
+  ['a disk in an empty zone without an autoscaler', diskInZoneB, {}, false, true],
+  ['a disk in a zone that the workload excludes', diskInZoneB, { [ZONE]: 'a' }, true, true],
+  ['a disk whose workload needs an existing node', diskInZoneB, { [HOST]: 'a' }, true, true],
+  ['a local volume of a removed node', volumeOn('b'), {}, true, true],
+] as const)('whether %s is misplaced', ([, volume, nodeSelector, isAutoscaled, expected]) => {
+  expect(isMisplaced(volume, workloadWith({ nodeSelector }), inZoneA, isAutoscaled)).toBe(expected);
+});
+
+test('a volume in a zone without nodes still attracts its siblings and repels other replicas', () => {
+  const term = { topologyKey: ZONE, labelSelector: { matchLabels: { app: 'db' } } };
+  const workload = workloadWith({ affinity: { podAntiAffinity: { [REQUIRED]: [term] } } });
+  const placed = (relatives: object) =>
+    termsOf(firstPodScheduling(workload, { siblings: [], replicas: [], ...relatives }, inZoneA, true));
+
+  expect(placed({ siblings: [diskInZoneB] })).toEqual([zoneB]);
+  expect(placed({ replicas: [diskInZoneB] })).toEqual([
+    { matchExpressions: [{ key: ZONE, operator: 'NotIn', values: ['b'] }] },
+  ]);
+});

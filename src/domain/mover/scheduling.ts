@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { nodeExclusion, taintsOf } from '../feasibility/capacity-nodes.ts';
 import { matches, selectorAt } from '../graph/labels.ts';
 import { type PodTemplate, podTemplatesOf } from '../graph/pod-template.ts';
-import { conditionOf } from '../graph/readiness/verdict.ts';
+import { isReady } from '../health/nodes.ts';
 
 export interface Workload {
   /** Undefined if no workload of the recovery point mounts the PVC. */
@@ -93,13 +93,13 @@ function allows(pod: Fields, node: KubeObject, taints: readonly unknown[]): bool
 const lastingTaints = (node: KubeObject): readonly unknown[] =>
   taintsOf(node).filter((taint) => textAt(taint, 'key')?.startsWith('node.kubernetes.io/') !== true);
 
-const nodesFor = (pod: Fields, nodes: readonly KubeObject[]): readonly KubeObject[] =>
+export const nodesFor = (pod: Fields, nodes: readonly KubeObject[]): readonly KubeObject[] =>
   nodes.filter((node) => allows(pod, node, lastingTaints(node)));
 
 const termsOf = (volume: KubeObject): readonly unknown[] =>
   arrayAt(volume, 'spec', 'nodeAffinity', 'required', 'nodeSelectorTerms');
 
-function nodesReaching(volume: KubeObject, nodes: readonly KubeObject[]): readonly KubeObject[] {
+export function nodesReaching(volume: KubeObject, nodes: readonly KubeObject[]): readonly KubeObject[] {
   const nodeSelectorTerms = termsOf(volume);
   const pod = { affinity: { nodeAffinity: { [REQUIRED]: { nodeSelectorTerms } } } };
   return nodeSelectorTerms.length === 0 ? nodes : nodes.filter((node) => allows(pod, node, []));
@@ -107,14 +107,59 @@ function nodesReaching(volume: KubeObject, nodes: readonly KubeObject[]): readon
 
 export const isTiedToNodes = (volume: KubeObject): boolean => termsOf(volume).length > 0;
 
-/** Whether the workload has nodes, but none of them reaches the volume. */
+type Area = Readonly<Record<string, string>>;
+
+/** Drivers have their own keys for the same zones, such as `topology.gke.io/zone`. Any other key may name one node. */
+const levelOf = (key: string): string | undefined => /(?:^|\/)(zone|region|location)$/.exec(key)?.[1];
+
+/** The zones or regions in which any node reaches the volume. */
+const areasOf = (volume: KubeObject): readonly Area[] =>
+  termsOf(volume)
+    .filter((term) => arrayAt(term, 'matchFields').length === 0)
+    .flatMap((term) => arrayAt(term, 'matchExpressions').reduce<readonly Area[]>(narrowed, [{}]));
+
+function narrowed(areas: readonly Area[], expression: unknown): readonly Area[] {
+  const level = levelOf(textAt(expression, 'key') ?? '');
+  if (level === undefined || textAt(expression, 'operator') !== 'In') return [];
+  return areas.flatMap((area) =>
+    arrayAt(expression, 'values').map((value) => ({ ...area, [level]: String(value) })),
+  );
+}
+
+/** The node that an autoscaler would add in an area, modelled on an existing one. */
+function addedIn(area: Area, node: KubeObject): KubeObject {
+  const labels = Object.entries(node.metadata.labels ?? {}).map(
+    ([key, value]) => [key, area[levelOf(key) ?? ''] ?? value] as const,
+  );
+  return {
+    ...node,
+    metadata: { name: '', labels: { ...Object.fromEntries(labels), 'kubernetes.io/hostname': '' } },
+  };
+}
+
+/** Whether the workload has nodes, but none of them reaches the volume, nor would one that an autoscaler adds. */
 export function isMisplaced(
   volume: KubeObject,
   { template }: Workload,
   nodes: readonly KubeObject[],
+  isAutoscaled = false,
 ): boolean {
-  const usable = nodesFor(nodeConstraints(template?.spec), nodes);
-  return usable.length > 0 && nodesReaching(volume, usable).length === 0;
+  const pod = nodeConstraints(template?.spec);
+  const usable = nodesFor(pod, nodes);
+  if (usable.length === 0 || nodesReaching(volume, usable).length > 0) return false;
+  return (
+    !isAutoscaled ||
+    !areasOf(volume).some((area) => usable.some((node) => allows(pod, addedIn(area, node), [])))
+  );
+}
+
+/** Narrows a Pod's constraints to the nodes that reach a volume, unless none of those works. */
+export function besideVolume(pod: Fields, volume: KubeObject, nodes: readonly KubeObject[]): Fields {
+  if (!isTiedToNodes(volume) || !nodesReaching(volume, nodesFor(pod, nodes)).some(isReady)) return pod;
+  const own = fieldsAt(pod, 'affinity', 'nodeAffinity');
+  const terms = arrayAt(own, REQUIRED, 'nodeSelectorTerms');
+  const nodeSelectorTerms = terms.length === 0 ? termsOf(volume) : intersect(terms, termsOf(volume));
+  return { ...pod, affinity: { nodeAffinity: { ...own, [REQUIRED]: { nodeSelectorTerms } } } };
 }
 
 const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
@@ -131,7 +176,7 @@ export function tolerationsFor(
   const reaching = nodesReaching(volume, nodes).filter(
     (node) => allows(pod, node, []) && node.metadata.labels?.['kubernetes.io/os'] !== 'windows',
   );
-  const ready = reaching.filter((node) => conditionOf(node, 'Ready')?.status === 'True');
+  const ready = reaching.filter(isReady);
   const [easiest] = (ready.length > 0 ? ready : reaching)
     .map((node) => ({
       lasting: lastingTaints(node).filter((taint) => !allows(pod, node, [taint])),
@@ -153,12 +198,13 @@ export function firstPodScheduling(
   workload: Workload,
   relatives: Relatives,
   nodes: readonly KubeObject[],
+  isAutoscaled = false,
 ): Fields {
   const { template } = workload;
   const constraints = nodeConstraints(template?.spec);
   const own = fieldsAt(constraints, 'affinity', 'nodeAffinity');
   const anchors = relatives.siblings.filter(
-    (volume) => isTiedToNodes(volume) && !isMisplaced(volume, workload, nodes),
+    (volume) => isTiedToNodes(volume) && !isMisplaced(volume, workload, nodes, isAutoscaled),
   );
   const avoided = (template === undefined || anchors.length > 0 ? [] : spreadOf(template)).flatMap(
     ({ key, isRequired }) => {
@@ -182,7 +228,10 @@ export function firstPodScheduling(
 
 /** The one value of a topology key to which a volume is tied, if there is one. */
 function domainOf(volume: KubeObject, key: string, nodes: readonly KubeObject[]): string | undefined {
-  const values = new Set(nodesReaching(volume, nodes).map(({ metadata }) => metadata.labels?.[key]));
+  const ofNodes = nodesReaching(volume, nodes).map(({ metadata }) => metadata.labels?.[key]);
+  const values = new Set(
+    ofNodes.length > 0 ? ofNodes : areasOf(volume).map((area) => area[levelOf(key) ?? '']),
+  );
   return isTiedToNodes(volume) && values.size === 1 ? [...values][0] : undefined;
 }
 

@@ -29,6 +29,7 @@ export const VOLUME = { group: '', kind: 'PersistentVolume' } as const;
 export const NAMESPACE = { group: '', kind: 'Namespace' } as const;
 export const SECRET = { group: '', kind: 'Secret' } as const;
 export const CSI_NODE = { group: 'storage.k8s.io', kind: 'CSINode' } as const;
+export const ATTACHMENT = { group: 'storage.k8s.io', kind: 'VolumeAttachment' } as const;
 export const NODE = { group: '', kind: 'Node' } as const;
 export const POD = { group: '', kind: 'Pod' } as const;
 export const EVENT = { group: '', kind: 'Event' } as const;

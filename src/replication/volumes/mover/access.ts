@@ -2,6 +2,7 @@
 
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import {
   keyOfRepository,
   NEEDS_BUCKET,
@@ -41,6 +42,8 @@ export interface MoverServices {
   readonly random: Random;
   readonly slots: Slots;
   readonly transfers: Transfers;
+  /** From the RegionHealth, which a recovery without the operator does not have. */
+  readonly autoscalingOf?: (region: string) => Autoscaling | undefined;
 }
 
 /** The mover of one store. */

@@ -29,6 +29,7 @@ import {
   whyUnsuitable,
 } from './staging.ts';
 import { startFill } from './start-fill.ts';
+import { stopAwaitingNode } from './volume-reach.ts';
 
 export type Outcome =
   | StagingProgress
@@ -109,6 +110,7 @@ async function perform(
         : started;
     }
     case 'AwaitStart':
+      if (await stopAwaitingNode(action.staged, action.pod, staging, signal)) return undefined;
       return describeStart(action, action.age, staging, signal);
     case 'AwaitResult':
       return describeRun(action, action.age, staging, signal);

@@ -8,7 +8,12 @@ import { trackingPeriodOf } from '../../../domain/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../domain/mover/daily-read.ts';
 import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
-import { nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
+import {
+  besideVolume,
+  isTiedToNodes,
+  nodeConstraints,
+  tolerationsFor,
+} from '../../../domain/mover/scheduling.ts';
 import {
   isReadWriteMany,
   isUnpinnedHostPath,
@@ -19,12 +24,13 @@ import type { BackupOperation, MoverResult, MoverTask, SqliteOutcome } from '../
 import { contentIdOf } from '../../../domain/mover/volume-evidence.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { between, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
+import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
 import type { OnlinePart } from '../../databases/online-backup.ts';
-import { NODE, POD } from '../kinds.ts';
+import { NODE, POD, STORAGE_CLASS } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
@@ -34,7 +40,7 @@ import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from './mar
 import { runPod, type Watching } from './pods.ts';
 import { withCleanup } from './remove.ts';
 import { abandonedLocks, exclusively, pruneHost } from './repository-lock.ts';
-import { type CloneSource, createAlias, createClone } from './source-volumes.ts';
+import { type CloneSource, cloneClassOf, createAlias, createClone } from './source-volumes.ts';
 
 export interface EarlierCopy {
   readonly restic: ResticCopy;
@@ -264,7 +270,7 @@ async function placementOf(
   const spec = at(user, 'spec');
   const seLinuxLevel = seLinuxLevelOf(spec, claim.metadata.name);
   if (clone !== undefined)
-    return { scheduling: await schedulingOfClone(request.volume, spec, region, signal), seLinuxLevel };
+    return { scheduling: await schedulingOfClone(clone, request.volume, spec, region, signal), seLinuxLevel };
   const { namespace = '', name } = claim.metadata;
   const usersNow = async (guardSignal: AbortSignal) =>
     podsUsingPvc(name, await listOf(region, POD, { namespace }, guardSignal));
@@ -289,6 +295,7 @@ async function placementOf(
 
 /** A clone of local storage is on the node of its volume, where a Pod may still run after a cordon or a new taint. */
 async function schedulingOfClone(
+  clone: CloneSource,
   volume: KubeObject,
   podSpec: unknown,
   region: Cluster,
@@ -297,9 +304,15 @@ async function schedulingOfClone(
   const constraints = nodeConstraints(podSpec);
   const name = textAt(podSpec, 'nodeName');
   const own = name === undefined ? undefined : await getOne(region, NODE, { name }, signal);
-  if (own !== undefined && tolerationsFor(volume, [own], constraints).length === 0) return constraints;
-  const added = tolerationsFor(volume, await listOf(region, NODE, {}, signal), constraints);
-  return { ...constraints, tolerations: [...arrayAt(constraints, 'tolerations'), ...added] };
+  const isOwnUsable = own !== undefined && tolerationsFor(volume, [own], constraints).length === 0;
+  const nodes = isOwnUsable ? [own] : await listOf(region, NODE, {}, signal);
+  const added = tolerationsFor(volume, nodes, constraints);
+  const pod = { ...constraints, tolerations: [...arrayAt(constraints, 'tolerations'), ...added] };
+  const className = cloneClassOf(clone) ?? '';
+  if (className === '' || !isTiedToNodes(volume)) return pod;
+  // With immediate binding the provisioner places the clone, perhaps in another zone, and the Pod must follow it.
+  const storageClass = await getOne(region, STORAGE_CLASS, { name: className }, signal);
+  return waitsForConsumer(storageClass) ? besideVolume(pod, volume, nodes) : pod;
 }
 
 async function schedulingOfUnused(

@@ -89,3 +89,26 @@ test.each([
 
   expect(source.all(VOLUME)).toMatchObject([{ spec: { persistentVolumeReclaimPolicy: policy } }]);
 });
+
+test.for([
+  ['key', 'storage', true],
+  ['copied', '{pvc.namespace}', true],
+  ['key', '{pvc.namespace}', false],
+  ['{pvc.name}', 'storage', false],
+  ["{pvc.annotations['example.com/key']}", 'storage', false],
+] as const)('a class with the Secret %s in %s can be cloned: %s', async ([name, namespace, expected]) => {
+  const source = memoryCluster('eu-west', { '': ['Secret'], 'storage.k8s.io': ['StorageClass'] });
+  const parameters = {
+    'csi.storage.k8s.io/node-stage-secret-name': name.replace('{', '${'),
+    'csi.storage.k8s.io/node-stage-secret-namespace': namespace.replace('{', '${'),
+  };
+  source.put(anObject('Secret', 'antipode-data/copied'), {
+    ...anObject('StorageClass', 'fast', { apiVersion: 'storage.k8s.io/v1' }),
+    parameters,
+  });
+  const workspace = { ...withVolume('', {}), region: source.cluster };
+
+  expect(await whyNotCloneable(cloneOf('disks'), workspace, signal)).toEqual(
+    expected ? undefined : expect.stringContaining('node-stage-secret'),
+  );
+});

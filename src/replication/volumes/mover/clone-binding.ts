@@ -1,4 +1,5 @@
 /** Kubernetes ignores `dataSource` when it binds a PVC, so a clone can get an unused volume with unrelated data. */
+
 import { textAt } from '../../../api/fields.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
@@ -6,6 +7,7 @@ import { isCloneInProgress } from '../../../domain/volumes/provisioning.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
 import { EVENT, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { whySecretIsMissing } from './class-secrets.ts';
 import { isProvisionedFor, volumeOfClaim } from './remove.ts';
 import { type CloneSource, cloneClaim, type Workspace } from './source-volumes.ts';
 
@@ -24,10 +26,13 @@ export async function whyNotCloneable(
     listOf(region, VOLUME, {}, signal),
   ]);
   const { cloneStorageClass } = source.properties;
-  const requested = classes.find(({ metadata }) => metadata.name === cloneStorageClass);
+  const requested = classes.find(({ metadata }) => metadata.name === storageClassOf(clone)?.name);
   // Another provisioner may ignore the data source, and the copy would then be of an empty volume.
   if (cloneStorageClass !== undefined && textAt(requested, 'provisioner') !== source.driver)
     return `${region.name} has no StorageClass ${cloneStorageClass} with the provisioner ${source.driver}. Create it, or change cloneStorageClass in spec.replication.volumes.drivers`;
+  const secretProblem = requested && (await whySecretIsMissing(clone, requested, region, signal));
+  if (secretProblem !== undefined)
+    return `${secretProblem}. Use the strategy SnapshotHandle, or set cloneStorageClass or clone: Never for ${source.driver} in spec.replication.volumes.drivers`;
   const unused = unusedVolumeFor({ claim: clone, classes, volumes });
   return (
     unused &&

@@ -106,12 +106,18 @@ export interface CloneSource {
   readonly all: readonly TakenSnapshot[];
 }
 
+export const cloneClassOf = ({
+  claim,
+  properties,
+}: Pick<CloneSource, 'claim' | 'properties'>): string | undefined =>
+  properties.cloneStorageClass ?? storageClassOf(claim)?.name;
+
 /** The PVC for a clone, without its data source. */
 export function cloneClaim(
   { claim, properties }: Pick<CloneSource, 'claim' | 'properties'>,
   workspace: Workspace,
 ): KubeObject {
-  const storageClassName = properties.cloneStorageClass ?? storageClassOf(claim)?.name;
+  const storageClassName = cloneClassOf({ claim, properties });
   return moverClaim(workspace, {
     ...omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']),
     ...(storageClassName !== undefined && { storageClassName }),

@@ -2,13 +2,15 @@
  * Gives a mover Pod the device of a staging volume. The mode of a PersistentVolume cannot change, so one that the
  * application will mount is filled through an alias with `volumeMode: Block`.
  */
+import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { isReady } from '../../../domain/health/nodes.ts';
 import { type BlockCopy, isRawBlock, whyUnfitForBlocks } from '../../../domain/mover/block-copy.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { seconds } from '../../../domain/time.ts';
+import { attachesVolumes, nodesAttaching } from '../../../domain/volumes/attachments.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
-import { NODE, type OwnerMetadata, PVC, VOLUME } from '../kinds.ts';
+import { ATTACHMENT, CSI_DRIVER, NODE, type OwnerMetadata, PVC, VOLUME } from '../kinds.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { asDevice, createAlias } from './source-volumes.ts';
 import { type Staging, type StagingProgress, stagingSelector } from './staging.ts';
@@ -49,7 +51,8 @@ const RELEASE_MARGIN = seconds(2);
 
 /**
  * A kubelet stages a volume once, whatever its mode. If the application's Pod arrived while the volume was still
- * staged as a device, its file system would never be mounted.
+ * staged as a device, its file system would never be mounted. If it inherited the attachment of the deleted alias,
+ * the attacher would refuse to ever repair that attachment.
  * @returns why the application cannot mount the volume yet. @throws KubeError
  */
 export async function releaseDevice(
@@ -59,11 +62,22 @@ export async function releaseDevice(
 ): Promise<StagingProgress | undefined> {
   const { region, restic, mover } = staging;
   if (restic.blocks?.fileSystem === undefined) return undefined;
+  const name = textAt(volume, 'spec', 'csi', 'driver');
+  const [nodes, attachments, driver] = await Promise.all([
+    listOf(region, NODE, {}, signal),
+    listOf(region, ATTACHMENT, {}, signal),
+    name === undefined ? undefined : getOne(region, CSI_DRIVER, { name }, signal),
+  ]);
+  const attaching = nodesAttaching(aliasName(staged), attachments);
+  const attached = nodes.filter(({ metadata }) => attaching.includes(metadata.name));
   // A lost node never updates its report, and gets no new Pods.
-  const holder = nodesUsing(volume, await listOf(region, NODE, {}, signal)).find(isReady);
+  const holder = [...nodesUsing(volume, nodes), ...attached].find(isReady);
   if (holder !== undefined)
-    return { kind: 'waiting', message: `waiting for node ${holder.metadata.name} to release its device` };
-  await mover.clock.sleep(RELEASE_MARGIN, signal);
+    return {
+      kind: 'waiting',
+      message: `waiting for node ${holder.metadata.name} to release its device. If that lasts, check its kubelet and CSI driver`,
+    };
+  if (!attachesVolumes(driver)) await mover.clock.sleep(RELEASE_MARGIN, signal);
   await removeDeviceAlias(staged, staging, signal);
   return undefined;
 }

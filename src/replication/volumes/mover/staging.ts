@@ -5,10 +5,8 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { folderNaming } from '../../../domain/mover/folders.ts';
-import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { AFTER_LOSS_ANNOTATION } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { StagingAction, StagingGoal } from '../../../domain/mover/staging-action.ts';
@@ -23,12 +21,13 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { omit } from '../../objects/editing.ts';
-import { modeOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { modeOf, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { Mover } from './access.ts';
+import { whySecretIsMissing } from './class-secrets.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { isProvisionedFor, setReclaimPolicy } from './remove.ts';
 import { ALIAS_LABEL, moverClaim } from './source-volumes.ts';
-import { workloadIn } from './workloads.ts';
+import { isOutOfReach, mayGetNode } from './volume-reach.ts';
 
 export interface Staging {
   readonly mover: Mover;
@@ -181,6 +180,13 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
       resources: { requests: { storage: String(neededBytes(staging)) } },
     }),
   });
+  // An execution tries anyway, in case a controller creates the Secret for each new PVC.
+  const secretProblem =
+    staging.purpose === 'Refresh'
+      ? await whySecretIsMissing(staged, found.object, region, signal)
+      : undefined;
+  if (secretProblem !== undefined)
+    return `${secretProblem}. Use the strategy SnapshotHandle, or map the PVC to a class with a fixed Secret in spec.replication.transforms`;
   const unused = unusedVolumeFor({ claim: staged, classes, volumes });
   if (unused !== undefined)
     return `${region.name} would bind it to the unused PersistentVolume ${unused} and overwrite that. Reserve ${unused} with spec.claimRef, or delete it`;
@@ -194,7 +200,7 @@ export async function whyUnsuitable(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { claim, point, region, purpose, restic } = staging;
+  const { claim, restic } = staging;
   const className = storageClassOf(claim)?.name;
   const modes = arrayAt(staged, 'spec', 'accessModes');
   if (requestedBytes(staged) < neededBytes(staging)) return 'the PVC was resized';
@@ -211,12 +217,7 @@ export async function whyUnsuitable(
   if (volume === undefined) return undefined;
   if (!isProvisionedFor(volume, staged))
     return `it was bound to the existing PersistentVolume ${volume.metadata.name}`;
-  if (!isTiedToNodes(volume)) return undefined;
-  // In the background, a node that is down for a moment is no reason to download everything again.
-  const nodes = (await listOf(region, NODE, {}, signal)).filter(
-    (node) => purpose === 'Refresh' || isSchedulableNode(node),
-  );
-  return isMisplaced(volume, workloadIn(point, claim), nodes)
+  return (await isOutOfReach(volume, mayGetNode(staged, staging), staging, signal))
     ? `no node for the workload of ${objectKey(claim)} reaches its volume`
     : undefined;
 }

@@ -17,6 +17,7 @@ import {
   withAttempt,
 } from '../../../domain/mover/volume-evidence.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
+import { elapsed, fromRfc3339 } from '../../../domain/time.ts';
 import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
@@ -37,6 +38,7 @@ import {
   stagingKey,
   stagingSelector,
 } from './staging.ts';
+import { mayGetNode } from './volume-reach.ts';
 import { workloadIn } from './workloads.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -195,7 +197,7 @@ const isRetained = (volume: KubeObject): boolean =>
 
 /** @returns undefined while a related volume is being provisioned */
 async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Promise<Fields | undefined> {
-  const { maker, region, point, claim, purpose } = staging;
+  const { mover, maker, region, point, claim, purpose } = staging;
   const workload = workloadIn(point, claim);
   // A spare goes beside the first volume, so that either can be used with the workload's other volumes. A device
   // goes beside its seed, which the Pod that provisions it does not use.
@@ -219,7 +221,11 @@ async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Prom
   };
   for (const other of [...workload.siblings, ...workload.replicas].flatMap((name) => stagedFor(name) ?? [])) {
     const key = { namespace: MOVER_NAMESPACE, name: other.metadata.name };
-    if (!hasVolume(other) && (await getOne(region, POD, key, signal)) !== undefined) return undefined;
+    const pod = hasVolume(other) ? undefined : await getOne(region, POD, key, signal);
+    const since = fromRfc3339(pod?.metadata.creationTimestamp ?? '');
+    // The refresh that would remove an overdue Pod may be waiting for this one's slot.
+    if (since !== undefined && elapsed(since, mover.clock.now()) < snapshotTimeoutOf(staging.volumes))
+      return undefined;
   }
   const [volumes, nodes] = await Promise.all([
     listOf(region, VOLUME, {}, signal),
@@ -241,5 +247,8 @@ async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Prom
     siblings: neighbour === undefined || siblings.length > 0 ? siblings : [neighbour],
     replicas: workload.replicas.flatMap(volumeFor),
   };
-  return firstPodScheduling(workload, relatives, nodes);
+  // An old volume is no reason to wait for a node, but the Pod's other volumes are.
+  const anchors = [first, ...workload.siblings.map(stagedFor)].filter((one) => one !== undefined);
+  const isAutoscaled = anchors.length > 0 && anchors.every((one) => mayGetNode(one, staging));
+  return firstPodScheduling(workload, relatives, nodes, isAutoscaled);
 }

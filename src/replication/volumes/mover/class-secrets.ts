@@ -1,0 +1,21 @@
+/** Checks that the CSI driver will find its Secrets for a PVC of the mover. Otherwise its Pod would never start. */
+import type { KubeObject } from '../../../api/object.ts';
+import { secretsOfPvc } from '../../../domain/mover/secret-templates.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { SECRET } from '../kinds.ts';
+
+/** @returns the cause, without a fix. @throws KubeError */
+export async function whySecretIsMissing(
+  claim: KubeObject,
+  storageClass: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (const { parameter, key } of secretsOfPvc(claim, storageClass))
+    if (key === undefined || (await getOne(sharedClient(region), SECRET, key, signal)) === undefined)
+      return `StorageClass ${storageClass.metadata.name} in ${region.name} chooses its ${parameter} by the PVC, and there is none for the mover's PVC in ${MOVER_NAMESPACE}`;
+  return undefined;
+}

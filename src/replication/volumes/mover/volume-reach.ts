@@ -1,0 +1,67 @@
+/** Checks whether the workload can get a node that reaches its staging volume, now or from an autoscaler. */
+import { isDeepStrictEqual } from 'node:util';
+import { at, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
+import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { elapsed, fromRfc3339, minutes, parseDuration } from '../../../domain/time.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import { listOf, patchOne, removeOne } from '../../../kube/requests.ts';
+import { NODE, PVC, selectorOf } from '../kinds.ts';
+import { volumeOfClaim } from './remove.ts';
+import type { Staging } from './staging.ts';
+import { workloadIn } from './workloads.ts';
+
+/** On a staging PVC in whose zone the autoscaler added no node. */
+const NO_NODE_ANNOTATION = 'antipode.dev/no-node-added';
+
+export const mayGetNode = (staged: KubeObject, { mover, region }: Staging): boolean =>
+  mover.autoscalingOf?.(region.name) !== undefined &&
+  staged.metadata.annotations?.[NO_NODE_ANNOTATION] === undefined;
+
+/** @throws KubeError */
+export async function isOutOfReach(
+  volume: KubeObject,
+  isAutoscaled: boolean,
+  { region, purpose, point, claim }: Staging,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (!isTiedToNodes(volume)) return false;
+  // In the background, a node that is down for a moment is no reason to download everything again.
+  const nodes = (await listOf(region, NODE, {}, signal)).filter(
+    (node) => purpose === 'Refresh' || isSchedulableNode(node),
+  );
+  return isMisplaced(volume, workloadIn(point, claim), nodes, isAutoscaled);
+}
+
+/**
+ * A zone can be down or sold out. If the Pod's node is overdue, its volume is given up for one on the existing nodes,
+ * before the Pod's timeout fails the execution.
+ * @returns whether the Pod was deleted. @throws KubeError
+ */
+export async function stopAwaitingNode(
+  staged: KubeObject,
+  pod: KubeObject,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { mover, maker, region, volumes } = staging;
+  if (textAt(pod, 'spec', 'nodeName') !== undefined) return false;
+  const nodeStart = parseDuration(mover.autoscalingOf?.(region.name)?.nodeStartTime ?? '');
+  const createdAt = fromRfc3339(pod.metadata.creationTimestamp ?? '');
+  if (nodeStart === undefined || createdAt === undefined) return false;
+  const limit = Math.min(nodeStart + minutes(1), 0.9 * snapshotTimeoutOf(volumes));
+  if (elapsed(createdAt, mover.clock.now()) < limit) return false;
+  const volume = await volumeOfClaim(staged, region, signal);
+  if (volume === undefined || !(await isOutOfReach(volume, false, staging, signal))) return false;
+  const own = { namespace: MOVER_NAMESPACE, labelSelector: selectorOf(maker, 'staging') };
+  // Otherwise the other volumes in that zone would draw the new one back there.
+  for (const other of await listOf(region, PVC, own, signal))
+    if (isDeepStrictEqual(affinityOf(await volumeOfClaim(other, region, signal)), affinityOf(volume)))
+      await patchOne(region, other, { metadata: { annotations: { [NO_NODE_ANNOTATION]: 'true' } } }, signal);
+  await removeOne(region, pod, signal);
+  return true;
+}
+
+const affinityOf = (volume: KubeObject | undefined): unknown => at(volume, 'spec', 'nodeAffinity');
