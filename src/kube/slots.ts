@@ -5,6 +5,8 @@ export interface SlotRequest {
   readonly key: string;
   /** It starts only while fewer than this many run under the key. */
   readonly limit: number;
+  /** Further limits within the key, which are taken together. An amount above its limit runs alone. */
+  readonly shares?: readonly { readonly key: string; readonly amount: number; readonly limit: number }[];
   /** Lower goes first. Default: before all that have one. */
   readonly deadline?: number;
 }
@@ -27,12 +29,24 @@ export function createSlots(): Slots {
     if (total === 0) running.delete(key);
     else running.set(key, total);
   };
+  const hold = ({ key, shares = [] }: SlotRequest, sign: 1 | -1): void => {
+    count(key, sign);
+    for (const share of shares) count(`${key}\n${share.key}`, sign * Math.ceil(share.amount));
+  };
   const startNext = (key: string): void => {
+    // Later work does not take what earlier work waits for, or small amounts would starve a large one.
+    const awaited = new Set<string>();
     const queue = [...waiting].filter((waiter) => waiter.key === key);
     for (const waiter of queue.toSorted((a, b) => (a.deadline ?? 0) - (b.deadline ?? 0))) {
       if ((running.get(key) ?? 0) >= waiter.limit) continue;
+      const lacking = (waiter.shares ?? []).filter(({ key: name, amount, limit }) => {
+        const used = running.get(`${key}\n${name}`) ?? 0;
+        return Number.isFinite(limit) && (awaited.has(name) || (used > 0 && used + amount > limit));
+      });
+      for (const share of lacking) awaited.add(share.key);
+      if (lacking.length > 0) continue;
       waiting.delete(waiter);
-      count(key, 1);
+      hold(waiter, 1);
       waiter.start();
     }
   };
@@ -60,7 +74,7 @@ export function createSlots(): Slots {
       try {
         return await work();
       } finally {
-        count(request.key, -1);
+        hold(request, -1);
         startNext(request.key);
       }
     },

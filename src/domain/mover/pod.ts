@@ -1,6 +1,8 @@
 /** The manifest of a mover Pod, and what its status means. Pure. */
+
 import { arrayAt, type Fields, fieldsAt, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { PURPOSE_LABEL } from '../../api/ownership.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { MOVER_NAME, MOVER_NAMESPACE, type MoverSettings } from './settings.ts';
 import {
@@ -29,6 +31,14 @@ const OPT_OUT_ANNOTATIONS = {
   'karpenter.sh/do-not-disrupt': 'true',
   'linkerd.io/inject': 'disabled',
   'consul.hashicorp.com/connect-inject': 'false',
+};
+
+/** All Pods of the namespace are movers, and each prefers the node with the fewest. */
+const SPREAD = {
+  maxSkew: 1,
+  topologyKey: 'kubernetes.io/hostname',
+  whenUnsatisfiable: 'ScheduleAnyway',
+  labelSelector: { matchExpressions: [{ key: PURPOSE_LABEL, operator: 'Exists' }] },
 };
 
 export interface PodRequest {
@@ -131,6 +141,7 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       nodeSelector: { 'kubernetes.io/os': 'linux', ...fieldsAt(request.scheduling, 'nodeSelector') },
       ...(hostname !== undefined && { hostname }),
       ...(priorityClassName !== undefined && { priorityClassName }),
+      topologySpreadConstraints: [SPREAD],
       restartPolicy: 'Never',
       serviceAccountName: MOVER_NAME,
       automountServiceAccountToken: false,

@@ -16,6 +16,7 @@ import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { selectorOf } from '../kinds.ts';
 import { type MaintainContext, orRefusal } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
+import { admitted } from './admission.ts';
 import { diagnose, readHealth, updateHealth } from './health.ts';
 import { moverId, moverMarks, uniqueName } from './marks.ts';
 import { bandwidthShare, runPod } from './pods.ts';
@@ -32,7 +33,7 @@ export async function checkRepositories(
   context: MaintainContext,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { mover, region, settings } = access;
+  const { mover } = access;
   const [period, now, since] = [
     checkPeriodOf(context.spec.replication.volumes),
     mover.clock.now(),
@@ -56,14 +57,9 @@ export async function checkRepositories(
     const slice = dueSlice(state, bytes, period, now);
     if (slice !== undefined) due.push({ repository, slice, bytes, state });
   }
-  const slot = {
-    key: `region ${region.name}`,
-    limit: Math.max(1, settings.maxPods - 1),
-    deadline: Number.MAX_SAFE_INTEGER,
-  };
   const problems: string[] = [];
   for (const check of due.toSorted((a, b) => dueAt(a.state, period) - dueAt(b.state, period))) {
-    const problem = await mover.slots.run(slot, signal, () =>
+    const problem = await admitted(access, { kind: 'Upkeep' }, signal, () =>
       orRefusal(() => checkOne(check, access, context, signal)),
     );
     if (problem !== undefined) problems.push(`repository ${check.repository}: ${problem}`);

@@ -1,8 +1,14 @@
 /** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
+
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Consistency } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { MoverDemand } from '../../../domain/mover/admission.ts';
 import { isCopiedAsBlocks } from '../../../domain/mover/block-copy.ts';
+import { nodeConstraints } from '../../../domain/mover/scheduling.ts';
+import { podToFollow } from '../../../domain/mover/source-node.ts';
 import type { PointVolume, ResticCopy } from '../../../domain/protection/point.ts';
+import { parseQuantity } from '../../../domain/quantity.ts';
 import {
   fromRfc3339,
   type Instant,
@@ -12,6 +18,7 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../../domain/time.ts';
+import { driverOf } from '../../../domain/volumes/drivers.ts';
 import { hasHookBeforeCapture } from '../../../domain/volumes/pvc-users.ts';
 import { requestedExclusions } from '../../../domain/volumes/requested-strategy.ts';
 import { snapshotFor } from '../../../domain/volumes/strategy.ts';
@@ -32,11 +39,12 @@ import {
 } from '../methods/method.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 import { currentRepository, moverAccess } from './access.ts';
-import { type Backup, backUp, type EarlierCopy } from './backup.ts';
+import { admitted } from './admission.ts';
+import { type Backup, type BackupRequest, backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';
 import { bandwidthShare } from './pods.ts';
 import { removeAbandonedClones } from './remove.ts';
-import { asDevice } from './source-volumes.ts';
+import { asDevice, cloneClassOf } from './source-volumes.ts';
 import { untilUnmounted } from './unmounted.ts';
 
 /** @throws KubeError, StoreError */
@@ -82,11 +90,19 @@ export async function prepareCopies(
         },
         finish: async (assigned, snapshots, finishing) => {
           const rest = assigned.filter(({ surveyed }) => !secondPass.has(objectKey(surveyed.claim)));
+          const unreleased = new Set(assigned);
+          // The clones that are still waiting may need a snapshot's space. A group can only be deleted as a whole.
+          const onCopied: Pass['onCopied'] = async (one, copy) => {
+            const taken = snapshots.taken.get(keyOf(one));
+            if (taken === undefined || taken.group !== undefined || !isSpentAtOnce(one, context)) return;
+            await removeSpentSnapshots([one], copy, snapshots, context, finishing);
+            unreleased.delete(one);
+          };
           const copies = new Map([
             ...secondPass,
-            ...(await copyAll(rest, { at, snapshots }, context, finishing)),
+            ...(await copyAll(rest, { at, snapshots, onCopied }, context, finishing)),
           ]);
-          await removeSpentSnapshots(assigned, copies, snapshots, context, finishing);
+          await removeSpentSnapshots([...unreleased], copies, snapshots, context, finishing);
           return copies;
         },
       };
@@ -96,12 +112,17 @@ export async function prepareCopies(
 
 const keyOf = ({ surveyed }: Assignment): string => objectKey(surveyed.claim);
 
+/** Other snapshots are the base of the next copy, so the earlier one stays until the whole capture has ended. */
+const isSpentAtOnce = ({ surveyed: { claim, properties } }: Assignment, { spec }: CopyContext): boolean =>
+  !properties.keepSnapshot && !isCopiedAsBlocks(claim, spec.replication.volumes);
+
 interface Pass {
   /** No later than the start of any copy without a snapshot. */
   readonly at: Instant;
   readonly snapshots?: Snapshots;
   /** Set for the pass during which the application is frozen. */
   readonly firstPass?: Copies;
+  readonly onCopied?: (claim: Assignment, copies: Copies) => Promise<void>;
   readonly parts?: ReadonlyMap<string, OnlinePart>;
 }
 
@@ -149,12 +170,7 @@ async function copyAll(
         all: [...(pass.snapshots?.taken.values() ?? [])],
       };
 
-    const slot = {
-      key: isUrgent ? `urgent ${access.region.name} ${context.point}` : `region ${access.region.name}`,
-      // First copies can take hours, and leave one Pod for the others.
-      limit: earlier === undefined && !isUrgent ? Math.max(1, maxPods - 1) : maxPods,
-      deadline: laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0)),
-    };
+    const deadline = laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0));
     const lastNode = lastNodeOf(volume, context);
     const requested = requestedExclusions(keyText(claim.metadata), spec.replication.volumes);
     const exclude = [...new Set([...requested, ...properties.serverFolders])];
@@ -176,21 +192,46 @@ async function copyAll(
     const timeout = millis(
       Math.min(context.timeout, context.limits?.get(keyOf(assignment)) ?? context.timeout),
     );
-    const backup = await access.mover.slots.run(slot, signal, () =>
-      orRefusal(() => backUp(request, access, { ...context, timeout }, signal)),
-    );
+    const run = () =>
+      admitted(access, { ...demandOf(request, isUrgent), deadline }, signal, () =>
+        orRefusal(() => backUp(request, access, { ...context, timeout }, signal)),
+      );
+    const ownSlot = { key: `urgent ${access.region.name} ${context.point}`, limit: maxPods, deadline };
+    const backup = await (isUrgent ? access.mover.slots.run(ownSlot, signal, run) : run());
     if (typeof backup === 'string') return backup;
     part?.onSqlite?.(backup.sqlite);
     return describe(assignment, backup, clone?.taken, pass);
   };
   // Every copy has cleaned up before an error of one is thrown.
-  const ended = await Promise.allSettled(claims.map(async (one) => [keyOf(one), await copy(one)] as const));
+  const ended = await Promise.allSettled(
+    claims.map(async (one) => {
+      const entry = [keyOf(one), await copy(one)] as const;
+      await pass.onCopied?.(one, new Map([entry]));
+      return entry;
+    }),
+  );
   return new Map(
     ended.map((end) => {
       if (end.status === 'rejected') throw end.reason;
       return end.value;
     }),
   );
+}
+
+function demandOf({ claim, volume, users, clone, parent }: BackupRequest, isUrgent: boolean): MoverDemand {
+  const usual = parent === undefined ? 'First' : 'Incremental';
+  const kind = isUrgent ? 'Urgent' : usual;
+  const pod = fieldsAt(podToFollow(claim, users, false).user, 'spec');
+  // Beside its application, a volume is attached already.
+  if (clone === undefined && pod !== undefined) return { kind, pod };
+  const bytes = parseQuantity(textAt(volume, 'spec', 'capacity', 'storage')) ?? 0;
+  return {
+    kind,
+    pod: nodeConstraints(pod),
+    volume,
+    driver: driverOf(volume),
+    clone: clone && { storageClass: cloneClassOf(clone), bytes },
+  };
 }
 
 const lastNodeOf = ({ metadata }: KubeObject, { previous = [] }: CopyContext): string | undefined =>

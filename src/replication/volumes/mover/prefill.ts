@@ -1,13 +1,16 @@
 /** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
+
 import type { KubeObject } from '../../../api/object.ts';
 import { explainFailure } from '../../../domain/mover/pod.ts';
 import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
+import { nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure } from '../../../domain/mover/task.ts';
 import { evidenceOf, type VolumeEvidence } from '../../../domain/mover/volume-evidence.ts';
 import { type Guard, keptPoints, lastGoodPoint } from '../../../domain/protection/last-good-data.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { between, fromRfc3339, laterBy, millis, parseDuration } from '../../../domain/time.ts';
+import { driverOf } from '../../../domain/volumes/drivers.ts';
 import { hasSpare } from '../../../domain/volumes/requested-strategy.ts';
 import { listOf } from '../../../kube/requests.ts';
 import { isOwnInAnyStore, PVC, selectorOf } from '../kinds.ts';
@@ -18,13 +21,16 @@ import {
   type RestoreResults,
 } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
+import { admitted } from './admission.ts';
 import { advance, withStagingLock } from './advance.ts';
 import { missingSnapshot, readHealth } from './health.ts';
 import { ASIDE_LABEL, MOVER_LABEL, moverId } from './marks.ts';
 import { pauseAfter } from './pods.ts';
+import { volumeOfClaim } from './remove.ts';
 import { retire, selectorFor } from './set-aside.ts';
 import { withChosenVolume } from './spare.ts';
 import { type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import { workloadIn } from './workloads.ts';
 
 /** A Pod that was evicted or killed is no reason to call the data unprotected. */
 const ATTEMPTS = 2;
@@ -114,7 +120,7 @@ async function withRelatedLoss(staging: Staging, guard: Guard, signal: AbortSign
 /** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot */
 async function refresh(
   staging: Staging,
-  { settings }: MoverAccess,
+  access: MoverAccess,
   deadline: number,
   signal: AbortSignal,
 ): Promise<VolumeEvidence | string> {
@@ -122,9 +128,16 @@ async function refresh(
   // The volume may be the last intact copy, so it is left alone until the repair.
   const { damage } = await readHealth(mover.store, staging.restic.repository, signal);
   if (damage !== undefined) return explainFailure(failure('RepositoryDamaged', damage), region.name);
-  const isFirst = (await stagedClaims(region, stagingSelector(staging), signal)).length === 0;
-  const limit = isFirst ? Math.max(1, settings.maxPods - 1) : settings.maxPods;
-  return mover.slots.run({ key: `region ${region.name}`, limit, deadline }, signal, () =>
+  const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
+  const volume = staged && (await volumeOfClaim(staged, region, signal));
+  const demand = {
+    kind: volume === undefined ? 'First' : 'Incremental',
+    pod: nodeConstraints(workloadIn(staging.point, staging.claim).template?.spec),
+    volume,
+    driver: volume && driverOf(volume),
+    deadline,
+  } as const;
+  return admitted(access, demand, signal, () =>
     orRefusal(async () => {
       const since = mover.clock.tick();
       for (let failures = 0; ; ) {

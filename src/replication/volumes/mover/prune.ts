@@ -1,4 +1,5 @@
 /** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
+
 import { explainFailure, podState } from '../../../domain/mover/pod.ts';
 import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../domain/mover/repository.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
@@ -8,6 +9,7 @@ import { getOne } from '../../../kube/requests.ts';
 import { POD } from '../kinds.ts';
 import { type MaintainContext, orRefusal } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
+import { admitted } from './admission.ts';
 import { diagnose, readHealth, snapshotsIn, updateHealth } from './health.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { bandwidthShare, runPod } from './pods.ts';
@@ -26,15 +28,14 @@ export async function pruneRepositories(
   context: MaintainContext,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { mover, region, settings } = access;
+  const { mover } = access;
   const markers = await mover.store.list(
     `${REPOSITORY_MARKERS}${repositoryPrefix(context.maker.owner)}`,
     signal,
   );
   const problems: string[] = [];
   for (const repository of markers.map((key) => key.slice(REPOSITORY_MARKERS.length))) {
-    const slot = { key: `region ${region.name}`, limit: settings.maxPods, deadline: Number.MAX_SAFE_INTEGER };
-    const problem = await mover.slots.run(slot, signal, () =>
+    const problem = await admitted(access, { kind: 'Upkeep' }, signal, () =>
       exclusively(mover, repository, signal, () =>
         orRefusal(() => pruneOne(repository, access, context, signal)),
       ),

@@ -1,0 +1,56 @@
+/** Queues the mover's work until its region has room. Restores for a DRExecution do not pass through here. */
+import { type MoverDemand, type RegionCapacity, sharesOf } from '../../../domain/mover/admission.ts';
+import { between, seconds, type Tick } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { describeError } from '../../../kube/log.ts';
+import { type KindName, listOf } from '../../../kube/requests.ts';
+import { CSI_NODE, NODE } from '../kinds.ts';
+import type { MoverAccess } from './access.ts';
+
+const POOL = { group: 'storage.k8s.io', kind: 'CSIStorageCapacity' };
+const MAX_AGE = seconds(30);
+const UNKNOWN: RegionCapacity = { nodes: [], csiNodes: [], pools: [] };
+
+/** Shared by all scenarios. Nothing of it reaches a status. */
+const readings = new WeakMap<Cluster, RegionCapacity & { readonly at: Tick }>();
+
+/** The earliest deadline goes first, and work without one last. @throws what `work` throws, and the signal's reason */
+export async function admitted<T>(
+  access: MoverAccess,
+  demand: MoverDemand & { readonly deadline?: number },
+  signal: AbortSignal,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { mover, region, settings } = access;
+  const { kind, deadline = Number.MAX_SAFE_INTEGER } = demand;
+  if (kind !== 'Urgent')
+    await mover.slots.run({ key: `capacity ${region.name}`, limit: 1 }, signal, () =>
+      readCapacity(access, signal),
+    );
+  const shares = sharesOf(demand, readings.get(sharedClient(region)) ?? UNKNOWN, settings.maxPods);
+  const slot = { key: `region ${region.name}`, limit: Number.POSITIVE_INFINITY, shares, deadline };
+  return mover.slots.run(slot, signal, work);
+}
+
+async function readCapacity({ mover, region }: MoverAccess, signal: AbortSignal): Promise<void> {
+  const shared = sharedClient(region);
+  const last = readings.get(shared);
+  if (last !== undefined && between(last.at, mover.clock.tick()) < MAX_AGE) return;
+  const read = (kind: KindName, field: keyof RegionCapacity) =>
+    listOf(shared, kind, {}, signal).catch((error: unknown) => {
+      if (signal.aborted || !(error instanceof KubeError)) throw error;
+      mover.log.warn(
+        { cluster: region.name, error: describeError(error) },
+        'copies are admitted by the last known capacity',
+      );
+      return (last ?? UNKNOWN)[field];
+    });
+  const [nodes, csiNodes, pools] = await Promise.all([
+    read(NODE, 'nodes'),
+    read(CSI_NODE, 'csiNodes'),
+    read(POOL, 'pools'),
+  ]);
+  readings.set(shared, { nodes, csiNodes, pools, at: mover.clock.tick() });
+}
