@@ -40,6 +40,8 @@ export type RecoveryDryRun =
       readonly isCapacityUnchecked?: boolean;
       /** The region declares an autoscaler, which must add nodes for a recovery. */
       readonly needsNewNodes?: boolean;
+      /** By key of the PVC: how often a recovery attaches its volume. */
+      readonly attachments?: ReadonlyMap<string, number>;
     }
   | { readonly kind: 'not-rehearsed'; readonly message: string };
 

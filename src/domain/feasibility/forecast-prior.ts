@@ -47,6 +47,14 @@ const IMMEDIATE: Prior = { p50: millis(0), p95: millis(500) };
 /** Custom resources are reconciled by an unknown controller. */
 const RECONCILED = prior(5, 60);
 
+/** Attaching a cloud disk, which may first have to leave another node. */
+const ATTACH = prior(15, 45);
+
+export const withAttachments = ({ p50, p95 }: Prior, count: number): Prior => ({
+  p50: millis(p50 + ATTACH.p50 * count),
+  p95: millis(p95 + ATTACH.p95 * count),
+});
+
 export function applyPrior(objects: number): Prior {
   return { p50: millis(APPLY_PER_OBJECT.p50 * objects), p95: millis(APPLY_PER_OBJECT.p95 * objects) };
 }

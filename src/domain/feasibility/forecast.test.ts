@@ -42,6 +42,18 @@ describe('the forecast of a recovery', () => {
     expect(p50.path.map(({ step }) => step)).toEqual(['prepare', 'db', 'web', 'job']);
   });
 
+  it('adds the attachments of a unit until it has been measured', () => {
+    const attachments = new Map([
+      ['data', 2],
+      ['log', 1],
+    ]);
+    const units = [{ id: 'db', objects: ['data', 'log'] }];
+    const added = (times: Record<string, number>) =>
+      forecast(shop({ units, times, attachments })).p50.total - forecast(shop({ units, times })).p50.total;
+
+    expect([added({}), added({ db: 40 })]).toEqual([seconds(30), 0]);
+  });
+
   it('follows the slower of two dependencies', () => {
     const edges = ['db', 'cache'].map((to) => ({ from: 'web', to }));
 

@@ -14,7 +14,7 @@ import { MAX_CONCURRENT_UNITS } from '../execution/concurrency.ts';
 import { type Needs, stronglyConnectedComponents } from '../graph/topology.ts';
 import { type Millis, millis } from '../time.ts';
 import type { Durations, Samples } from './durations.ts';
-import { applyPrior, DNS_PRIOR, PREPARE_PRIOR, readyPrior } from './forecast-prior.ts';
+import { applyPrior, DNS_PRIOR, PREPARE_PRIOR, readyPrior, withAttachments } from './forecast-prior.ts';
 import {
   type Basis,
   basisOf,
@@ -31,6 +31,8 @@ export interface ForecastInput {
   /** The DNS records that are switched at the end. */
   readonly hostnames: readonly string[];
   readonly durations: Durations;
+  /** By key of the PVC: how often a recovery attaches its volume. Measured durations include that already. */
+  readonly attachments?: ReadonlyMap<string, number> | undefined;
 }
 
 /** One step on the critical path and its durations. */
@@ -67,7 +69,7 @@ export function forecast(input: ForecastInput): Forecast {
 }
 
 function estimate(input: ForecastInput, quantile: Quantile): Estimate {
-  const legs = new Map(input.units.map((unit) => [unit.id, unitLeg(unit, input.durations, quantile)]));
+  const legs = new Map(input.units.map((unit) => [unit.id, unitLeg(unit, input, quantile)]));
   const restore = longestPath(input, legs);
   const longest = sum(restore.map(lengthOf));
   const queueing = millis(Math.max(0, applyingAll(input) - longest));
@@ -81,14 +83,15 @@ function estimate(input: ForecastInput, quantile: Quantile): Estimate {
 
 function unitLeg(
   { id, objects }: ForecastInput['units'][number],
-  { units }: Durations,
+  { durations: { units }, attachments }: Pick<ForecastInput, 'durations' | 'attachments'>,
   quantile: Quantile,
 ): Leg {
   const { apply, ready } = units.get(id) ?? { apply: [], ready: [] };
+  const attached = objects.reduce((most, key) => Math.max(most, attachments?.get(key) ?? 0), 0);
   return {
     step: id,
     apply: expected(apply, applyPrior(objects.length), quantile),
-    wait: expected(ready, readyPrior(id), quantile),
+    wait: expected(ready, withAttachments(readyPrior(id), attached), quantile),
     basis: basisOf(ready),
   };
 }
@@ -107,7 +110,7 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 
 /** Uses the median for every unit, because slow and fast units average out over many of them. */
 function applyingAll({ units, durations }: ForecastInput): number {
-  return sum(units.map((unit) => unitLeg(unit, durations, 0.5).apply)) / MAX_CONCURRENT_UNITS;
+  return sum(units.map((unit) => unitLeg(unit, { durations }, 0.5).apply)) / MAX_CONCURRENT_UNITS;
 }
 
 /** DNS records are switched in parallel, so only the slowest counts. */

@@ -30,6 +30,7 @@ import { type Answer, answerWithin } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
+import { countAttachments } from './attachments.ts';
 import { checkPlatform, type Lacking, type PlatformResult, recheckPlatform } from './platform.ts';
 import { checkRecoveryCapacity, demandsOfPoint } from './recovery-capacity.ts';
 import { type FeasibilityRequest, fingerprintOf } from './request.ts';
@@ -303,6 +304,7 @@ async function runPass(
   );
   const points = { restored: checkable, captured: opened.stored };
   const source = await checkSourceRegion(points, request, target.cluster, signal);
+  const attachments = await countAttachments(checkable, target.cluster, signal);
   const rehearsed = {
     kind: 'rehearsed' as const,
     accepted: rehearsal.accepted,
@@ -310,6 +312,7 @@ async function runPass(
     ...(capacity.unchecked.length > 0 && { isCapacityUnchecked: true }),
     ...(capacity.hasNoNodes && { hasNoNodes: true }),
     ...(capacity.scaleUp && { needsNewNodes: true }),
+    ...(attachments.size > 0 && { attachments }),
     notRehearsed: [...rehearsal.unchecked].map(([why, objects]) => ({ why, objects })),
     unchecked: [...capacity.unchecked, ...(rehearsal.notes ?? []).slice(0, MAX_LISTED_NOTES)],
     findings: [

@@ -124,6 +124,7 @@ function predict(
   const predicted = forecast({
     ...graph,
     hostnames: hostnamesOf(spec),
+    attachments: dryRun?.kind === 'rehearsed' ? dryRun.attachments : undefined,
     // The other region's durations do not include the start of this one's nodes.
     durations: needsNewNodes ? own : withBorrowed(own, measuredDurations(journals, spec.source.region)),
   });

@@ -1,0 +1,31 @@
+/** Finds the PVCs whose volumes the recovery region attaches to nodes, for the predicted RTO. */
+import { textAt } from '../../../api/fields.ts';
+import { attachesVolumes } from '../../../domain/volumes/attachments.ts';
+import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { listOf } from '../../../kube/requests.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
+import { CSI_DRIVER, STORAGE_CLASS } from '../../../replication/volumes/kinds.ts';
+
+/** A volume of the mover is attached twice: for its check, and for the application. @throws KubeError */
+export async function countAttachments(
+  point: OpenPoint,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, number>> {
+  const { volumes = [] } = point.manifest;
+  if (volumes.length === 0) return new Map();
+  const [classes, drivers] = await Promise.all([
+    listOf(region, STORAGE_CLASS, {}, signal),
+    listOf(region, CSI_DRIVER, {}, signal),
+  ]);
+  return new Map(
+    volumes.flatMap(({ claim: key, restic }) => {
+      const claim = point.object(key);
+      const found = claim && storageClassFor(claim, classes, region.name);
+      const name = found?.kind === 'class' ? textAt(found.object, 'provisioner') : undefined;
+      const driver = drivers.find(({ metadata }) => metadata.name === name);
+      return attachesVolumes(driver) ? [[key, restic === undefined ? 1 : 2]] : [];
+    }),
+  );
+}
