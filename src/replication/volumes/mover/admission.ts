@@ -1,6 +1,6 @@
 /** Queues the mover's work until its region has room. Restores for a DRExecution do not pass through here. */
 import { type MoverDemand, type RegionCapacity, sharesOf } from '../../../domain/mover/admission.ts';
-import { between, seconds, type Tick } from '../../../domain/time.ts';
+import { between, laterBy, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -11,12 +11,14 @@ import type { MoverAccess } from './access.ts';
 
 const POOL = { group: 'storage.k8s.io', kind: 'CSIStorageCapacity' };
 const MAX_AGE = seconds(30);
+/** A scenario's refreshes wait for its check or prune, so those must not stay last forever. */
+const DEFAULT_WAIT = minutes(5);
 const UNKNOWN: RegionCapacity = { nodes: [], csiNodes: [], pools: [] };
 
 /** Shared by all scenarios. Nothing of it reaches a status. */
 const readings = new WeakMap<Cluster, RegionCapacity & { readonly at: Tick }>();
 
-/** The earliest deadline goes first, and work without one last. @throws what `work` throws, and the signal's reason */
+/** The earliest deadline goes first. @throws what `work` throws, and the signal's reason */
 export async function admitted<T>(
   access: MoverAccess,
   demand: MoverDemand & { readonly deadline?: number },
@@ -24,7 +26,7 @@ export async function admitted<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   const { mover, region, settings } = access;
-  const { kind, deadline = Number.MAX_SAFE_INTEGER } = demand;
+  const { kind, deadline = laterBy(mover.clock.now(), DEFAULT_WAIT) } = demand;
   if (kind !== 'Urgent')
     await mover.slots.run({ key: `capacity ${region.name}`, limit: 1 }, signal, () =>
       readCapacity(access, signal),

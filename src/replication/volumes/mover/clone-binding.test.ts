@@ -108,7 +108,7 @@ test.for([
   });
   const workspace = { ...withVolume('', {}), region: source.cluster };
 
-  expect(await whyNotCloneable(cloneOf('disks'), workspace, signal)).toEqual(
-    expected ? undefined : expect.stringContaining('node-stage-secret'),
-  );
+  const problem = await whyNotCloneable(cloneOf('disks'), workspace, signal);
+
+  expect(problem ?? '').toMatch(expected ? /^$/ : /node-stage-secret/);
 });

@@ -19,7 +19,7 @@ test('a volume in an empty zone is kept until the node for its Pod is overdue', 
   });
   const maker = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 's3://points' };
   const staged = anObject(PVC.kind, 'antipode-data/db', {
-    metadata: ownerMetadataFor(maker, 'staging', 'p'),
+    metadata: { ...ownerMetadataFor(maker, 'staging', 'p') },
     spec: { volumeName: 'disk' },
   });
   const pod = anObject('Pod', 'antipode-data/db', {
