@@ -8,10 +8,11 @@ import {
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION as HOLDS,
 } from './fill-journal.ts';
+import { podRun, STARTED_ANNOTATION } from './pod-run.ts';
 import { AFTER_LOSS_ANNOTATION, predatesLoss } from './set-aside.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
 import { nextAction, type StagingGoal } from './staging-action.ts';
-import { busyState, handOverStage, idleState, type StagingState } from './staging-state.ts';
+import { handOverStage, idleState, type StagingState } from './staging-state.ts';
 import { evidencePatch } from './volume-evidence.ts';
 
 const NOW = instant(minutes(1000));
@@ -28,7 +29,6 @@ const goalFor = (purpose: StagingGoal['purpose']): StagingGoal => ({
   reread: undefined,
   lastGood: undefined,
   isSetAside: false,
-  startTimeout: minutes(5),
 });
 
 const object = (metadata: object = {}, rest: object = {}): KubeObject => ({
@@ -38,6 +38,10 @@ const object = (metadata: object = {}, rest: object = {}): KubeObject => ({
   ...rest,
 });
 const idle = (annotations: object, obstacles = {}) => idleState(object({ annotations }), object(), obstacles);
+const busyState = (staged: KubeObject, pod: KubeObject, lacksTask: boolean): StagingState => ({
+  ...podRun(pod, { now: NOW, startTimeout: minutes(5), lacksTask }),
+  staged,
+});
 const busy = (phase: string, metadata = {}, lacksTask = false) =>
   busyState(object(), object(metadata, { status: { phase } }), lacksTask);
 const marked = (claimRef: object, phase: string, holds = 'new', age = 0) =>
@@ -60,6 +64,11 @@ test.each<[string, StagingState, string, string?]>([
   ['a shared folder', idle({}, { folderOwner: 'other' }), 'RefuseFolder'],
   ['a starting Pod', busy('Pending'), 'AwaitStart'],
   ['a Pod that never starts', busy('Pending', { creationTimestamp: ago(6) }), 'GiveUpStart'],
+  [
+    'a new Pod in a region whose clock is behind',
+    busy('Pending', { creationTimestamp: ago(6), annotations: { [STARTED_ANNOTATION]: ago(0) } }),
+    'AwaitStart',
+  ],
   ['a Pod without a task', busy('Pending', {}, true), 'DeletePod'],
   ['a running Pod', busy('Running'), 'AwaitResult'],
   ['a failed Pod', busy('Failed'), 'RecordResult'],

@@ -4,7 +4,7 @@
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { ResticCopy } from '../protection/point.ts';
-import { elapsed, fromRfc3339, type Instant, type Millis, millis, minutes } from '../time.ts';
+import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../time.ts';
 import {
   COMPARED_ANNOTATION,
   FILLING_ANNOTATION,
@@ -39,7 +39,6 @@ export interface StagingGoal
   /** The snapshot in the recovery point. It differs from `snapshot` if an earlier copy replaces a damaged one. */
   readonly pointSnapshot: string;
   readonly reread: Reread | undefined;
-  readonly startTimeout: Millis;
   /** The recovery point that has `snapshot`, if it is known. */
   readonly point?: string;
   /** For a refresh: when the source last had the data of `snapshot`. */
@@ -59,8 +58,7 @@ type Pod = Staged & { readonly pod: KubeObject };
 export type StagingAction =
   | { readonly kind: 'CreateClaim' }
   | ({ readonly kind: 'StartPod' } & Staged)
-  | ({ readonly kind: 'AwaitStart' | 'AwaitResult'; readonly age: Millis } & Pod)
-  | ({ readonly kind: 'GiveUpStart' } & Pod)
+  | ({ readonly kind: 'AwaitStart' | 'AwaitResult' | 'GiveUpStart'; readonly age: Millis } & Pod)
   | ({ readonly kind: 'RecordResult'; readonly result: MoverResult } & Pod)
   | ({ readonly kind: 'DeletePod'; readonly message: string } & Pod)
   | { readonly kind: 'AwaitPodDeletion' }
@@ -136,6 +134,7 @@ function towardsGoal(state: StagingState, goal: StagingGoal, now: Instant): Stag
       return whenIdle(state, goal, now);
     case 'PodWithoutTask':
     case 'PodStarting':
+    case 'PodOverdue':
     case 'PodRunning':
     case 'PodEnded':
     case 'PodTerminating':
@@ -175,16 +174,15 @@ function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAct
     return { ...state, kind: 'DeletePod', message: 'stopping the comparison of its pre-filled volume' };
   if (state.kind !== 'PodEnded' && isLeavingGoal(staged, goal))
     return { ...state, kind: 'DeletePod', message: 'stopping the refresh of its pre-filled volume' };
-  const age = ageOf(pod.metadata.creationTimestamp, now) ?? millis(0);
   switch (state.kind) {
     case 'PodWithoutTask':
       return { ...state, kind: 'DeletePod', message: 'replacing a mover Pod that has no task' };
     case 'PodStarting':
-      return age < goal.startTimeout
-        ? { ...state, kind: 'AwaitStart', age }
-        : { ...state, kind: 'GiveUpStart' };
+      return { ...state, kind: 'AwaitStart' };
+    case 'PodOverdue':
+      return { ...state, kind: 'GiveUpStart' };
     case 'PodRunning':
-      return { ...state, kind: 'AwaitResult', age };
+      return { ...state, kind: 'AwaitResult' };
     case 'PodEnded':
       return { ...state, kind: 'RecordResult' };
   }

@@ -11,17 +11,11 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { fromRfc3339, type Millis, millis } from '../time.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
-import { podState } from './pod.ts';
+import { type PodRun } from './pod-run.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
-import type { MoverResult } from './task.ts';
 
 /** A mover Pod has the volume. */
-export type BusyState = { readonly staged: KubeObject; readonly pod: KubeObject } & (
-  | { readonly kind: 'PodStarting' | 'PodRunning' | 'PodTerminating' }
-  /** The operator was interrupted before it created the Pod's Secret. */
-  | { readonly kind: 'PodWithoutTask' }
-  | { readonly kind: 'PodEnded'; readonly result: MoverResult }
-);
+export type BusyState = PodRun & { readonly staged: KubeObject };
 
 /** The staging PVC has no Pod. */
 export type IdleState = { readonly staged: KubeObject } & (
@@ -60,14 +54,6 @@ export function handOverStage(volume: KubeObject, staged: KubeObject | undefined
   if (namespace === MOVER_NAMESPACE) return { kind: 'Released', volume };
   const claim = `${namespace}/${claimRef(volume, 'name')}`;
   return { kind: 'Reserved', volume, claim, isAvailable: phase === 'Available' };
-}
-
-export function busyState(staged: KubeObject, pod: KubeObject, lacksTask: boolean): BusyState {
-  if (pod.metadata.deletionTimestamp !== undefined) return { kind: 'PodTerminating', staged, pod };
-  const state = podState(pod);
-  if (state.kind === 'ended') return { kind: 'PodEnded', staged, pod, result: state.result };
-  if (state.kind === 'running') return { kind: 'PodRunning', staged, pod };
-  return { kind: lacksTask ? 'PodWithoutTask' : 'PodStarting', staged, pod };
 }
 
 interface Obstacles {

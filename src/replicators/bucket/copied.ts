@@ -3,16 +3,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { type BucketSpec, DEFAULT_MAX_DELETIONS } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { counted } from '../../domain/counted.ts';
 import { explainFailure, podState } from '../../domain/mover/pod.ts';
-import { failure, type MoverFailure, type MoverResult } from '../../domain/mover/task.ts';
-import {
-  elapsed,
-  type Instant,
-  laterBy,
-  millis,
-  minutes,
-  parseDuration,
-  seconds,
-} from '../../domain/time.ts';
+import { type Instant, laterBy, millis, parseDuration, seconds } from '../../domain/time.ts';
 import {
   describeDoubt,
   failed,
@@ -27,21 +18,7 @@ import {
 import { archiveScanner, checkReadable, openBucket, promoteBucket } from './bucket.ts';
 import { bucketPasses, startOfPass } from './passes.ts';
 
-const START_TIMEOUT = minutes(5);
 const RETRY_DELAY = seconds(5);
-
-type PassResult = Extract<MoverResult, { kind: 'BucketCopied' }> | MoverFailure;
-
-/** Undefined while the pass runs. */
-function resultOf(pod: KubeObject, now: Instant): PassResult | undefined {
-  const state = podState(pod);
-  if (state.kind === 'starting' && elapsed(startOfPass(pod), now) > START_TIMEOUT)
-    return failure('NotStarted', state.detail ?? pod.metadata.name);
-  if (state.kind !== 'ended') return undefined;
-  return state.result.kind === 'BucketCopied' || state.result.kind === 'Failed'
-    ? state.result
-    : failure('InvalidTask', state.result.kind);
-}
 
 function describeFinalPass(pod: KubeObject | undefined, location: string): string {
   const state = pod && podState(pod);
@@ -71,8 +48,7 @@ export function copiedBucket(settings: BucketSpec, subject: Subject, deps: Repli
   return {
     replicate: async (standby, signal) => {
       if (standby === 'InDoubt') return stalled(describeDoubt(subject));
-      const { pod, isAlone } = await passes.only('regular', signal);
-      const result = pod && resultOf(pod, clock.now());
+      const { pod, result, isAlone } = await passes.only('regular', signal);
       if (pod !== undefined && result !== undefined) {
         const startedAt = startOfPass(pod);
         last =
@@ -97,10 +73,9 @@ export function copiedBucket(settings: BucketSpec, subject: Subject, deps: Repli
     demote: async ({ isRollback }, signal) => {
       // Nothing that the target has written is needed, and copying it back could delete from the source.
       if (isRollback) return finished('nothing is copied back');
-      const { pod, isAlone } = await passes.only('final', signal);
+      const { pod, result, isAlone } = await passes.only('final', signal);
       const problem = pod === undefined && isAlone ? await passes.start('final', signal) : undefined;
       if (problem !== undefined) return failed(problem);
-      const result = pod && resultOf(pod, clock.now());
       if (result === undefined) return waiting(describeFinalPass(pod, to.location));
       return result.kind === 'Failed'
         ? failed(explainFailure(result, region))

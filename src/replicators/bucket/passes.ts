@@ -3,24 +3,37 @@ import type { KubeObject } from '../../api/object.ts';
 import { distinctName } from '../../api/ownership.ts';
 import type { BucketLocation, BucketSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { moverPod } from '../../domain/mover/pod.ts';
+import { type PodRun, startOfTask } from '../../domain/mover/pod-run.ts';
 import { MOVER_NAMESPACE, notEnabledIn } from '../../domain/mover/settings.ts';
-import type { RemoteBucket } from '../../domain/mover/task.ts';
-import { fromRfc3339, type Instant, instant, toRfc3339 } from '../../domain/time.ts';
+import { failure, type MoverFailure, type MoverResult, type RemoteBucket } from '../../domain/mover/task.ts';
+import { type Instant, instant, minutes } from '../../domain/time.ts';
+import { type Cluster } from '../../kube/cluster.ts';
 import { removeExactly } from '../../kube/requests.ts';
 import { PODS } from '../../kube/resource-types.ts';
 import { creatorMetadata } from '../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { MOVER_LABEL } from '../../replication/volumes/mover/marks.ts';
-import { createPod, lacksTask } from '../../replication/volumes/mover/pods.ts';
+import { createPod, followPod, notStarted } from '../../replication/volumes/mover/pods.ts';
 import { readSettings } from '../../store/credentials.ts';
 import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
 
 const PASS_ANNOTATION = 'antipode.dev/pass';
-const STARTED_ANNOTATION = 'antipode.dev/started-at';
+const START_TIMEOUT = minutes(5);
 
 /** The pass copies everything that was written before this time. */
-export const startOfPass = ({ metadata }: KubeObject): Instant =>
-  fromRfc3339(metadata.annotations?.[STARTED_ANNOTATION] ?? '') ?? instant(0);
+export const startOfPass = (pod: KubeObject): Instant => startOfTask(pod) ?? instant(0);
+
+type PassResult = Extract<MoverResult, { kind: 'BucketCopied' }> | MoverFailure;
+
+/** Undefined while the pass runs. @throws KubeError */
+async function resultOf(run: PodRun, region: Cluster, signal: AbortSignal): Promise<PassResult | undefined> {
+  if (run.kind === 'PodOverdue') return notStarted(run, region, signal);
+  if (run.kind !== 'PodEnded') return undefined;
+  const { result } = run;
+  return result.kind === 'BucketCopied' || result.kind === 'Failed'
+    ? result
+    : failure('InvalidTask', result.kind);
+}
 
 /** All methods throw KubeError and StoreError. */
 export interface Passes {
@@ -31,7 +44,11 @@ export interface Passes {
   only(
     kind: 'regular' | 'final' | 'none',
     signal: AbortSignal,
-  ): Promise<{ readonly pod: KubeObject | undefined; readonly isAlone: boolean }>;
+  ): Promise<{
+    readonly pod: KubeObject | undefined;
+    readonly result: PassResult | undefined;
+    readonly isAlone: boolean;
+  }>;
   /** @returns why it cannot start */
   start(kind: 'regular' | 'final', signal: AbortSignal): Promise<string | undefined>;
   remove(pod: KubeObject, signal: AbortSignal): Promise<void>;
@@ -81,9 +98,12 @@ export function bucketPasses(
       );
       const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
       const found = live.find(({ metadata }) => metadata.annotations?.[PASS_ANNOTATION] === markOf(kind));
-      const pod = found === undefined || (await lacksTask(found, region(), signal)) ? undefined : found;
+      const following = { region: region(), clock: deps.clock, startTimeout: START_TIMEOUT };
+      const run = found && (await followPod(found, following, signal));
+      const pod = run?.kind === 'PodWithoutTask' ? undefined : found;
       for (const other of live) if (other !== pod) await remove(other, signal);
-      return { pod, isAlone: items.every((item) => item === pod) };
+      const result = run && (await resultOf(run, region(), signal));
+      return { pod, result, isAlone: items.every((item) => item === pod) };
     },
     start: async (kind, signal) => {
       const mover = await settingsIn(region(), signal);
@@ -96,17 +116,13 @@ export function bucketPasses(
       const { labels, annotations } = creatorMetadata({ ...scenario, objective }, 'bucket');
       const marks = {
         labels: { ...labels, [MOVER_LABEL]: id },
-        annotations: {
-          ...annotations,
-          [PASS_ANNOTATION]: markOf(kind),
-          [STARTED_ANNOTATION]: toRfc3339(deps.clock.now()),
-        },
+        annotations: { ...annotations, [PASS_ANNOTATION]: markOf(kind) },
       };
       const bytesPerSecond = mover.bytesPerSecond && mover.bytesPerSecond / mover.maxPods;
       await createPod(
         moverPod({ name: podName, marks }, mover, podName),
         { version: 1, from, to, epoch, maxDeletions: settings.maxDeletions, bytesPerSecond },
-        region(),
+        { region: region(), clock: deps.clock },
         signal,
       );
       return undefined;

@@ -6,14 +6,14 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { folderOwner } from '../../../domain/mover/folders.ts';
 import { nextAction, type StagingAction } from '../../../domain/mover/staging-action.ts';
-import { busyState, idleState, type StagingState } from '../../../domain/mover/staging-state.ts';
-import { failure } from '../../../domain/mover/task.ts';
+import { idleState, type StagingState } from '../../../domain/mover/staging-state.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
 import { POD } from '../kinds.ts';
 import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
 import { abandon, mark, observeHandOver, reserve } from './hand-over.ts';
-import { lacksTask, whyNotStarted } from './pods.ts';
+import { followPod, notStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim, volumesInFolderOf } from './remove.ts';
 import { setAside } from './set-aside.ts';
 import { releaseDevice } from './staged-device.ts';
@@ -78,7 +78,14 @@ async function observe(staging: Staging, signal: AbortSignal): Promise<StagingSt
   const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
   if (staged === undefined) return { kind: 'Absent' };
   const pod = await getOne(region, POD, staged.metadata, signal);
-  if (pod !== undefined) return busyState(staged, pod, await lacksTask(pod, region, signal));
+  if (pod !== undefined) {
+    const following = {
+      region,
+      clock: staging.mover.clock,
+      startTimeout: snapshotTimeoutOf(staging.volumes),
+    };
+    return { ...(await followPod(pod, following, signal)), staged };
+  }
   const volume = await volumeOfClaim(staged, region, signal);
   return idleState(staged, volume, {
     unsuitable: await whyUnsuitable(staged, volume, staging, signal),
@@ -114,10 +121,8 @@ async function perform(
       return describeStart(action, action.age, staging, signal);
     case 'AwaitResult':
       return describeRun(action, action.age, staging, signal);
-    case 'GiveUpStart': {
-      const why = await whyNotStarted(action.pod, region, signal);
-      return recordResult(failure('NotStarted', why), action, staging, signal);
-    }
+    case 'GiveUpStart':
+      return recordResult(await notStarted(action, region, signal), action, staging, signal);
     case 'RecordResult':
       return recordResult(action.result, action, staging, signal);
     case 'DeletePod':

@@ -4,7 +4,7 @@ import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts'
 import { distinctName } from '../../../api/ownership.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Location } from '../../../domain/databases/online-backup.ts';
-import { explainFailure, podState, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
+import { explainFailure, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -12,7 +12,7 @@ import { getOne, listOf } from '../../../kube/requests.ts';
 import { POD, type PointOwner, PVC } from '../kinds.ts';
 import { type Mover, type MoverAccess, moverAccess } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
-import { lacksTask, startPod, whyNotStarted } from './pods.ts';
+import { followPod, startPod, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { createAlias } from './source-volumes.ts';
 
@@ -63,16 +63,17 @@ async function advance(
   const labelSelector = moverSelector(maker, 'read-back', runKey(key, request));
   const pods = await listOf(region, POD, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
   const pod = pods.find(({ metadata }) => metadata.deletionTimestamp === undefined);
-  if (pod === undefined || (await lacksTask(pod, region, signal))) {
+  const following = { region, clock: request.mover.clock, startTimeout: snapshotTimeoutOf(request.volumes) };
+  const run = pod && (await followPod(pod, following, signal));
+  if (run === undefined || run.kind === 'PodWithoutTask') {
     await removeMoverObjects(region, labelSelector, signal);
     return start(key, request, access, signal);
   }
-  const state = podState(pod);
-  if (state.kind === 'starting')
-    return { kind: 'starting', message: await whyNotStarted(pod, region, signal) };
-  if (state.kind === 'running')
-    return { kind: 'running', message: `${objectKey(pod)} is checking the integrity` };
-  const { result } = state;
+  if (run.kind === 'PodRunning')
+    return { kind: 'running', message: `${objectKey(run.pod)} is checking the integrity` };
+  if (run.kind !== 'PodEnded')
+    return { kind: 'starting', message: await whyNotStarted(run.pod, region, signal) };
+  const { result } = run;
   if (result.kind === 'Checked') return { kind: 'passed' };
   if (result.kind !== 'Failed' || result.reason === 'InvalidTask') return { kind: 'unavailable' };
   const message = explainFailure(result, region.name);

@@ -9,17 +9,27 @@ import {
   podState,
   taskSecretOf,
 } from '../../../domain/mover/pod.ts';
+import { type PodRun, podRun, STARTED_ANNOTATION } from '../../../domain/mover/pod-run.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import {
   type BucketTask,
   failure,
+  type MoverFailure,
   type MoverResult,
   type MoverTask,
   moverProgress,
   TASK_FILE,
 } from '../../../domain/mover/task.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
-import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../../domain/time.ts';
+import {
+  between,
+  type Clock,
+  formatDuration,
+  type Millis,
+  millis,
+  seconds,
+  toRfc3339,
+} from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
@@ -86,17 +96,23 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     memoryBytes: parseQuantity(access.settings.memory),
     scratchBytes: parseQuantity(access.settings.cacheSize),
   };
-  return createPod(manifest, task, access.region, signal);
+  return createPod(manifest, task, { region: access.region, clock: access.mover.clock }, signal);
+}
+
+interface Site {
+  readonly region: Cluster;
+  readonly clock: Clock;
 }
 
 /** The Pod is created first and owns its Secret, so that no credentials are ever left behind. @throws KubeError */
 export async function createPod(
   manifest: KubeObject,
   task: MoverTask | BucketTask,
-  region: Cluster,
+  { region, clock }: Site,
   signal: AbortSignal,
 ): Promise<KubeObject> {
-  const pod = await region.create(manifest, signal);
+  const annotations = { ...manifest.metadata.annotations, [STARTED_ANNOTATION]: toRfc3339(clock.now()) };
+  const pod = await region.create({ ...manifest, metadata: { ...manifest.metadata, annotations } }, signal);
   const { name, uid = '' } = pod.metadata;
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid }];
   const secret = {
@@ -116,6 +132,35 @@ export async function lacksTask(pod: KubeObject, region: Cluster, signal: AbortS
   const key = { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod) };
   // A scenario's client cannot read these Secrets, which hold the credentials of all teams.
   return (await getOne(sharedClient(region), SECRET, key, signal)) === undefined;
+}
+
+interface Following extends Site {
+  readonly startTimeout: Millis;
+  /** The caller has created the Pod's Secret itself. */
+  readonly hasTask?: boolean;
+}
+
+/** The step by which every mover Pod is followed. It remembers nothing, and never waits for the Pod. @throws KubeError */
+export async function followPod(
+  pod: KubeObject,
+  { region, clock, startTimeout, hasTask = false }: Following,
+  signal: AbortSignal,
+): Promise<PodRun> {
+  return podRun(pod, {
+    now: clock.now(),
+    startTimeout,
+    lacksTask: !hasTask && (await lacksTask(pod, region, signal)),
+  });
+}
+
+/** The result of a Pod that is overdue. @throws KubeError */
+export async function notStarted(
+  { pod, age }: Pick<PodRun, 'pod' | 'age'>,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<MoverFailure> {
+  const waited = formatDuration(seconds(Math.floor(age / 1000)));
+  return failure('NotStarted', `after ${waited}: ${await whyNotStarted(pod, region, signal)}`);
 }
 
 /** Why a volume is not provisioned or mounted is reported only in Events. @throws KubeError */
@@ -197,35 +242,28 @@ export async function runPod(
   const { metadata } = await startPod(access, job, signal);
   const since = clock.tick();
   let checkedAt = since;
-  let idleSince = since;
+  let startTimeout = job.timeout;
   try {
     for (;;) {
       const age = between(since, clock.tick());
       await clock.sleep(pauseAfter(age), signal);
       const pod = await getOne(region, POD, metadata, signal);
-      if (pod === undefined || pod.metadata.deletionTimestamp !== undefined)
+      const run = pod && (await followPod(pod, { region, clock, startTimeout, hasTask: true }, signal));
+      if (run === undefined || run.kind === 'PodTerminating')
         return failure('Interrupted', 'the Pod was deleted');
-      const state = podState(pod);
-      const isOverdue = state.kind === 'starting' && between(idleSince, clock.tick()) > job.timeout;
-      if (state.kind !== 'ended' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
+      const isOverdue = run.kind === 'PodOverdue';
+      if (run.kind !== 'PodEnded' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
       checkedAt = clock.tick();
-      if (
-        state.kind === 'starting' &&
-        filling &&
-        age < filling.limit &&
-        (await filling.isInProgress(signal))
-      ) {
-        idleSince = checkedAt;
+      const isStarting = isOverdue || run.kind === 'PodStarting';
+      if (isStarting && filling && age < filling.limit && (await filling.isInProgress(signal))) {
+        startTimeout = millis(run.age + job.timeout);
         if (reporting !== undefined) mover.transfers.report(reporting.scenario, reporting.transfer);
-      } else if (isOverdue) {
-        const waited = formatDuration(millis(between(since, idleSince) + job.timeout));
-        return failure('NotStarted', `after ${waited}: ${await whyNotStarted(pod, region, signal)}`);
-      }
+      } else if (isOverdue) return await notStarted(run, region, signal);
       const objection = await guard?.(signal);
       if (objection !== undefined) return failure('Interrupted', objection);
-      if (state.kind === 'ended') return state.result;
-      if (state.kind === 'running' && reporting !== undefined)
-        await reportProgress(pod, access, reporting, signal);
+      if (run.kind === 'PodEnded') return run.result;
+      if (run.kind === 'PodRunning' && reporting !== undefined)
+        await reportProgress(run.pod, access, reporting, signal);
     }
   } finally {
     if (reporting !== undefined) mover.transfers.end(reporting.scenario, reporting.transfer);

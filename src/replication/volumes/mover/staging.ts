@@ -15,7 +15,6 @@ import { evidenceOf, type Reread, sliceToReread } from '../../../domain/mover/vo
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
-import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
@@ -70,7 +69,6 @@ export const goalOf = ({
   reread,
   claim,
   insteadOf,
-  volumes,
   point,
   lastGood,
   isOnlyCopy,
@@ -93,7 +91,6 @@ export const goalOf = ({
   claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
   isForHandOver: purpose !== 'Refresh' && reread === undefined,
   reread,
-  startTimeout: snapshotTimeoutOf(volumes),
 });
 
 /** The files whose content the next Pod must compare, if any. */
