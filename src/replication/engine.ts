@@ -273,7 +273,7 @@ export interface Engine {
    * @param owner labels the volume. @throws KubeError, StoreError
    */
   fillVolume?(
-    request: Pick<Staging, 'point' | 'claim' | 'restic' | 'volumes' | 'region'>,
+    request: Pick<Staging, 'point' | 'claim' | 'restic' | 'volumes' | 'region' | 'replaces'>,
     owner: ScenarioIdentity,
     signal: AbortSignal,
   ): Promise<HandOverState>;

@@ -165,7 +165,11 @@ export const fill = recordedStep(async (place, record, context, signal) => {
         };
   }
   return inRegion(context, signal, async (restoring) => {
-    const state = await fillVolume(unbound(pvc), restoring, signal);
+    const state = await fillVolume(
+      { claim: unbound(pvc), replaces: textAt(pvc, 'spec', 'volumeName') },
+      restoring,
+      signal,
+    );
     if (state.kind !== 'reserved') return state;
     const { name, annotations } = state.volume.metadata;
     return {
@@ -197,7 +201,7 @@ const peerWarnings = ({ step, point }: RestoreContext): readonly string[] =>
     );
 
 async function fillVolume(
-  claim: KubeObject,
+  request: { readonly claim: KubeObject; readonly replaces?: string | undefined },
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation | Extract<HandOverState, { kind: 'reserved' }>> {
@@ -206,7 +210,7 @@ async function fillVolume(
   const state =
     restic &&
     (await engine.fillVolume?.(
-      { point, claim, restic, region: target, volumes: options.volumes },
+      { ...request, point, restic, region: target, volumes: options.volumes },
       drTestIdentity(idOf(context)),
       signal,
     ));
@@ -244,7 +248,7 @@ async function copyPvc(
   }
   if (live === undefined) {
     const copy = { ...unbound(original), metadata };
-    const state = await fillVolume(copy, context, signal);
+    const state = await fillVolume({ claim: copy }, context, signal);
     if (state.kind !== 'reserved') return state;
     // If the copy is protected later, it gets a repository of its own.
     await patchOne(

@@ -46,6 +46,8 @@ export interface Staging {
   readonly isSpare?: boolean;
   /** It is the volume that was set aside with this content. */
   readonly aside?: string | undefined;
+  /** For a restore in place, whose point has no workloads: the PersistentVolume that the PVC has now. */
+  readonly replaces?: string | undefined;
   readonly isPlannedMove?: boolean | undefined;
   readonly lastGood?: StagingGoal['lastGood'];
   readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];

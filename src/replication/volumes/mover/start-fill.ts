@@ -22,6 +22,7 @@ import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf, patchOne } from '../../../kube/requests.ts';
+import { omit } from '../../objects/editing.ts';
 import { hasVolume, NODE, POD, STORAGE_CLASS, selectorOf, VOLUME, volumeNameOf } from '../kinds.ts';
 import { type MoverAccess, moverAccess } from './access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
@@ -38,7 +39,7 @@ import {
   stagingKey,
   stagingSelector,
 } from './staging.ts';
-import { mayGetNode } from './volume-reach.ts';
+import { besideReplaced, mayGetNode } from './volume-reach.ts';
 import { workloadIn } from './workloads.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -57,6 +58,9 @@ export async function startFill(
       kind: 'failed',
       message: `its data was encrypted with ${describeMissingKey(restic.key, access.keyring)}`,
     };
+  const inPlace = await besideReplaced(staging, signal);
+  if (inPlace !== undefined)
+    return launch(staged, hasVolume(staged) ? omit(inPlace, ['affinity']) : inPlace, access, staging, signal);
   if (hasVolume(staged))
     return launch(staged, nodeConstraints(workloadIn(point, claim).template?.spec), access, staging, signal);
   // One at a time, so that each volume can be placed relative to the earlier ones.

@@ -1,14 +1,23 @@
 /** Checks whether the workload can get a node that reaches its staging volume, now or from an autoscaler. */
+
 import { isDeepStrictEqual } from 'node:util';
-import { at, textAt } from '../../../api/fields.ts';
+import { at, type Fields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
-import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
+import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import {
+  besideVolume,
+  isMisplaced,
+  isTiedToNodes,
+  nodesReaching,
+  tolerationsFor,
+} from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { elapsed, fromRfc3339, minutes, parseDuration } from '../../../domain/time.ts';
+import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import { listOf, patchOne, removeOne } from '../../../kube/requests.ts';
-import { NODE, PVC, selectorOf } from '../kinds.ts';
+import { getOne, listOf, patchOne, removeOne } from '../../../kube/requests.ts';
+import { NODE, PVC, STORAGE_CLASS, selectorOf, VOLUME } from '../kinds.ts';
 import { volumeOfClaim } from './remove.ts';
 import type { Staging } from './staging.ts';
 import { workloadIn } from './workloads.ts';
@@ -20,18 +29,40 @@ export const mayGetNode = (staged: KubeObject, { mover, region }: Staging): bool
   mover.autoscalingOf?.(region.name) !== undefined &&
   staged.metadata.annotations?.[NO_NODE_ANNOTATION] === undefined;
 
+/**
+ * The place of the volume that is replaced is known to suit the workload and its other volumes.
+ * @returns the scheduling fields for a Pod there, if it can choose that place. @throws KubeError
+ */
+export async function besideReplaced(
+  { region, claim, replaces }: Staging,
+  signal: AbortSignal,
+): Promise<Fields | undefined> {
+  const name = storageClassOf(claim)?.name ?? '';
+  if (replaces === undefined || name === '') return undefined;
+  const volume = await getOne(region, VOLUME, { name: replaces }, signal);
+  if (volume === undefined || !isTiedToNodes(volume)) return undefined;
+  if (!waitsForConsumer(await getOne(region, STORAGE_CLASS, { name }, signal))) return undefined;
+  const nodes = nodesReaching(volume, await listOf(region, NODE, {}, signal)).filter(isSchedulableNode);
+  return nodes.length === 0
+    ? undefined
+    : besideVolume({ tolerations: tolerationsFor(volume, nodes) }, volume, nodes);
+}
+
 /** @throws KubeError */
 export async function isOutOfReach(
   volume: KubeObject,
   isAutoscaled: boolean,
-  { region, purpose, point, claim }: Staging,
+  staging: Staging,
   signal: AbortSignal,
 ): Promise<boolean> {
+  const { region, purpose, point, claim } = staging;
   if (!isTiedToNodes(volume)) return false;
   // In the background, a node that is down for a moment is no reason to download everything again.
   const nodes = (await listOf(region, NODE, {}, signal)).filter(
     (node) => purpose === 'Refresh' || isSchedulableNode(node),
   );
+  if ((await besideReplaced(staging, signal)) !== undefined && nodesReaching(volume, nodes).length > 0)
+    return false;
   return isMisplaced(volume, workloadIn(point, claim), nodes, isAutoscaled);
 }
 
