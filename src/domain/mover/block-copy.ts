@@ -21,6 +21,12 @@ export const blockCopy = z.object({
 });
 export type BlockCopy = z.infer<typeof blockCopy>;
 
+/**
+ * In 0.3.0, a first copy read only the blocks that the driver reported as allocated. Ceph leaves out those that a clone
+ * shares with its parent. Tracked copies inherit that gap until all blocks have been compared.
+ */
+export const wasNeverCompared = (copy: BlockCopy | undefined): boolean => copy?.verifiedSince === 0;
+
 /** For a PVC or a PersistentVolume. */
 export const isRawBlock = (object: KubeObject): boolean => at(object, 'spec', 'volumeMode') === 'Block';
 

@@ -40,6 +40,9 @@ test.for(
   Object.entries({
     'a Pod has used it since': { period: { ...period, from: at(100) } },
     'a Pod had just ended before the copy': { period: { ...period, from: at(-5) } },
+    'its blocks were never compared': {
+      last: { ...last, restic: { ...restic, blocks: { verifiedSince: 0 } } },
+    },
     'the watch is late': { period: { ...period, until: at(260) } },
     'the PVC was recreated': { claim: aClaim(100) },
     'the volume was resized': { source: { ...source, spec: { capacity: { storage: '2Gi' } } } },

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../api/object.ts';
 import type { PointVolume, SourceVolume } from '../protection/point.ts';
 import { fromRfc3339, type Instant, type Millis, minutes, seconds, toRfc3339 } from '../time.ts';
+import { wasNeverCompared } from './block-copy.ts';
 import { isReadWriteMany } from './source-node.ts';
 
 export interface UnusedPeriod {
@@ -46,7 +47,7 @@ export function reusedCopy(
   const isPrivate = source.provisioned === true && !isReadWriteMany(claim);
   const wasUnused = period.from + WRITEBACK <= readAt && readAt <= period.until;
   const isRecent = rpo >= MIN_RPO && now - period.until <= MAX_LAG && now - readAt < READ_EVERY;
-  return isSameVolume && isPrivate && wasUnused && isRecent
+  return isSameVolume && isPrivate && wasUnused && isRecent && !wasNeverCompared(restic.blocks)
     ? { ...last, instant: toRfc3339(period.until), reused, restic: { ...restic, bytesUploaded: 0 } }
     : undefined;
 }

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { withOverlay } from '../../../domain/databases/online-backup.ts';
-import { trackingPeriodOf } from '../../../domain/mover/block-copy.ts';
+import { trackingPeriodOf, wasNeverCompared } from '../../../domain/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../domain/mover/daily-read.ts';
 import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
@@ -121,7 +121,7 @@ export function backUp(
     const millis = Math.round(between(since, mover.clock.tick()));
     if (overlay !== undefined) return { restic: withOverlay(overlay, result, millis), wasInUse };
     const { fullRead, ...pass } =
-      result.wasFullRead || parent === undefined
+      result.wasFullRead || parent === undefined || wasNeverCompared(parent.restic.blocks)
         ? { fullReadAt: toRfc3339(startedAt), fullRead: { millis, bytes } }
         : {
             ...afterSweep(

@@ -2,7 +2,12 @@
 import { z } from 'zod';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { type BlockCopy, fileSystemOf, isTrackingDistrusted } from '../../../domain/mover/block-copy.ts';
+import {
+  type BlockCopy,
+  fileSystemOf,
+  isTrackingDistrusted,
+  wasNeverCompared,
+} from '../../../domain/mover/block-copy.ts';
 import { dueSweep } from '../../../domain/mover/daily-read.ts';
 import { snapshotKey } from '../../../domain/mover/repository.ts';
 import type { BlockBackupOperation, MoverResult } from '../../../domain/mover/task.ts';
@@ -53,7 +58,7 @@ export async function planBlocks(
     return untracked(`${clone.driver} omitted a changed block in the last seven days`);
   const base = { volume: volume.metadata.uid ?? '', handle: clone.taken.handle };
   if (request.isFullRead) return { parent, base, service: 'this is the last copy of a planned move' };
-  const isComparable = parent === undefined || parent.blocks?.base?.volume === base.volume;
+  const isComparable = parent?.blocks?.base?.volume === base.volume;
   return { parent, base, service: isComparable ? service : 'there is no earlier snapshot of this volume' };
 }
 
@@ -75,7 +80,10 @@ export function blockOperation(
           snapshot,
           base: parent?.blocks?.base?.handle,
         },
-        sweep: parent && dueSweep({ ...parent, sweptTo: parent.sweptTo ?? '' }, now, period),
+        // Unlike a copy without tracking, a sweep also shows whether the earlier points lack blocks.
+        sweep: wasNeverCompared(parent?.blocks)
+          ? { after: '' }
+          : parent && dueSweep({ ...parent, sweptTo: parent.sweptTo ?? '' }, now, period),
       };
 }
 
@@ -108,6 +116,8 @@ export async function recordBlocks(
     );
   const common = { fileSystem: fileSystemOf(volume), base };
   if (!wasFullRead) {
+    if (wasNeverCompared(parent?.blocks))
+      return { ...common, trackedAt: startedAt, verifiedSince: startedAt };
     // A pass that has ended covers what changed before it began.
     const hasPassEnded = parent !== undefined && parent.fullReadAt !== pass.fullReadAt;
     return {
