@@ -55,6 +55,10 @@ rules:
   - apiGroups: [snapshot.storage.k8s.io, groupsnapshot.storage.k8s.io]
     resources: [volumesnapshotcontents, volumegroupsnapshotcontents]
     verbs: [create]
+  # Block copies look up the changed block tracking service of a CSI driver.
+  - apiGroups: [cbt.storage.k8s.io]
+    resources: [snapshotmetadataservices]
+    verbs: [get]
   {{- end }}
   {{- if .Values.volumes.volsync }}
   # For VolSync replication. The connection key is created in the recovery region and copied to the source.

@@ -138,6 +138,7 @@ export const moverPermissions: Permissions = {
     ...reading,
     'create pods antipode-data',
     'get pods/log antipode-data',
+    'get snapshotmetadataservices.cbt.storage.k8s.io',
     'create secrets antipode-data',
   ],
   denied: [
