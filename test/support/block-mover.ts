@@ -95,6 +95,7 @@ export async function blockMover(bytes: number, task: object = {}) {
       }).result(),
     restic: (...args: string[]): string =>
       execFileSync('restic', ['-r', place.repository, '--no-cache', ...args], {
+        cwd: home,
         env: { PATH: place.path, RESTIC_PASSWORD: PASSWORD },
         encoding: 'utf8',
       }),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mayLackBlocks, whyUnfitForBlocks } from './block-copy.ts';
+import { deviceWarning, mayLackBlocks, whyUnfitForBlocks } from './block-copy.ts';
 
 test.for([
   [undefined, { volumeMode: 'Block' }, true],
@@ -20,4 +20,18 @@ test('an omission concerns only the copies that relied on tracking at the time',
     true,
     false,
   ]);
+});
+
+test.for([
+  [{ fileSystem: 'xfs' }, { sectorBytes: 4096, maxSectorBytes: 512 }, /at most 512/],
+  [{ fileSystem: 'ext4', sectorBytes: 512 }, { sectorBytes: 4096, maxSectorBytes: 4096 }, /^$/],
+  [{ fileSystem: 'ext4' }, { content: 'Unknown' }, /no ext4 superblock/],
+  [{ fileSystem: 'ntfs' }, { content: 'Unknown' }, /^$/],
+  [{ sectorBytes: 512 }, { sectorBytes: 4096 }, /4096 bytes instead of 512/],
+  [{}, { content: 'Unknown', sectorBytes: 4096 }, /^$/],
+  [{ verifiedSince: 0 }, {}, /template/],
+] as const)('the warning for the copy %j on the device %j', ([copy, disk, expected]) => {
+  expect(deviceWarning({ verifiedSince: 1, ...copy }, { content: 'FileSystem', ...disk }) ?? '').toMatch(
+    expected,
+  );
 });

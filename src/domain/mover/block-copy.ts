@@ -5,6 +5,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Instant, type Millis, millis, minutes } from '../time.ts';
 import { matchesWildcard } from '../wildcard.ts';
+import { type DiskFormat, whyUnmountable } from './disk-format.ts';
 import { checkPeriodOf } from './rotation.ts';
 
 export const blockCopy = z.object({
@@ -18,6 +19,10 @@ export const blockCopy = z.object({
   trackedAt: z.number().optional(),
   /** Otherwise, why every block was read. */
   untracked: z.string().optional(),
+  /** The logical sector size of the source. */
+  sectorBytes: z.int().optional(),
+  /** Nearly all of the device is stored. */
+  isDense: z.boolean().optional(),
 });
 export type BlockCopy = z.infer<typeof blockCopy>;
 
@@ -68,5 +73,24 @@ export const isTrackingDistrusted = (omissions: readonly Omission[], now: Instan
 export const mayLackBlocks = (trackedAt: number | undefined, omissions: readonly Omission[] = []): boolean =>
   trackedAt !== undefined && omissions.some(({ from, until }) => from <= trackedAt && trackedAt <= until);
 
+/** A copy without tracking has every block, and differs from its samples only if the device changed while it was read. */
+export const showsOmission = (
+  restored: { readonly differsFromSource?: boolean | undefined } | undefined,
+  copy: BlockCopy | undefined,
+): boolean => restored?.differsFromSource === true && copy?.trackedAt !== undefined;
+
 export const OMITTED_BLOCKS =
   'its copy may lack blocks that the changed block tracking of its CSI driver omitted. Use a newer recovery point, and report the fault to the maker of the driver';
+
+/** A failover is not held up for these, because the volume may be all that is left of the data. */
+export function deviceWarning(copy: BlockCopy, disk: DiskFormat | undefined): string | undefined {
+  const [before, now] = [copy.sectorBytes, disk?.sectorBytes];
+  if (copy.fileSystem === undefined && before !== undefined && now !== undefined && before !== now)
+    return `its device has sectors of ${now} bytes instead of ${before}. If the application cannot read it, map it to a StorageClass with the original sector size in spec.replication.transforms`;
+  return (
+    whyUnmountable(copy.fileSystem, disk) ??
+    (wasNeverCompared(copy)
+      ? 'its copy has only the blocks that the CSI driver reported, which for a cloned volume may exclude the data of its template. Check its data, or use a recovery point from after the upgrade to 0.4.0'
+      : undefined)
+  );
+}

@@ -29,6 +29,13 @@ export const blockImage = z.object({
   unmerged: z.record(z.string(), z.int()),
   /** A digest of some blocks of the device. */
   fingerprint: z.string(),
+  /** A 32-bit hash of each of those blocks. Absent in images of 0.3.0. */
+  samples: z.array(z.int()).optional(),
+  /** Free space that no layer has. A restored device may have anything there, and samples count it as zeros. */
+  skipped: z
+    .array(z.object({ start: z.int(), end: z.int() }))
+    .readonly()
+    .optional(),
 });
 export type BlockImage = z.infer<typeof blockImage>;
 
@@ -82,6 +89,23 @@ export const within = (ranges: readonly Range[], bounds: Range): readonly Range[
   ranges
     .filter(({ start, end }) => Math.max(start, bounds.start) < Math.min(end, bounds.end))
     .map(({ start, end }) => ({ start: Math.max(start, bounds.start), end: Math.min(end, bounds.end) }));
+
+export const includes = (ranges: readonly Range[], block: number): boolean =>
+  ranges.some(({ start, end }) => start <= block && block < end);
+
+/** Each list is in order and has no overlaps. */
+export function without(ranges: readonly Range[], holes: readonly Range[] = []): readonly Range[] {
+  const rest: Range[] = [];
+  let next = 0;
+  for (const range of ranges)
+    for (let { start } = range; start < range.end; ) {
+      const hole = holes[next] ?? { start: range.end, end: range.end };
+      if (hole.end <= start) next += 1;
+      else if (hole.start > start) rest.push({ start, end: Math.min(hole.start, range.end) });
+      start = Math.max(start, hole.end);
+    }
+  return rest;
+}
 
 /** Adds a range that starts no earlier than the last one. */
 export function extend(ranges: Range[], { start, end }: Range): void {

@@ -21,6 +21,8 @@ export const OLDER_DATA_ANNOTATION = 'antipode.dev/data-as-of';
 
 /** On a PersistentVolume whose copy relies on tracking that was later found to omit blocks. */
 export const LACKS_BLOCKS_ANNOTATION = 'antipode.dev/may-lack-blocks';
+/** On a PersistentVolume: why the application may be unable to use the restored device. */
+export const DEVICE_WARNING_ANNOTATION = 'antipode.dev/device-warning';
 
 /** A hand-over follows its comparison within seconds, unless the execution was interrupted. */
 const COMPARISON_LIFETIME = minutes(2);
@@ -86,6 +88,7 @@ export const handOverWarnings = (record: Journal): readonly string[] => [
         `its copy in the recovery point, or another of the same database, is damaged, so it has the data of ${record[OLDER_DATA_ANNOTATION]}. Check that this fits the data of the other PVCs`,
       ]),
   ...(record?.[LACKS_BLOCKS_ANNOTATION] === undefined ? [] : [OMITTED_BLOCKS]),
+  ...(record?.[DEVICE_WARNING_ANNOTATION] === undefined ? [] : [record[DEVICE_WARNING_ANNOTATION]]),
   ...(record?.[COMPARED_ANNOTATION] === 'skip'
     ? [
         "its pre-filled volume was not compared with the recovery point, on request or because the region's mover image is too old. Check its files",

@@ -239,6 +239,10 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
     'Repair or delete them. An NFS export must allow root (no_root_squash)',
   ],
   DeviceFailed: ['the block device cannot be copied', 'Check its storage, and the free space of the node'],
+  NoFileSystem: [
+    'the CSI driver did not present its file system as a block device, or it was never formatted',
+    'Remove the PVC from spec.replication.volumes.mover.blocks to copy its files',
+  ],
   VolumeFull: ['the volume is too small for the data', 'Request more storage in the PVC, or in a transform'],
   VolumeNotEmpty: [
     'the volume is not new',

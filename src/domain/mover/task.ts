@@ -1,6 +1,7 @@
 /** The contract between the operator and a mover Pod: a task file, progress lines, and a termination message. */
 import { z } from 'zod';
 import { contentSample } from './content-sample.ts';
+import { diskFormat } from './disk-format.ts';
 
 /** The Pod's working directory. Its mounts have these names below it. */
 export const WORK_DIRECTORY = '/mover';
@@ -170,7 +171,7 @@ const tracking = z.object({
   caCertificate: z.string(),
   /** Name of the VolumeSnapshot that the device is a clone of. */
   snapshot: z.string(),
-  /** Handle of the snapshot that the parent was read from. Absent if there is no parent. */
+  /** Handle of the snapshot that the parent was read from. Without it, every block is read. */
   base: z.string().optional(),
 });
 export type Tracking = z.infer<typeof tracking>;
@@ -182,6 +183,8 @@ const blockBackup = backup
     parent: snapshotId.optional(),
     /** Absent: every block is read. */
     tracking: tracking.optional(),
+    /** Absent for a raw device. Earlier images neither look for the file system nor skip its free space. */
+    fileSystem: z.object({ type: z.string(), isInUse: z.boolean() }).optional(),
     /** The blocks that are read to verify the tracking. */
     sweep: sweep.optional(),
   });
@@ -283,6 +286,7 @@ const failureReason = z.enum([
   'Locked',
   'Unreadable',
   'DeviceFailed',
+  'NoFileSystem',
   'VolumeFull',
   'VolumeNotEmpty',
   'Stalled',
@@ -314,6 +318,9 @@ export const moverResult = z.discriminatedUnion('kind', [
     trackingError: z.string().optional(),
     /** The offset of a changed block that it did not report. */
     omittedAt: z.int().optional(),
+    sectorBytes: z.int().optional(),
+    /** Nearly all of the device is stored. */
+    isDense: z.boolean().optional(),
     sample: contentSample.optional(),
     wasFullRead: z.boolean(),
     /** Everything below the top directory is as in `previous`. */
@@ -338,6 +345,9 @@ export const moverResult = z.discriminatedUnion('kind', [
     reread: slice.optional(),
     /** All data came from the repository. */
     wasDownloaded: z.boolean().optional(),
+    disk: diskFormat.optional(),
+    /** The device equals the block image, but not the samples that were taken from the source. */
+    differsFromSource: z.boolean().optional(),
     fingerprint: z.string().optional(),
   }),
   z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),

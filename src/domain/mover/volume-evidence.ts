@@ -6,6 +6,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { ResticCopy } from '../protection/point.ts';
 import { type Instant, instant, type Millis, millis, minutes } from '../time.ts';
 import { contentSample } from './content-sample.ts';
+import { diskFormat } from './disk-format.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
 import { afterSlice, dueSlice, firstRotation, rotation, WHOLE } from './rotation.ts';
 import { type MoverResult, overlay, type Slice } from './task.ts';
@@ -26,6 +27,8 @@ const volumeEvidence = z.object({
       fingerprint: z.string(),
       sameAs: z.string().optional(),
       overlay: overlay.optional(),
+      disk: diskFormat.optional(),
+      differsFromSource: z.boolean().optional(),
       /** A recovery point that has the snapshot. */
       point: z.string().optional(),
       summary: z.object({ sample: contentSample, bytes: z.number() }).optional(),
@@ -114,13 +117,15 @@ export function sliceToReread(
 
 export function afterRestored(
   before: VolumeEvidence,
-  { snapshot, fingerprint, reread }: Extract<MoverResult, { kind: 'Restored' }>,
+  { snapshot, fingerprint, reread, disk, differsFromSource }: Extract<MoverResult, { kind: 'Restored' }>,
   { bytes, sample, ...goal }: Content & Pick<ResticCopy, 'bytes' | 'sample' | 'overlay'>,
   ranFor: Millis = millis(0),
 ): VolumeEvidence {
   // The Pod may have been started for another snapshot.
   const known = {
     ...(before.equal?.snapshot === snapshot && before.equal),
+    ...(disk && { disk }),
+    ...(differsFromSource === true && { differsFromSource }),
     ...(goal.snapshot === snapshot && {
       ...(goal.sameAs !== undefined && { sameAs: goal.sameAs }),
       ...(goal.overlay && { overlay: goal.overlay }),

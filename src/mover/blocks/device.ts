@@ -1,8 +1,8 @@
 /** Reads and writes a block device, or a file that stands for one. */
-import { createHash } from 'node:crypto';
 import { constants, writeSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { BLOCK, MAX_DEVICE_BYTES, type Range } from '../../domain/mover/block-image.ts';
+import { type DiskFormat, formatOf, HEAD_BLOCKS } from '../../domain/mover/disk-format.ts';
 import { hasCode } from '../files.ts';
 
 /** Node's types lack it. Its memory is aligned to pages, which direct I/O needs and no Buffer is. */
@@ -11,7 +11,6 @@ declare const WebAssembly: { Memory: new (pages: { initial: number }) => { buffe
 const READ_BLOCKS = 512;
 /** The size of Node's thread pool in the image is 32. */
 const READS_AHEAD = 16;
-const SAMPLES = 512;
 const ZEROS = Buffer.alloc(READ_BLOCKS * BLOCK);
 
 export const isZero = (data: Buffer): boolean =>
@@ -99,18 +98,25 @@ export class Device {
     await this.#writer?.sync();
   }
 
-  /** Shows that a disk was wiped or replaced. Most samples are near the start, where even a sparse disk has data. */
-  async fingerprint(bytes: number): Promise<string> {
-    const blocks = new Set(
-      Array.from({ length: SAMPLES }, (_, index) => Math.floor((bytes / BLOCK) * (index / SAMPLES) ** 4)),
+  async format(): Promise<DiskFormat> {
+    const { data } = await this.#fill(
+      { start: 0, data: this.#memory.subarray(0, HEAD_BLOCKS * BLOCK) },
+      this.bytes,
     );
-    const hash = createHash('sha256');
-    for await (const { data } of this.read(
-      [...blocks].map((start) => ({ start, end: start + 1 })),
-      bytes,
-    ))
-      hash.update(data);
-    return hash.digest('hex');
+    return { ...formatOf(data), sectorBytes: await this.#sectorBytes() };
+  }
+
+  /** Node has no `ioctl`, but direct I/O refuses to read less than a sector. */
+  async #sectorBytes(): Promise<number | undefined> {
+    if (!(await this.#reader.stat()).isBlockDevice()) return undefined;
+    for (let bytes = 512; bytes < BLOCK; bytes *= 2)
+      try {
+        await this.#reader.read(this.#memory, 0, bytes, 0);
+        return bytes;
+      } catch (error) {
+        if (!hasCode(error, 'EINVAL')) throw error;
+      }
+    return BLOCK;
   }
 
   async close(): Promise<void> {

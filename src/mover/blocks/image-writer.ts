@@ -1,6 +1,7 @@
 /**
  * Adds layers to a block image and uploads them. Layers that are already stored are represented by empty files with
  * their size and time. restic takes those for unchanged, and lists the parent's content for them without reading it.
+ * The next batch is collected in another folder while restic uploads one.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -44,15 +45,18 @@ export class ImageWriter {
   readonly #place: BlockPlace;
   readonly #operation: BlockBackupOperation;
   readonly #folder: string;
+  readonly #nextBatch: string;
+  readonly #dropped = new Set<number>();
   readonly #buffer = Buffer.alloc(BUFFER_BLOCKS * BLOCK);
   readonly #index = Buffer.alloc(LAYER_BLOCKS * INDEX_ENTRY);
   readonly #placeholders = new Set<string>();
   #parent: string | undefined;
   #stored: readonly Layer[];
-  #waiting: Layer[] = [];
+  readonly #waiting: Layer[] = [];
   #open: Layer | undefined;
   #lastLayer: number;
   #bytesUploaded = 0;
+  #uploading: Promise<unknown> = Promise.resolve();
 
   /** @param parent the snapshot that has the layers of `image` */
   constructor(
@@ -64,6 +68,7 @@ export class ImageWriter {
     this.#place = place;
     this.#operation = operation;
     this.#folder = mkdtempSync(join(place.scratch, 'upload'));
+    this.#nextBatch = mkdtempSync(join(place.scratch, 'batch'));
     this.#parent = parent;
     this.#stored = image.layers;
     this.#lastLayer = image.lastLayer;
@@ -79,54 +84,63 @@ export class ImageWriter {
     this.#index.writeBigUInt64LE(hash, layer.blocks * INDEX_ENTRY + 4);
     data.copy(this.#buffer, (layer.blocks % BUFFER_BLOCKS) * BLOCK);
     layer.blocks += 1;
-    if (layer.blocks % BUFFER_BLOCKS === 0)
-      this.#append(`${layer.id}.open`, this.#buffer, this.#place.scratch);
-    if (layer.blocks >= Math.min(LAYER_BLOCKS, this.#place.batchBlocks)) this.#closeLayer();
+    if (layer.blocks % BUFFER_BLOCKS === 0) append(this.#nextBatch, fileOf(layer, 'data'), this.#buffer);
+    if (layer.blocks >= LAYER_BLOCKS) this.#closeLayer();
     return layer.id;
   }
 
   drop(layers: readonly Layer[]): void {
-    const ids = new Set(layers.map(({ id }) => id));
-    this.#stored = this.#stored.filter(({ id }) => !ids.has(id));
-    for (const [file] of layers.flatMap(filesOf)) rmSync(join(this.#folder, file), { force: true });
+    for (const { id } of layers) this.#dropped.add(id);
+  }
+
+  /** Waits only for the previous batch. Call `untilUploaded` before the task ends. @throws MoverError */
+  async uploadIfFull(): Promise<void> {
+    if (blocksIn(this.#waiting) + (this.#open?.blocks ?? 0) < this.#place.batchBlocks) return;
+    this.#uploading = this.#upload(PARTIAL, await this.#takeBatch());
+    // `untilUploaded` throws its error.
+    this.#uploading.catch(() => undefined);
   }
 
   /** @throws MoverError */
-  async uploadIfFull(): Promise<void> {
-    if (blocksIn(this.#waiting) >= this.#place.batchBlocks) await this.#upload(PARTIAL);
+  async untilUploaded(): Promise<void> {
+    await this.#uploading;
   }
 
   /** @throws MoverError */
   async finish(image: BlockImage): Promise<{ readonly snapshot: string; readonly bytesUploaded: number }> {
-    this.#closeLayer();
+    const batch = await this.#takeBatch();
     const manifest: BlockImage = {
       ...image,
-      layers: [...this.#stored, ...this.#waiting],
+      layers: [...this.#stored, ...batch],
       lastLayer: this.#lastLayer,
     };
     writeFileSync(join(this.#folder, MANIFEST_FILE), JSON.stringify(manifest));
     writeFileSync(join(this.#folder, SCRIPT_FILE), assemblyScript(image.bytes));
-    return { snapshot: await this.#upload(this.#operation.point), bytesUploaded: this.#bytesUploaded };
+    return { snapshot: await this.#upload(this.#operation.point, batch), bytesUploaded: this.#bytesUploaded };
   }
 
-  #append(file: string, data: Buffer, folder: string = this.#folder): string {
-    const path = join(folder, file);
-    mkdirSync(dirname(path), { recursive: true });
-    appendFileSync(path, data);
-    return path;
+  /** Changes the folder that restic reads, once restic has ended. */
+  async #takeBatch(): Promise<readonly Layer[]> {
+    this.#closeLayer();
+    await this.untilUploaded();
+    for (const [file] of this.#stored.filter(({ id }) => this.#dropped.has(id)).flatMap(filesOf))
+      rmSync(join(this.#folder, file), { force: true });
+    this.#stored = this.#stored.filter(({ id }) => !this.#dropped.has(id));
+    for (const [file] of this.#waiting.flatMap(filesOf)) {
+      const path = join(this.#folder, file);
+      mkdirSync(dirname(path), { recursive: true });
+      renameSync(join(this.#nextBatch, file), path);
+      utimesSync(path, LAYER_MTIME_SECONDS, LAYER_MTIME_SECONDS);
+    }
+    return this.#waiting.splice(0);
   }
 
   #closeLayer(): void {
     const layer = this.#open;
     if (layer === undefined) return;
     const rest = this.#buffer.subarray(0, (layer.blocks % BUFFER_BLOCKS) * BLOCK);
-    this.#append(fileOf(layer, 'index'), this.#index.subarray(0, layer.blocks * INDEX_ENTRY));
-    renameSync(
-      this.#append(`${layer.id}.open`, rest, this.#place.scratch),
-      join(this.#folder, fileOf(layer, 'data')),
-    );
-    for (const [file] of filesOf(layer))
-      utimesSync(join(this.#folder, file), LAYER_MTIME_SECONDS, LAYER_MTIME_SECONDS);
+    append(this.#nextBatch, fileOf(layer, 'index'), this.#index.subarray(0, layer.blocks * INDEX_ENTRY));
+    append(this.#nextBatch, fileOf(layer, 'data'), rest);
     this.#waiting.push(layer);
     this.#lastLayer = layer.id;
     this.#open = undefined;
@@ -137,14 +151,14 @@ export class ImageWriter {
     for (const [file, size] of this.#stored.flatMap(filesOf)) {
       if (this.#placeholders.has(`/${file}`)) continue;
       rmSync(join(this.#folder, file), { force: true });
-      const path = this.#append(file, randomBytes(INDEX_ENTRY));
+      const path = append(this.#folder, file, randomBytes(INDEX_ENTRY));
       truncateSync(path, size);
       utimesSync(path, LAYER_MTIME_SECONDS, LAYER_MTIME_SECONDS);
       this.#placeholders.add(`/${file}`);
     }
   }
 
-  async #upload(point: string): Promise<string> {
+  async #upload(point: string, batch: readonly Layer[]): Promise<string> {
     this.#writePlaceholders();
     const kept = new Set<string>();
     const onLine = (line: string): void => {
@@ -174,11 +188,17 @@ export class ImageWriter {
       });
     this.#bytesUploaded += numberAt(run.summary, 'data_added_packed') ?? 0;
     this.#parent = snapshot;
-    this.#stored = [...this.#stored, ...this.#waiting];
-    this.#waiting = [];
+    this.#stored = [...this.#stored, ...batch];
     this.#writePlaceholders();
     return snapshot;
   }
+}
+
+function append(folder: string, file: string, data: Buffer): string {
+  const path = join(folder, file);
+  mkdirSync(dirname(path), { recursive: true });
+  appendFileSync(path, data);
+  return path;
 }
 
 const filesOf = (layer: Layer): readonly (readonly [name: string, size: number])[] => [

@@ -9,7 +9,9 @@ import {
   FIRST_INDEXES,
   layersIn,
   layersSince,
+  type Range,
   within,
+  without,
   ZONE_BLOCKS,
   zonesOf,
 } from '../../domain/mover/block-image.ts';
@@ -20,16 +22,18 @@ import {
   type MoverResult,
   type Slice,
 } from '../../domain/mover/task.ts';
+import { MoverError } from '../error.ts';
 import { applyLayers, type Restoring } from './apply-layers.ts';
 import { ImageReader } from './image-reader.ts';
 import type { BlockPlace } from './place.ts';
+import { fingerprintOf, readSamples, sampledRanges, withZerosIn } from './samples.ts';
 import { ZoneTable } from './zone-table.ts';
 
 /** @throws MoverError, and errors of the device */
 export async function restoreBlocks(
   operation: BlockRestoreOperation,
   place: BlockPlace,
-  seed: (bytes: number) => Promise<void>,
+  seed: (ranges: readonly Range[]) => Promise<void>,
 ): Promise<MoverResult> {
   const { device } = place;
   const { snapshot, bytes, held, reread } = operation;
@@ -39,28 +43,37 @@ export async function restoreBlocks(
   if (
     others.length === 0 &&
     reread === undefined &&
-    operation.fingerprint === (await device.fingerprint(bytes))
+    operation.fingerprint === fingerprintOf(await readSamples(device, bytes))
   )
-    return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint: operation.fingerprint };
+    return {
+      kind: 'Restored',
+      snapshot,
+      bytesWritten: 0,
+      fingerprint: operation.fingerprint,
+      disk: await device.format(),
+    };
   const files = new ImageReader(snapshot, place);
   const image = await files.manifest(held.length === 0 ? [FIRST_INDEXES] : []);
   const restoring = { ...place, files, image };
   const newer = held.length === 0 ? undefined : layersSince(image, others);
-  if (operation.hasSeed) await seed(bytes);
+  if (operation.hasSeed) await seed(without(zonesOf(bytes), image.skipped));
   await (newer === undefined ? rewriteDifferences(restoring) : applyLayers(newer, restoring));
   await device.flush();
-  const fingerprint = await device.fingerprint(bytes);
+  const samples = await readSamples(device, bytes);
+  const differsFromSource = fingerprintOf(withZerosIn(samples, image.skipped)) !== image.fingerprint;
   // The operator first records that the content is unknown. If this Pod repaired it and was killed, the next could take it for intact.
   if (
     newer !== undefined &&
-    (fingerprint !== image.fingerprint || (reread !== undefined && (await differsIn(reread, restoring))))
+    (differsFromSource || (reread !== undefined && (await differsIn(reread, restoring))))
   )
     return { kind: 'Differs' };
   return {
     kind: 'Restored',
     snapshot,
     bytesWritten: files.bytesDownloaded,
-    fingerprint,
+    fingerprint: fingerprintOf(samples),
+    differsFromSource,
+    disk: await device.format(),
     reread: newer === undefined ? WHOLE : reread,
     wasDownloaded: !operation.hasSeed && files.bytesDownloaded >= blocksIn(image.layers) * BLOCK,
   };
@@ -71,11 +84,11 @@ async function differsIn(
   { device, files, image, progress }: Restoring,
 ): Promise<boolean> {
   const boundary = (part: number): number => Math.ceil((image.bytes / BLOCK) * (part / count));
-  const slice = { start: boundary(index), end: boundary(index + 1) };
+  const slice = without([{ start: boundary(index), end: boundary(index + 1) }], image.skipped);
   const table = new ZoneTable();
-  progress.expect(blockCount([slice]));
+  progress.expect(blockCount(slice));
   for (const zone of zonesOf(image.bytes)) {
-    const ranges = within([slice], zone);
+    const ranges = within(slice, zone);
     if (ranges.length === 0) continue;
     await table.load(zone, layersIn(image, zone), files);
     files.discard(layersIn(image, zone));
@@ -91,13 +104,14 @@ async function differsIn(
 async function rewriteDifferences(restoring: Restoring): Promise<void> {
   const { device, files, image, progress } = restoring;
   const [table, isWrong, zeros] = [new ZoneTable(), new Uint8Array(ZONE_BLOCKS), Buffer.alloc(BLOCK)];
-  progress.expect(blockCount(zonesOf(image.bytes)));
+  const copied = without(zonesOf(image.bytes), image.skipped);
+  progress.expect(blockCount(copied));
   for (const zone of zonesOf(image.bytes)) {
     const layers = layersIn(image, zone);
     await table.load(zone, layers, files);
     isWrong.fill(0);
     const counts = new Map<number, number>();
-    for await (const extent of device.read([zone], image.bytes)) {
+    for await (const extent of device.read(within(copied, zone), image.bytes)) {
       for (const { number } of table.differences(extent)) {
         isWrong[number - zone.start] = 1;
         counts.set(table.layerOf(number), (counts.get(table.layerOf(number)) ?? 0) + 1);
@@ -116,5 +130,16 @@ async function rewriteDifferences(restoring: Restoring): Promise<void> {
     for (let at = isWrong.indexOf(1); counts.has(0) && at >= 0; at = isWrong.indexOf(1, at + 1))
       if (table.layerOf(zone.start + at) === 0) device.write({ start: zone.start + at, data: zeros });
     files.discard(layers);
+    await readBack(zone, table, restoring);
   }
+}
+
+/** Tells a device that loses writes from an image that differs from its source. */
+async function readBack(zone: Range, table: ZoneTable, { device, image }: Restoring): Promise<void> {
+  const ranges = without(within(sampledRanges(image.bytes), zone), image.skipped);
+  for await (const extent of device.read(ranges, image.bytes))
+    if (table.differences(extent).next().done !== true)
+      throw new MoverError(
+        failure('DeviceFailed', `it did not keep the data at byte ${extent.start * BLOCK}`),
+      );
 }

@@ -1,7 +1,7 @@
 /** Carries out a task on a block device. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BLOCK, blockCount, type Range, zonesOf } from '../../domain/mover/block-image.ts';
+import { BLOCK, blockCount, type Range, within } from '../../domain/mover/block-image.ts';
 import {
   type BlockBackupOperation,
   type BlockRestoreOperation,
@@ -20,7 +20,7 @@ import { Device, isZero } from './device.ts';
 import { type BlockPlace, createProgress } from './place.ts';
 import { restoreBlocks } from './restore.ts';
 
-/** The rest of the scratch space is for indexes, an unfinished layer and restic's cache. */
+/** A copy has two batches at a time. The rest of the scratch space is for indexes and restic's cache. */
 const BATCH_SHARE = 1 / 4;
 
 export async function runBlockTask(
@@ -45,8 +45,8 @@ export async function runBlockTask(
         trackedRanges(tracking, readFileSync(join(pathOf('tracking'), TOKEN_FILE), 'utf8')),
       )
       .catch(String);
-  const seed = (bytes: number): Promise<void> =>
-    copyDevice(pathOf('seedDevice'), bytes, place).catch((error: unknown) =>
+  const seed = (ranges: readonly Range[]): Promise<void> =>
+    copyDevice(pathOf('seedDevice'), ranges, place).catch((error: unknown) =>
       context.onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
     );
   try {
@@ -68,12 +68,16 @@ export async function runBlockTask(
 }
 
 /** Skips zeros, so that thin storage stays thin. */
-async function copyDevice(path: string, bytes: number, { device, progress }: BlockPlace): Promise<void> {
+async function copyDevice(
+  path: string,
+  ranges: readonly Range[],
+  { device, progress }: BlockPlace,
+): Promise<void> {
   const old = await Device.open(path, 'read');
   try {
-    const zones = zonesOf(Math.min(bytes, old.bytes));
-    progress.expect(blockCount(zones));
-    for await (const extent of old.read(zones)) {
+    const present = within(ranges, { start: 0, end: Math.ceil(old.bytes / BLOCK) });
+    progress.expect(blockCount(present));
+    for await (const extent of old.read(present)) {
       if (!isZero(extent.data)) device.write(extent);
       progress.advance(extent.data.length / BLOCK);
     }

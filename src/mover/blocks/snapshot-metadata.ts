@@ -49,14 +49,14 @@ const MAX_RANGES = 1_000_000;
 const SILENCE_LIMIT = seconds(30);
 
 /**
- * The blocks that differ from the base snapshot, or without one, those that were ever written.
+ * The blocks that differ from the base snapshot.
  * @throws if the service cannot be reached, refuses, or breaks the protocol
  */
 export async function trackedRanges(
   { address, caCertificate, snapshot, base }: Tracking,
   token: string,
 ): Promise<readonly Range[]> {
-  const call = metadataService()[base === undefined ? 'GetMetadataAllocated' : 'GetMetadataDelta'];
+  const call = metadataService()['GetMetadataDelta'];
   if (call === undefined) throw new Error('the call is not defined');
   const client = new Client(address, credentials.createSsl(Buffer.from(caCertificate, 'base64')), {
     'grpc.enable_http_proxy': 0,

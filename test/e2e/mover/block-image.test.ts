@@ -1,7 +1,7 @@
 /** Block copies with real restic. Files stand for the devices. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
@@ -69,6 +69,25 @@ test('verification finds a range that tracking omitted, and a list that breaks o
   const target = aDisk();
   await fill(target, last.snapshot);
   expectSame(target);
+});
+
+test('a clone is copied with the data of its template, and the samples show a gap in tracking or in an image', async () => {
+  const { source, copy, fill, aDisk, restic, home, end } = await blockMover(4 * MIB);
+  onTestFinished(end);
+  writeAt(source, 0, randomBytes(4 * MIB));
+  const first = await copy(undefined, [{ offset: 0, size: MIB }]);
+  expect(first).toMatchObject({ bytesChanged: 4 * MIB, isDense: true });
+
+  scribble(source, [1, 2, 3]);
+  const second = await copy(first.snapshot, []);
+  expect(second).toMatchObject({ omittedAt: 4096, bytesChanged: 3 * 4096 });
+  expect(second.bytesUploaded).toBeLessThan(5 * 4096);
+
+  // Like a first copy of 0.3.0, this has the fingerprint of the source without its blocks.
+  const image = JSON.parse(restic('dump', second.snapshot, 'image.json'));
+  writeFileSync(join(home, 'image.json'), JSON.stringify({ ...image, layers: [], samples: undefined }));
+  const incomplete = JSON.parse(restic('backup', '--json', '--quiet', 'image.json')).snapshot_id;
+  expect(await fill(aDisk(), incomplete)).toMatchObject({ differsFromSource: true });
 });
 
 test('merges bound the layers, and a device with a mixture of copies reaches any of them', async () => {
@@ -154,7 +173,7 @@ test('a resized device is read whole, and needs a target of its size', async () 
 });
 
 test('a lost layer fails the next copy and writes nothing, until a repair', async () => {
-  const mover = await blockMover(8 * 2 ** 30);
+  const mover = await blockMover(5 * 2 ** 30);
   onTestFinished(mover.end);
   const { source, copy, startCopy, startFill, aDisk, repository, restic } = mover;
   const first = (await copy(undefined, scribble(source, every(1, 9000)))).snapshot;

@@ -9,6 +9,7 @@ import { CSI_DRIVER } from '../../../hack/harness/csi-objects.ts';
 import { runCli } from '../../../hack/harness/mover.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { checksumOf, scribble, writeAt } from '../../support/disk.ts';
+import { makeExt4 } from '../../support/ext4.ts';
 import { getLab } from '../lab.ts';
 import { anApp, type MoverWorld, moverWorld, pathOf, stagingIn, volumeIn } from './support.ts';
 
@@ -57,6 +58,7 @@ beforeAll(async () => {
     anApp(APP, 'app', CLAIMS),
   ]);
   for (const disk of await disksIn(lab.source)) writeFileSync(disk, randomBytes(16 * 2 ** 20));
+  makeExt4(join(await pathOf(lab.source, APP, 'mounted'), 'disk.img'));
   await lab.source.kubectl(['-n', APP, 'rollout', 'status', 'deployment/app']);
 }, ADD_ON_TIMEOUT_MS);
 

@@ -24,6 +24,8 @@ const metadataService = z.object({ address: z.string(), audience: z.string(), ca
 
 export interface BlockRequest {
   readonly volume: KubeObject;
+  /** Pods that use the PVC. */
+  readonly users: readonly KubeObject[];
   readonly repository: string;
   readonly clone: CloneSource | undefined;
   readonly parent: { readonly restic: ResticCopy } | undefined;
@@ -32,6 +34,7 @@ export interface BlockRequest {
 
 export interface BlockPlan {
   readonly parent: ResticCopy | undefined;
+  readonly fileSystem: BlockBackupOperation['fileSystem'];
   readonly base: BlockCopy['base'];
   /** The service to ask, or why every block is read. */
   readonly service: z.infer<typeof metadataService> | string;
@@ -47,7 +50,12 @@ export async function planBlocks(
   const earlier = request.parent?.restic;
   const parent =
     earlier && (await mover.store.get(snapshotKey(repository, earlier.snapshot), signal)) && earlier;
-  const untracked = (why: string): BlockPlan => ({ parent, base: undefined, service: why });
+  const type = fileSystemOf(volume);
+  const fileSystem =
+    type === undefined
+      ? undefined
+      : { type, isInUse: request.users.some((pod) => at(pod, 'status', 'phase') === 'Running') };
+  const untracked = (why: string): BlockPlan => ({ parent, fileSystem, base: undefined, service: why });
   if (clone === undefined) return untracked('it has no snapshot');
   const found = await orRefusal(() => getOne(region, METADATA_SERVICE, { name: clone.driver }, signal));
   if (typeof found === 'string') return untracked(found);
@@ -57,19 +65,25 @@ export async function planBlocks(
   if (isTrackingDistrusted(omissions, mover.clock.now()))
     return untracked(`${clone.driver} omitted a changed block in the last seven days`);
   const base = { volume: volume.metadata.uid ?? '', handle: clone.taken.handle };
-  if (request.isFullRead) return { parent, base, service: 'this is the last copy of a planned move' };
+  if (request.isFullRead)
+    return { parent, fileSystem, base, service: 'this is the last copy of a planned move' };
   const isComparable = parent?.blocks?.base?.volume === base.volume;
-  return { parent, base, service: isComparable ? service : 'there is no earlier snapshot of this volume' };
+  return {
+    parent,
+    fileSystem,
+    base,
+    service: isComparable ? service : 'there is no earlier snapshot of this volume',
+  };
 }
 
 /** @param snapshot name of the VolumeSnapshot in the mover's namespace */
 export function blockOperation(
-  { parent, service }: BlockPlan,
+  { parent, service, fileSystem }: BlockPlan,
   snapshot: string,
   now: Instant,
   period: Millis,
-): Pick<BlockBackupOperation, 'kind' | 'parent' | 'tracking' | 'sweep'> {
-  const whole = { kind: 'BackupBlocks', parent: parent?.snapshot } as const;
+): Pick<BlockBackupOperation, 'kind' | 'parent' | 'tracking' | 'sweep' | 'fileSystem'> {
+  const whole = { kind: 'BackupBlocks', parent: parent?.snapshot, fileSystem } as const;
   return typeof service === 'string'
     ? whole
     : {
@@ -101,7 +115,7 @@ export async function recordBlocks(
   mover: Mover,
   signal: AbortSignal,
 ): Promise<BlockCopy> {
-  const { omittedAt, trackingError, wasFullRead, bytesChanged, bytesUploaded } = result;
+  const { omittedAt, trackingError, wasFullRead, bytesChanged, bytesUploaded, sectorBytes, isDense } = result;
   const before = parent?.blocks?.verifiedSince ?? 0;
   mover.log.info(
     { repository, bytesChanged, bytesUploaded, wasFullRead, trackingError, omittedAt },
@@ -114,7 +128,7 @@ export async function recordBlocks(
       ({ omissions = [] }) => ({ omissions: [...omissions, { from: before, until: startedAt }] }),
       signal,
     );
-  const common = { fileSystem: fileSystemOf(volume), base };
+  const common = { fileSystem: fileSystemOf(volume), base, sectorBytes, isDense };
   if (!wasFullRead) {
     if (wasNeverCompared(parent?.blocks))
       return { ...common, trackedAt: startedAt, verifiedSince: startedAt };

@@ -283,7 +283,11 @@ function describeMethod(reason: string, { blocks }: ResticCopy): string {
     blocks.untracked === undefined
       ? 'with changed block tracking'
       : `all of which were read, because ${blocks.untracked}`;
-  return `as blocks, ${how}; ${reason}`;
+  const cost =
+    blocks.isDense === true
+      ? '; nearly its whole capacity is stored, because it is full or its free space does not read as zeros, as on encrypted storage'
+      : '';
+  return `as blocks, ${how}${cost}; ${reason}`;
 }
 
 /** Tracking needs the earlier snapshot, and some snapshots are incremental only while one exists. Those stay until the next is copied. */

@@ -1,6 +1,7 @@
 /** Records the result of a Pod that filled or compared a staging volume. */
 
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { mayLackBlocks, showsOmission } from '../../../domain/mover/block-copy.ts';
 import {
   afterFill,
   afterRejection,
@@ -77,6 +78,18 @@ async function recordSuccess(
     // A comparison of fingerprints sets no owners, so its result does not clear this.
     ...(lacksOwners === true && { [LACKS_OWNERS_ANNOTATION]: 'true' }),
   };
+  const { blocks } = restic;
+  // This marks the points, and makes the next copy compare all blocks. A failover must not wait for the store.
+  if (purpose === 'Refresh' && snapshot === restic.snapshot && showsOmission(result, blocks))
+    await updateHealth(
+      mover,
+      restic.repository,
+      ({ omissions = [] }) =>
+        mayLackBlocks(blocks?.trackedAt, omissions)
+          ? {}
+          : { omissions: [...omissions, { from: blocks?.verifiedSince ?? 0, until: mover.clock.now() }] },
+      signal,
+    );
   await patchOne(region, staged, { metadata: { annotations } }, signal);
   mover.log.info(
     { cluster: region.name, claim: objectKey(claim), snapshot, bytesWritten, lacksOwners, reread },

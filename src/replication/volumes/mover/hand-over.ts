@@ -8,7 +8,9 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { deviceWarning, showsOmission } from '../../../domain/mover/block-copy.ts';
 import {
+  DEVICE_WARNING_ANNOTATION,
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION,
   handOverRecord,
@@ -18,6 +20,7 @@ import {
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Abandonment, abandonment, type StagingAction } from '../../../domain/mover/staging-action.ts';
 import { claimRef, type HandOverStage, handOverStage } from '../../../domain/mover/staging-state.ts';
+import { evidenceOf } from '../../../domain/mover/volume-evidence.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
@@ -55,13 +58,17 @@ export async function mark(
 ): Promise<undefined> {
   const { region, restic, mover, insteadOf } = staging;
   await retireOthers(staging, signal);
+  const { equal } = evidenceOf(staged, mover.clock.now());
+  const lacksBlocks =
+    showsOmission(equal, restic.blocks) || (await isKnownToLackBlocks(restic, mover, signal));
   const metadata = {
     labels: Object.fromEntries(LABELS.map((label) => [label, staged.metadata.labels?.[label]])),
     annotations: {
       [HOLDS_ANNOTATION]: (insteadOf ?? restic).snapshot,
       ...handOverRecord(staged.metadata.annotations),
       [OLDER_DATA_ANNOTATION]: insteadOf?.asOf ?? null,
-      [LACKS_BLOCKS_ANNOTATION]: (await isKnownToLackBlocks(restic, mover, signal)) ? 'true' : null,
+      [LACKS_BLOCKS_ANNOTATION]: lacksBlocks ? 'true' : null,
+      [DEVICE_WARNING_ANNOTATION]: (restic.blocks && deviceWarning(restic.blocks, equal?.disk)) ?? null,
       [REPOSITORY_ANNOTATION]: restic.repository,
       // An installation reports only its own leftovers.
       [OBJECTIVE_ANNOTATION]:

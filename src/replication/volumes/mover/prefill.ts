@@ -1,6 +1,7 @@
 /** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
 
 import type { KubeObject } from '../../../api/object.ts';
+import { whyUnmountable } from '../../../domain/mover/disk-format.ts';
 import { explainFailure } from '../../../domain/mover/pod.ts';
 import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
 import { nodeConstraints } from '../../../domain/mover/scheduling.ts';
@@ -117,7 +118,7 @@ async function withRelatedLoss(staging: Staging, guard: Guard, signal: AbortSign
   return isLost ? { ...staging, lastGood, isOnlyCopy: true } : staging;
 }
 
-/** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot */
+/** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot or cannot be mounted */
 async function refresh(
   staging: Staging,
   access: MoverAccess,
@@ -142,7 +143,10 @@ async function refresh(
       const since = mover.clock.tick();
       for (let failures = 0; ; ) {
         const state = await withStagingLock(staging, signal, () => advance(staging, signal));
-        if (state.kind === 'filled') return evidenceOf(state.staged, mover.clock.now());
+        if (state.kind === 'filled') {
+          const evidence = evidenceOf(state.staged, mover.clock.now());
+          return whyUnmountable(staging.restic.blocks?.fileSystem, evidence.equal?.disk) ?? evidence;
+        }
         if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
           return state.message;
         await mover.clock.sleep(pauseAfter(between(since, mover.clock.tick())), signal);
