@@ -1,6 +1,7 @@
 /** The parts of `make bench-blocks` that need no cluster. Files stand for the devices. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
 import type { MoverProcess } from '../../hack/harness/mover-process.ts';
 import { randomFrom } from '../e2e/volumes/random.ts';
 import { blockMover } from '../support/block-mover.ts';
@@ -26,13 +27,13 @@ async function withMemory(mover: MoverProcess) {
   return { memory, snapshot: result.snapshot };
 }
 
-/** The copy reads the allocated ranges, and the first fill all of the device. */
+/** The first copy and the first fill read all of the device. */
 export async function measureSparse(): Promise<readonly Figure[]> {
   const { source, startCopy, startFill, aDisk, end } = await blockMover(1e12, { memoryBytes: 512 * MIB });
   try {
     const ranges = Array.from({ length: 8 }, (_, part) => ({ offset: part * 125e9, size: 64 * MIB }));
     for (const { offset, size } of ranges) writeAt(source, offset, randomBytes(size));
-    const copy = await withMemory(startCopy(undefined, ranges));
+    const copy = await withMemory(startCopy());
     const fill = await withMemory(startFill(aDisk(), copy.snapshot));
     return [
       { what: 'sparse 1 TB: memory of the copy', value: copy.memory, unit: 'MiB', limit: 512 },
@@ -79,6 +80,45 @@ export async function measureCycles(): Promise<readonly Figure[]> {
       ...figures,
       { what: 'worst cycle: uploaded / changed blocks', value: worst, unit: 'x', limit: 2 },
     ];
+  } finally {
+    end();
+  }
+}
+
+/** The CPU time is that of child processes, which Linux counts in hundredths of a second. */
+async function timed(work: () => unknown) {
+  const cpuSoFar = (): number => {
+    const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+    return (Number(fields[13]) + Number(fields[14])) / 100;
+  };
+  const [since, before] = [performance.now(), cpuSoFar()];
+  await work();
+  return { seconds: (performance.now() - since) / 1000, cpu: cpuSoFar() - before };
+}
+
+/** Both create a repository in a directory, read the same random bytes from the disk, and skip restic's extra verification. */
+export async function measureFirstCopy(gigabytes: number): Promise<readonly Figure[]> {
+  const bytes = Math.ceil((gigabytes * 1e9) / MIB) * MIB;
+  const { source, repository, copy, restic, end } = await blockMover(bytes, { memoryBytes: 1024 * MIB });
+  const evictFromCache = () =>
+    execFileSync('dd', [`of=${source}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0', 'status=none']);
+  try {
+    for (let at = 0; at < bytes; at += MIB) writeAt(source, at, randomBytes(MIB));
+    evictFromCache();
+    const bare = await timed(() => [
+      restic('init'),
+      restic('backup', '--quiet', '--no-extra-verify', source),
+    ]);
+    rmSync(repository, { recursive: true });
+    evictFromCache();
+    const mover = await timed(() => copy(undefined, undefined, { integrity: 'Check' }));
+    const figures: Figure[] = [
+      { what: 'restic', value: bare.seconds, unit: 's' },
+      { what: 'the mover', value: mover.seconds, unit: 's' },
+      { what: 'time / restic', value: mover.seconds / bare.seconds, unit: 'x', limit: 1.43 },
+      { what: 'CPU time / restic', value: mover.cpu / bare.cpu, unit: 'x' },
+    ];
+    return figures.map((figure) => ({ ...figure, what: `first copy of ${gigabytes} GB: ${figure.what}` }));
   } finally {
     end();
   }

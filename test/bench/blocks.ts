@@ -1,5 +1,5 @@
 /**
- * `make bench-blocks [ARGS="1 10 sparse pruning"]`: block copies of PostgreSQL on kind, beside the file mover and Velero.
+ * `make bench-blocks [ARGS="1 10 first-1 first-10 sparse pruning"]`: block copies of PostgreSQL on kind, beside the file mover and Velero.
  * Numbers are sizes in GB. README.md has the method.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { changedExtents } from '../../hack/lab/csi-driver/extents.ts';
 
 import { type BlockDatabase, blockDatabase, blockSite, storageOf } from '../kind/block-database.ts';
 import type { Site } from '../kind/site.ts';
-import { measureCycles, measureSparse } from './blocks-local.ts';
+import { measureCycles, measureFirstCopy, measureSparse } from './blocks-local.ts';
 import { watchMemory } from './data-cycle.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 
@@ -198,9 +198,10 @@ async function ofSize(site: Site, gigabytes: number) {
   };
 }
 
-const parts = process.argv.length > 2 ? process.argv.slice(2) : ['1', '10', 'sparse', 'pruning'];
-if (!parts.every((part) => /^([1-9]\d*|sparse|pruning)$/.test(part)))
-  throw new Error('ARGS: name sizes in GB, sparse or pruning');
+const parts =
+  process.argv.length > 2 ? process.argv.slice(2) : ['1', '10', 'first-1', 'first-10', 'sparse', 'pruning'];
+if (!parts.every((part) => /^([1-9]\d*|first-\d*\.?\d+|sparse|pruning)$/.test(part)))
+  throw new Error('ARGS: name sizes in GB, first-SIZE, sparse or pruning');
 const sizes = parts.map(Number).filter(Boolean);
 const all: Figure[] = [];
 if (sizes.length > 0) {
@@ -225,6 +226,8 @@ if (sizes.length > 0) {
   }
 }
 if (sizes.length < parts.length) await bundle();
+for (const part of parts.filter((one) => one.startsWith('first-')))
+  all.push(...(await measureFirstCopy(Number(part.replace('first-', '')))));
 if (parts.includes('sparse')) all.push(...(await measureSparse()));
 if (parts.includes('pruning')) all.push(...(await measureCycles()));
 print(all);
