@@ -10,8 +10,8 @@ export interface Deps {
   readonly faults: () => Faults;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** The topology from which volumes are accessible. If undefined, the driver reports no constraint. */
-  readonly topology: Readonly<Record<string, string>> | undefined;
+  /** The label of the nodes that can access a volume. Without a value, each request chooses its zone. */
+  readonly topology: { readonly label: string; readonly value?: string | undefined } | undefined;
 }
 
 /**

@@ -5,6 +5,7 @@ import { status } from '@grpc/grpc-js';
 export const CSI_CODES = [
   'ABORTED',
   'ALREADY_EXISTS',
+  'FAILED_PRECONDITION',
   'INTERNAL',
   'INVALID_ARGUMENT',
   'NOT_FOUND',

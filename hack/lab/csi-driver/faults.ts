@@ -10,6 +10,8 @@ import { CSI_CODES, CsiError } from './errors.ts';
 const callSchema = z.enum([
   'CreateVolume',
   'DeleteVolume',
+  'ControllerPublishVolume',
+  'ControllerUnpublishVolume',
   'CreateSnapshot',
   'DeleteSnapshot',
   'ListSnapshots',
@@ -31,6 +33,18 @@ const faultsSchema = z.object({
   snapshotLimit: z.object({ count: z.number().positive(), windowMillis: z.number().positive() }).optional(),
   /** Changed block tracking omits the ranges that start at or after this byte. */
   omitFrom: z.number().optional(),
+  /** For new clones, tracking reports only the blocks that were written after cloning as allocated. */
+  omitParent: z.boolean().optional(),
+  /** The unwritten blocks of new disks hold random data, which tracking does not report. */
+  randomUnwritten: z.boolean().optional(),
+  attachMillis: z.number().nonnegative().optional(),
+  detachMillis: z.number().nonnegative().optional(),
+  /** How many volumes can be attached to one node. */
+  attachLimit: z.number().int().positive().optional(),
+  /** A snapshot or volume can be cloned only within its zone. */
+  localSnapshots: z.boolean().optional(),
+  /** The size of each zone's pool. */
+  poolBytes: z.number().nonnegative().optional(),
   /** Deletes a snapshot while a volume is being restored from it. */
   deleteWhileRestoring: z.boolean().optional(),
 });

@@ -4,8 +4,9 @@ import type { Deps, Handlers } from './deps.ts';
 import { CsiError } from './errors.ts';
 import { isReady } from './faults.ts';
 import { pointInTimeCopy } from './point-in-time-copy.ts';
+import { withSpace } from './pools.ts';
 import { snapshotMessage, timestamp } from './snapshots.ts';
-import { type Group, idOf } from './state.ts';
+import { type Group, idOf, type Volume } from './state.ts';
 import { volumeOf } from './volumes.ts';
 
 const createSchema = z.object({ name: z.string().min(1), source_volume_ids: z.array(z.string()).min(1) });
@@ -20,9 +21,15 @@ export function groupHandlers(deps: Deps): Handlers {
     CreateVolumeGroupSnapshot: async (request) => {
       const { name, source_volume_ids: volumeIds } = createSchema.parse(request);
       const id = idOf('group', name);
-      return deps.withLock(id, async () =>
-        groupResponse(deps, groups.get(id) ?? (await takeGroupSnapshot(deps, id, volumeIds))),
-      );
+      return deps.withLock(id, async () => {
+        const existing = groups.get(id);
+        if (existing !== undefined) return groupResponse(deps, existing);
+        const sources = volumeIds.map((volumeId) => volumeOf(deps, volumeId));
+        return groupResponse(
+          deps,
+          await withSpace(deps, sources, () => takeGroupSnapshot(deps, id, sources)),
+        );
+      });
     },
     GetVolumeGroupSnapshot: async (request) => {
       const { group_snapshot_id: id } = groupIdSchema.parse(request);
@@ -42,9 +49,8 @@ export function groupHandlers(deps: Deps): Handlers {
 }
 
 /** Snapshots all volumes at one instant. The group record is written last and marks the attempt as complete. */
-async function takeGroupSnapshot(deps: Deps, id: string, volumeIds: readonly string[]): Promise<Group> {
+async function takeGroupSnapshot(deps: Deps, id: string, sourceVolumes: readonly Volume[]): Promise<Group> {
   const { groups, snapshots, volumes } = deps.backend;
-  const sourceVolumes = volumeIds.map((volumeId) => volumeOf(deps, volumeId));
   const taken = pointInTimeCopy(
     sourceVolumes.map((volume) => volumes.data(volume.id)),
     deps.now,
@@ -54,6 +60,7 @@ async function takeGroupSnapshot(deps: Deps, id: string, volumeIds: readonly str
       id: idOf('snap', `${id}/${volume.id}`),
       volumeId: volume.id,
       sizeBytes: volume.sizeBytes,
+      zone: volume.zone,
       cutAt: taken.at,
       groupId: id,
     }));

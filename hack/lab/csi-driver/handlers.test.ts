@@ -4,13 +4,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { z } from 'zod';
+import { attachmentHandlers } from './attachments.ts';
 import type { Deps, Handlers } from './deps.ts';
+import { untrackedImageOf } from './disk-image.ts';
 import type { Faults } from './faults.ts';
 import { groupHandlers } from './groups.ts';
 import { createKeyedMutex } from './keyed-mutex.ts';
+import { poolHandlers } from './pools.ts';
 import { snapshotHandlers } from './snapshots.ts';
-import { openBackend } from './state.ts';
+import { DISK_FILE, openBackend } from './state.ts';
 import { volumeHandlers } from './volumes.ts';
+
+const handlersOf = (given: Deps): Handlers => ({
+  ...volumeHandlers(given),
+  ...snapshotHandlers(given),
+  ...groupHandlers(given),
+  ...attachmentHandlers(given),
+  ...poolHandlers(given),
+});
 
 let directory: string;
 let deps: Deps;
@@ -28,7 +39,7 @@ beforeEach(() => {
     now: () => time,
     topology: undefined,
   };
-  handlers = { ...volumeHandlers(deps), ...snapshotHandlers(deps), ...groupHandlers(deps) };
+  handlers = handlersOf(deps);
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
@@ -153,4 +164,99 @@ it('limits the snapshots of a volume within a window, and counts deleted ones', 
   await expect(take('second')).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' });
   time += 1000;
   await expect(take('second')).resolves.toHaveProperty('snapshot_id');
+});
+
+const attach = (id: string, node: string) =>
+  call('ControllerPublishVolume', { volume_id: id, node_id: node });
+const detach = (id: string, node: string) =>
+  call('ControllerUnpublishVolume', { volume_id: id, node_id: node });
+const inZone = (zone: string) => ({
+  accessibility_requirements: { requisite: [{ segments: { zone } }], preferred: [] },
+});
+const DISK = { parameters: { disk: 'true' }, capacity_range: { required_bytes: 8192 } };
+
+it('an attached volume cannot be attached elsewhere or deleted until its own node detaches it', async () => {
+  const { id } = await createVolume('a');
+  await Promise.all([attach(id, 'one'), attach(id, 'one'), detach(id, 'two')]);
+
+  await expect(attach(id, 'two')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
+  await expect(call('DeleteVolume', { volume_id: id })).rejects.toMatchObject({
+    code: 'FAILED_PRECONDITION',
+  });
+  await detach(id, 'one');
+  await expect(attach(id, 'two')).resolves.toEqual({});
+});
+
+it('a volume counts towards the limit of its node while it attaches and detaches', async () => {
+  faults = { attachLimit: 1, attachMillis: 5, detachMillis: 5 };
+  const [a, b] = [await createVolume('a'), await createVolume('b')];
+
+  for (const operation of [attach, detach])
+    await Promise.all([
+      operation(a.id, 'one'),
+      expect(attach(b.id, 'one')).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' }),
+    ]);
+  await expect(attach(b.id, 'one')).resolves.toEqual({});
+});
+
+it('a local snapshot restores only in the zone of its volume', async () => {
+  handlers = handlersOf({ ...deps, topology: { label: 'zone' } });
+  faults = { localSnapshots: true };
+  const { snapshot_id: id } = await createSnapshot('s', (await createVolume('a', inZone('b'))).id);
+  const restoreIn = (zone: string) =>
+    call('CreateVolume', { name: zone, ...fromSnapshot(id), ...inZone(zone) });
+
+  await expect(restoreIn('c')).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  expect(await restoreIn('b')).toMatchObject({
+    volume: { accessible_topology: [{ segments: { zone: 'b' } }] },
+  });
+});
+
+it('concurrent snapshots and volumes cannot overfill the pool of their zone', async () => {
+  handlers = handlersOf({ ...deps, topology: { label: 'zone' } });
+  faults = { poolBytes: 2 ** 31 };
+  const { id } = await createVolume('a', inZone('a'));
+  const freeIn = (zone: string) => call('GetCapacity', { accessible_topology: { segments: { zone } } });
+
+  const results = await Promise.allSettled([
+    createSnapshot('s', id),
+    createVolume('b', inZone('a')),
+    call('CreateVolumeGroupSnapshot', { name: 'g', source_volume_ids: [id] }),
+  ]);
+
+  const full = { reason: { code: 'RESOURCE_EXHAUSTED' } };
+  expect(results).toMatchObject([{ status: 'fulfilled' }, full, full]);
+  expect([await freeIn('a'), await freeIn('b')]).toEqual([
+    { available_capacity: 0 },
+    { available_capacity: 2 ** 31 },
+  ]);
+});
+
+it('unwritten blocks can be random, and are then untracked', async () => {
+  faults = { randomUnwritten: true };
+  const { id, path } = await createVolume('a', DISK);
+  const { snapshot_id: snapshot } = await createSnapshot('s', id);
+
+  const content = readFileSync(join(path, DISK_FILE));
+  expect([content.length, content.includes(Buffer.alloc(16))]).toEqual([8192, false]);
+  expect(readFileSync(untrackedImageOf(deps.backend, snapshot) ?? '').equals(content)).toBe(true);
+});
+
+it("a clone's inherited blocks can be untracked", async () => {
+  faults = { omitParent: true };
+  const template = await createVolume('template', DISK);
+  writeFileSync(join(template.path, DISK_FILE), 'system');
+  const { snapshot_id: parent } = await createSnapshot('parent', template.id);
+  const clone = await createVolume('clone', { ...DISK, ...fromSnapshot(parent) });
+  writeFileSync(join(clone.path, DISK_FILE), 'changed');
+  const { snapshot_id: child } = await createSnapshot('child', clone.id);
+
+  expect(untrackedImageOf(deps.backend, parent)).toBeUndefined();
+  expect(readFileSync(untrackedImageOf(deps.backend, child) ?? '', 'utf8')).toMatch(/^system/);
+});
+
+it('the sector size of a class becomes a volume attribute', async () => {
+  expect(await call('CreateVolume', { name: 'a', parameters: { sectorSize: '512' } })).toMatchObject({
+    volume: { volume_context: { sectorSize: '512' } },
+  });
 });

@@ -14,8 +14,10 @@ const { values } = parseArgs({
     /** The fault injection file. */
     faults: { type: 'string' },
     name: { type: 'string' },
-    /** `label=value` of the nodes that can access the volumes. Defaults to all nodes. */
+    /** `label=value` of the nodes that can access the volumes, or only the label of their zones. Defaults to all nodes. */
     topology: { type: 'string' },
+    /** Volumes must be attached, which needs an attacher. */
+    attach: { type: 'boolean' },
     /** Withholds the capability LIST_SNAPSHOTS. */
     'no-list-snapshots': { type: 'boolean' },
   },
@@ -32,13 +34,14 @@ const server = await serve({
   socket: required('socket'),
   name: required('name'),
   listsSnapshots: values['no-list-snapshots'] !== true,
+  attaches: values.attach === true,
   log,
   deps: {
     backend: openBackend(required('backend')),
     withLock: createKeyedMutex(),
     faults: () => readFaults(faultsFile),
     now: () => Date.now(),
-    topology: label === undefined || value === undefined ? undefined : { [label]: value },
+    topology: label === undefined ? undefined : { label, value },
   },
 });
 log(`listening on ${values.socket}`);

@@ -14,17 +14,19 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { loadSync, type PackageDefinition } from '@grpc/proto-loader';
+import { attachmentHandlers } from './attachments.ts';
 import type { Deps, Handlers } from './deps.ts';
 import { toStatus } from './errors.ts';
 import { delayOf, failIfAsked } from './faults.ts';
 import { groupHandlers } from './groups.ts';
+import { poolHandlers } from './pools.ts';
 import { snapshotHandlers } from './snapshots.ts';
 import { volumeHandlers } from './volumes.ts';
 
 const VERSION = '0.1.0';
 const PROTOCOL = fileURLToPath(new URL('./csi.proto', import.meta.url));
 /** These calls are not logged, because sidecars make them constantly. */
-const UNLOGGED_CALLS = /Probe|Capabilities|GetPluginInfo/;
+const UNLOGGED_CALLS = /Probe|Capabilities|GetPluginInfo|GetCapacity/;
 
 export interface ServerOptions {
   readonly deps: Deps;
@@ -33,6 +35,7 @@ export interface ServerOptions {
   readonly name: string;
   /** Without LIST_SNAPSHOTS, as with many real drivers, the snapshotter reports any imported handle as ready. */
   readonly listsSnapshots: boolean;
+  readonly attaches: boolean;
   readonly log: (line: string) => void;
 }
 
@@ -43,7 +46,7 @@ export interface RunningServer {
 
 /** Resolves when sidecars can connect. */
 export async function serve(options: ServerOptions): Promise<RunningServer> {
-  const { deps, socket, name, listsSnapshots, log } = options;
+  const { deps, socket, name, log } = options;
   const definitions = loadSync(PROTOCOL, {
     keepCase: true,
     longs: Number,
@@ -54,7 +57,9 @@ export async function serve(options: ServerOptions): Promise<RunningServer> {
   const services: Readonly<Record<string, Handlers>> = {
     Identity: identityHandlers(deps, name),
     Controller: {
-      ...controllerCapabilities(listsSnapshots),
+      ...controllerCapabilities(options),
+      ...attachmentHandlers(deps),
+      ...poolHandlers(deps),
       ...volumeHandlers(deps),
       ...snapshotHandlers(deps),
     },
@@ -87,12 +92,14 @@ function identityHandlers(deps: Deps, name: string): Handlers {
   };
 }
 
-const controllerCapabilities = (listsSnapshots: boolean): Handlers => ({
+const controllerCapabilities = ({ listsSnapshots, attaches }: ServerOptions): Handlers => ({
   ControllerGetCapabilities: async () => ({
     capabilities: [
       'CREATE_DELETE_VOLUME',
       'CREATE_DELETE_SNAPSHOT',
       ...(listsSnapshots ? ['LIST_SNAPSHOTS'] : []),
+      ...(attaches ? ['PUBLISH_UNPUBLISH_VOLUME'] : []),
+      'GET_CAPACITY',
       'LIST_VOLUMES',
       'CLONE_VOLUME',
       'EXPAND_VOLUME',

@@ -4,6 +4,7 @@ import type { Deps, Handlers } from './deps.ts';
 import { CsiError } from './errors.ts';
 import { isReady } from './faults.ts';
 import { pointInTimeCopy } from './point-in-time-copy.ts';
+import { withSpace } from './pools.ts';
 import { idOf, type Snapshot } from './state.ts';
 import { volumeOf } from './volumes.ts';
 
@@ -21,7 +22,7 @@ export function snapshotHandlers(deps: Deps): Handlers {
     if (recent.length >= count)
       throw new CsiError('RESOURCE_EXHAUSTED', `operation rate exceeded for volume ${volumeId}`);
     history.set(volumeId, [...recent, deps.now()]);
-    return takeSnapshot(deps, id, volumeId);
+    return withSpace(deps, [volumeOf(deps, volumeId)], () => takeSnapshot(deps, id, volumeId));
   };
   return {
     CreateSnapshot: async (request) => {
@@ -74,10 +75,10 @@ export function timestamp(milliseconds: number): { readonly seconds: number; rea
 }
 
 async function takeSnapshot(deps: Deps, id: string, volumeId: string): Promise<Snapshot> {
-  const { sizeBytes } = volumeOf(deps, volumeId);
+  const { sizeBytes, zone } = volumeOf(deps, volumeId);
   const taken = pointInTimeCopy([deps.backend.volumes.data(volumeId)], deps.now);
   try {
-    const snapshot = { id, volumeId, sizeBytes, cutAt: taken.at };
+    const snapshot = { id, volumeId, sizeBytes, zone, cutAt: taken.at };
     await deps.backend.snapshots.publish(snapshot, (data) => taken.copy(0, data));
     return snapshot;
   } finally {

@@ -18,6 +18,10 @@ export const volumeSchema = z.object({
   sizeBytes: z.number(),
   /** The snapshot or volume that the contents were copied from. */
   source: sourceSchema.optional(),
+  zone: z.string().optional(),
+  /** The ID of a node. */
+  attachedTo: z.string().optional(),
+  sectorSize: z.enum(['512', '4096']).optional(),
 });
 export type Volume = z.infer<typeof volumeSchema>;
 
@@ -27,6 +31,7 @@ export const snapshotSchema = z.object({
   sizeBytes: z.number(),
   /** When the snapshot was taken, in milliseconds since the epoch. */
   cutAt: z.number(),
+  zone: z.string().optional(),
   groupId: z.string().optional(),
 });
 export type Snapshot = z.infer<typeof snapshotSchema>;

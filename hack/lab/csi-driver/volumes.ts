@@ -1,11 +1,11 @@
 /** The CSI handlers that create (empty, from a snapshot or as a clone), expand and delete volumes. */
-import { existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { z } from 'zod';
 import type { Deps, Handlers } from './deps.ts';
+import { createImage } from './disk-image.ts';
 import { CsiError } from './errors.ts';
 import { pointInTimeCopy } from './point-in-time-copy.ts';
-import { DISK_FILE, idOf, type Volume, volumeSchema } from './state.ts';
+import { chooseZone, requirementsSchema, withSpace } from './pools.ts';
+import { idOf, type Volume, volumeSchema } from './state.ts';
 
 const DEFAULT_SIZE_BYTES = 2 ** 30;
 
@@ -13,7 +13,8 @@ const rangeSchema = z.object({ required_bytes: z.number() }).nullish();
 const createSchema = z.object({
   name: z.string().min(1),
   capacity_range: rangeSchema,
-  parameters: z.object({ disk: z.string().optional() }).optional(),
+  parameters: z.object({ disk: z.string().optional(), sectorSize: volumeSchema.shape.sectorSize }).optional(),
+  accessibility_requirements: requirementsSchema,
   volume_capabilities: z.array(z.object({ block: z.object({}).nullish() })).default([]),
   volume_content_source: volumeSchema.shape.source.unwrap().nullish(),
 });
@@ -30,6 +31,7 @@ export function volumeHandlers(deps: Deps): Handlers {
         capacity_range: range,
         volume_content_source: source,
         parameters,
+        accessibility_requirements: requirements,
         volume_capabilities: capabilities,
       } = createSchema.parse(request);
       const isDisk = parameters?.disk === 'true' || capabilities.some(({ block }) => block);
@@ -40,18 +42,24 @@ export function volumeHandlers(deps: Deps): Handlers {
         if (existing !== undefined && existing.sizeBytes < sizeBytes) {
           throw new CsiError('ALREADY_EXISTS', `volume ${name} exists with ${existing.sizeBytes} bytes`);
         }
-        const volume = existing ?? { id, sizeBytes, ...(source ? { source } : {}) };
-        if (existing === undefined)
-          await volumes.publish(volume, async (data) => {
+        if (existing !== undefined) return { volume: messageOf(deps, existing) };
+        const zone = chooseZone(deps, requirements, source ?? undefined);
+        const volume = { id, sizeBytes, zone, sectorSize: parameters?.sectorSize, ...(source && { source }) };
+        await withSpace(deps, [volume], () =>
+          volumes.publish(volume, async (data) => {
             await fill(deps, volume, data);
-            if (isDisk) sizeDisk(join(data, DISK_FILE), volume);
-          });
+            if (isDisk) await createImage(data, volume, deps.faults());
+          }),
+        );
         return { volume: messageOf(deps, volume) };
       });
     },
     DeleteVolume: async (request) => {
       const { volume_id: id } = volumeIdSchema.parse(request);
       return deps.withLock(id, async () => {
+        const node = volumes.get(id)?.attachedTo;
+        if (node !== undefined)
+          throw new CsiError('FAILED_PRECONDITION', `volume ${id} is attached to ${node}`);
         volumes.remove(id);
         return {};
       });
@@ -69,7 +77,8 @@ export function volumeHandlers(deps: Deps): Handlers {
       return deps.withLock(id, async () => {
         const volume = volumeOf(deps, id);
         const sizeBytes = Math.max(volume.sizeBytes, range?.required_bytes ?? 0);
-        volumes.update({ ...volume, sizeBytes });
+        const growth = { zone: volume.zone, sizeBytes: sizeBytes - volume.sizeBytes };
+        await withSpace(deps, [growth], async () => volumes.update({ ...volume, sizeBytes }));
         return { capacity_bytes: sizeBytes, node_expansion_required: false };
       });
     },
@@ -81,13 +90,6 @@ export function volumeOf(deps: Deps, id: string): Volume {
   const volume = deps.backend.volumes.get(id);
   if (volume === undefined) throw new CsiError('NOT_FOUND', `there is no volume ${id}`);
   return volume;
-}
-
-function sizeDisk(disk: string, { source, sizeBytes }: Volume): void {
-  if (source === undefined) writeFileSync(disk, '');
-  else if (!existsSync(disk))
-    throw new CsiError('INVALID_ARGUMENT', 'a folder cannot be cloned as a block device');
-  truncateSync(disk, Math.max(sizeBytes, statSync(disk).size));
 }
 
 async function fill(deps: Deps, { source }: Volume, data: string): Promise<void> {
@@ -127,8 +129,14 @@ function messageOf(deps: Deps, volume: Volume): object {
   return {
     volume_id: volume.id,
     capacity_bytes: volume.sizeBytes,
-    volume_context: { path: deps.backend.volumes.data(volume.id) },
+    volume_context: {
+      path: deps.backend.volumes.data(volume.id),
+      ...(volume.sectorSize && { sectorSize: volume.sectorSize }),
+    },
     content_source: volume.source,
-    accessible_topology: deps.topology === undefined ? [] : [{ segments: deps.topology }],
+    accessible_topology:
+      deps.topology === undefined
+        ? []
+        : [{ segments: { [deps.topology.label]: deps.topology.value ?? volume.zone } }],
   };
 }
