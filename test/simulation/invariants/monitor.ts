@@ -46,7 +46,7 @@ export function monitor(world: World): Stopwatch {
     checkRecords(world, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkRetired(world);
-    if (world.setup.storage !== 'instant') checkStarvation(world, stopwatch);
+    for (const region of regions) checkStarvation(world, region, stopwatch);
     if (world.setup.database === 'cluster') checkDatabase(world, stopwatch);
     checkDestructions(world, stored, stopwatch);
     checkListedSnapshots(world, stored);

@@ -41,18 +41,22 @@ function heldFrom(region: ModelCluster, pod: Pod): string | undefined {
   return holder && `an attachment that ${keyOf(holder.pod)} holds`;
 }
 
-export function checkStarvation(world: World, stopwatch: Stopwatch): void {
-  for (const region of world.regions.filter(({ isDown }) => !isDown))
-    for (const pod of region.api.all('Pod')) {
-      if (!isProduction(pod) || pod.status.phase !== 'Pending') continue;
-      const held = heldFrom(region, pod);
-      world.judge(
-        'production-starved',
-        held !== undefined &&
-          stopwatch.secondsOf(`starved ${pod.metadata.uid}`) > WAIT_SECONDS &&
-          `${keyOf(pod)} in ${region.name} has waited over ${WAIT_SECONDS} s for ${held}`,
-      );
-    }
+export function checkStarvation(
+  world: Pick<World, 'judge'>,
+  region: ModelCluster,
+  stopwatch: Stopwatch,
+): void {
+  if (region.isDown || region.storageType === 'instant') return;
+  for (const pod of region.api.all('Pod')) {
+    if (!isProduction(pod) || pod.status.phase !== 'Pending') continue;
+    const held = heldFrom(region, pod);
+    world.judge(
+      'production-starved',
+      held !== undefined &&
+        stopwatch.secondsOf(`starved ${pod.metadata.uid}`) > WAIT_SECONDS &&
+        `${keyOf(pod)} in ${region.name} has waited over ${WAIT_SECONDS} s for ${held}`,
+    );
+  }
 }
 
 function writableDisks({ pod: { spec }, volumes }: VolumeUser): string[] {
@@ -64,7 +68,7 @@ function writableDisks({ pod: { spec }, volumes }: VolumeUser): string[] {
 }
 
 /** Attachment is exclusive only between nodes, so nothing else keeps a mover from writing under an application. */
-export function checkHandOver(world: World, region: ModelCluster): void {
+export function checkHandOver(world: Pick<World, 'judge'>, region: ModelCluster): void {
   const running = new Set(region.runningPods());
   const users = region.volumeUsers().filter(({ pod }) => running.has(pod));
   const inProduction = new Set(users.filter(({ pod }) => isProduction(pod)).flatMap(writableDisks));

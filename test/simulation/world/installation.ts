@@ -16,9 +16,9 @@ export const RECEIVER_HOST = 'pager.invalid';
 export const REPLICATOR_HOST = 'replicator.invalid';
 export const SHARD = 'regions';
 
-/** A copy from a cloud snapshot takes two minutes, and a point must stay within the RPO until the next is complete. */
+/** A copy from a cloud snapshot takes two minutes, and the RPO must cover two copies and the pause between them. */
 export const rpoSecondsOf = ({ storage, copies }: Setup): number =>
-  storage === 'cloud' && copies === 'snapshots' ? 360 : 120;
+  storage === 'cloud' && copies === 'snapshots' ? 480 : 120;
 export const HEALTH_INTERVAL_SECONDS = 5;
 export const CHECK_PERIOD_SECONDS = 300;
 
