@@ -75,6 +75,10 @@ export const afterRejection = (journal: Journal, { snapshot, isForHandOver }: Fi
     ? { [FILLING_ANNOTATION]: null, [COMPARED_ANNOTATION]: isForHandOver ? 'skip' : null }
     : undefined;
 
+/** The patch after a Pod got no node. The hand-over has not touched the volume, so it is set aside and not deleted. */
+export const afterUnscheduled = (journal: Journal) =>
+  journal?.[COMPARED_ANNOTATION] === 'started' ? { [COMPARED_ANNOTATION]: null } : {};
+
 /** The entries that a hand-over copies to the PersistentVolume, for {@link handOverWarnings}. */
 export const handOverRecord = (journal: Journal) =>
   Object.fromEntries(

@@ -117,11 +117,12 @@ async function perform(
         : started;
     }
     case 'AwaitStart':
-      if (await stopAwaitingNode(action.staged, action.pod, staging, signal)) return undefined;
+      if (await stopAwaitingNode(action, staging, signal)) return undefined;
       return describeStart(action, action.age, staging, signal);
     case 'AwaitResult':
       return describeRun(action, action.age, staging, signal);
     case 'GiveUpStart':
+      if (await stopAwaitingNode(action, staging, signal)) return undefined;
       return recordResult(await notStarted(action, region, signal), action, staging, signal);
     case 'RecordResult':
       return recordResult(action.result, action, staging, signal);

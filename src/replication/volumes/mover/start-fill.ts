@@ -5,6 +5,7 @@ import { type KubeObject, refKey } from '../../../api/object.ts';
 import { isRawBlock, whyUnfitForBlocks } from '../../../domain/mover/block-copy.ts';
 import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import type { PodRequest } from '../../../domain/mover/pod.ts';
+import { startOfTask } from '../../../domain/mover/pod-run.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { heldContent } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
@@ -17,7 +18,7 @@ import {
   withAttempt,
 } from '../../../domain/mover/volume-evidence.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
-import { elapsed, fromRfc3339 } from '../../../domain/time.ts';
+import { elapsed } from '../../../domain/time.ts';
 import { driverProperties } from '../../../domain/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
@@ -226,7 +227,7 @@ async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Prom
   for (const other of [...workload.siblings, ...workload.replicas].flatMap((name) => stagedFor(name) ?? [])) {
     const key = { namespace: MOVER_NAMESPACE, name: other.metadata.name };
     const pod = hasVolume(other) ? undefined : await getOne(region, POD, key, signal);
-    const since = fromRfc3339(pod?.metadata.creationTimestamp ?? '');
+    const since = pod && startOfTask(pod);
     // The refresh that would remove an overdue Pod may be waiting for this one's slot.
     if (since !== undefined && elapsed(since, mover.clock.now()) < snapshotTimeoutOf(staging.volumes))
       return undefined;

@@ -5,6 +5,7 @@ import { at, type Fields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { afterUnscheduled } from '../../../domain/mover/fill-journal.ts';
 import {
   besideVolume,
   isMisplaced,
@@ -13,7 +14,8 @@ import {
   tolerationsFor,
 } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { elapsed, fromRfc3339, minutes, parseDuration } from '../../../domain/time.ts';
+import type { BusyState } from '../../../domain/mover/staging-state.ts';
+import { minutes, parseDuration } from '../../../domain/time.ts';
 import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../kube/requests.ts';
@@ -72,25 +74,25 @@ export async function isOutOfReach(
  * @returns whether the Pod was deleted. @throws KubeError
  */
 export async function stopAwaitingNode(
-  staged: KubeObject,
-  pod: KubeObject,
+  { staged, pod, age }: Pick<BusyState, 'staged' | 'pod' | 'age'>,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { mover, maker, region, volumes } = staging;
   if (textAt(pod, 'spec', 'nodeName') !== undefined) return false;
   const nodeStart = parseDuration(mover.autoscalingOf?.(region.name)?.nodeStartTime ?? '');
-  const createdAt = fromRfc3339(pod.metadata.creationTimestamp ?? '');
-  if (nodeStart === undefined || createdAt === undefined) return false;
+  if (nodeStart === undefined) return false;
   const limit = Math.min(nodeStart + minutes(1), 0.9 * snapshotTimeoutOf(volumes));
-  if (elapsed(createdAt, mover.clock.now()) < limit) return false;
+  if (age < limit) return false;
   const volume = await volumeOfClaim(staged, region, signal);
   if (volume === undefined || !(await isOutOfReach(volume, false, staging, signal))) return false;
   const own = { namespace: MOVER_NAMESPACE, labelSelector: selectorOf(maker, 'staging') };
   // Otherwise the other volumes in that zone would draw the new one back there.
-  for (const other of await listOf(region, PVC, own, signal))
+  for (const other of await listOf(region, PVC, own, signal)) {
+    const annotations = { ...afterUnscheduled(other.metadata.annotations), [NO_NODE_ANNOTATION]: 'true' };
     if (isDeepStrictEqual(affinityOf(await volumeOfClaim(other, region, signal)), affinityOf(volume)))
-      await patchOne(region, other, { metadata: { annotations: { [NO_NODE_ANNOTATION]: 'true' } } }, signal);
+      await patchOne(region, other, { metadata: { annotations } }, signal);
+  }
   await removeOne(region, pod, signal);
   return true;
 }
