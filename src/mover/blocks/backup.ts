@@ -74,7 +74,9 @@ export async function backUpBlocks(
   if (fileSystem !== undefined && hasSignature(fileSystem.type) && content !== 'FileSystem' && !isUnformatted)
     return failure('NoFileSystem', `it has no ${fileSystem.type} superblock`);
   const read = await readSamples(device, bytes);
-  const skipped = fileSystem === undefined ? [] : await rangesToSkip(start.image, parentBytes, read, place);
+  // Another file system may have left the superblock of an earlier ext4 in place.
+  const skipped =
+    fileSystem?.type === 'ext4' ? await rangesToSkip(start.image, parentBytes, read, place) : [];
   const allocated = without(start.image.skipped ?? [], skipped);
   const copying = { ...place, ...start, skipped, allocated, table: new ZoneTable() };
   const claimed = typeof reported === 'object' && parentBytes === bytes ? reported : undefined;
@@ -224,6 +226,8 @@ async function copyZone(
     !isTracked ||
     parent?.missingIndexes(layers).length === 0 ||
     areIndexesDue(layers, earlier + blockCount(candidates));
+  // Each restic may use most of the Pod's memory, so a download must not run beside an upload.
+  if (hasTable && (parent?.missingIndexes(layers).length ?? 0) > 0) await writer.untilUploaded();
   if (hasTable) await table.load(zone, layers, parent);
   parent?.discard(layers);
   const store = async (
