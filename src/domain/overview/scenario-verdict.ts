@@ -2,7 +2,6 @@
 
 import { regionFactsOf } from '../execution/admission-facts.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
-import { firstFew } from '../first-few.ts';
 import { type Gap, protectionGaps } from '../protection/verdict.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';
 import { unreviewedLiveCopies } from '../volumes/unprotected.ts';
@@ -35,12 +34,12 @@ export const gapWarnings = (facts: ScenarioFacts, ...shown: readonly Gap['kind']
   ...manualStepWarnings(facts.scenario),
 ];
 
-/** For a failover. A planned move copies the volumes after it has stopped their Pods. */
+/** For a failover, since a planned move stops the Pods first. It names no PVC, so that a region says it once. */
 export function liveCopyWarnings({ scenario }: ScenarioFacts): readonly string[] {
   const { volumes = [], placement } = scenario.status;
   const pvcs = unreviewedLiveCopies(volumes, oriented(specOf(scenario), placement));
   if (pvcs.length === 0) return [];
   return [
-    `the data of ${firstFew(pvcs, 3)} is copied while in use, so a store such as Kafka or Elasticsearch may not open it. Use snapshots or a held hook or, for plain files, list the PVC by namespace and name in mover.allowLiveCopy`,
+    "PVCs are copied while in use (consistency None in the scenario's status.volumes), so a store such as Kafka or Elasticsearch may not open its data. Use snapshots or a held hook or, for plain files, name the namespace in mover.allowLiveCopy",
   ];
 }

@@ -187,7 +187,7 @@ it('does not miss an add-on of which the recovery region has its own', () => {
 });
 
 it.each([
-  [['*/*'], 'None', 'Doubtful', [expect.stringContaining('shop/kafka-0')]],
+  [['*/*'], 'None', 'Doubtful', [expect.stringContaining('allowLiveCopy')]],
   [['*/*'], 'Crash', 'Complete', []],
   [['*/*', 'shop/kafka-0'], 'None', 'Complete', []],
 ] as const)(

@@ -6,6 +6,8 @@ import { transforms } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { drTestPoint } from './dr-test-point.ts';
 
 const container = { name: 'web', env: [{ name: 'DB', value: 'db.data-dr:5432' }] };
+const service = { apiVersion: 'v1', kind: 'Service', name: 'db', uid: '1' };
+const database = { apiVersion: 'tools.example/v1', kind: 'Database', name: 'db', uid: '2' };
 const objects: readonly KubeObject[] = [
   anObject('Namespace', 'shop'),
   anObject('Namespace', 'data'),
@@ -13,6 +15,12 @@ const objects: readonly KubeObject[] = [
   anObject('Service', 'data/db', { spec: { type: 'LoadBalancer' } }),
   anObject('ConfigMap', 'shop/settings', { data: { db: 'db.data.svc' } }),
   anObject('Ingress', 'shop/web'),
+  anObject('Database', 'data/db', { apiVersion: database.apiVersion }),
+  {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace: 'data', name: 'db', ownerReferences: [service, database] },
+  },
   anObject('Deployment', 'shop/web', { spec: { template: { spec: { containers: [container] } } } }),
 ];
 const byKey = new Map(objects.map((object) => [objectKey(object), object]));
@@ -36,6 +44,7 @@ test('a DR test restores into its own namespaces and omits cluster-scoped object
   expect(drill.manifest.objects.map(({ key }) => key)).toEqual([
     'Service/drill-x1-data/db',
     'ConfigMap/drill-x1-shop/settings',
+    'Secret/drill-x1-data/db',
     'Deployment.apps/drill-x1-shop/web',
   ]);
   expect([...drill.omitted.keys()]).toEqual([
@@ -43,7 +52,12 @@ test('a DR test restores into its own namespaces and omits cluster-scoped object
     'Namespace/data',
     'StorageClass.storage.k8s.io/fast',
     'Ingress.networking.k8s.io/shop/web',
+    'Database.tools.example/data/db',
   ]);
+});
+
+test('an object keeps only the owners that the test restores', () => {
+  expect(drill.object('Secret/drill-x1-data/db')?.metadata.ownerReferences).toEqual([service]);
 });
 
 test('addresses are redirected to the test namespaces, from both source and recovery region names', () => {

@@ -23,6 +23,7 @@ import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
+import { withoutOwnersIn } from '../restore/owner-references.ts';
 import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
 
 export interface DrTestPoint extends TransformedPoint {
@@ -72,7 +73,10 @@ export function drTestPoint(
   const reduced: OpenPoint = {
     ...point,
     manifest: withoutShared(reduceManifest(point.manifest, removed, 'NotInDrill')),
-    object: (key) => (removed.has(key) ? undefined : point.object(key)),
+    object: (key) => {
+      const kept = removed.has(key) ? undefined : point.object(key);
+      return kept && withoutOwnersIn(removed, kept);
+    },
   };
   const moved = transformedPoint(reduced, drTestTransforms(drTest, transforms));
   const namesOf = namesIn(transforms);

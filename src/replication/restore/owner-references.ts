@@ -75,6 +75,15 @@ export class Owners {
   }
 }
 
+/** Drops the references to owners that are left out on purpose, so that a restore does not report them as missing. */
+export function withoutOwnersIn(keys: ReadonlySet<string>, object: KubeObject): KubeObject {
+  const all = object.metadata.ownerReferences ?? [];
+  const ownerReferences = all.filter((owner) => !ownerKeys(object, owner).some((key) => keys.has(key)));
+  return ownerReferences.length === all.length
+    ? object
+    : { ...object, metadata: { ...object.metadata, ownerReferences } };
+}
+
 /** An owner reference does not say whether its owner has a namespace. */
 function ownerKeys(object: KubeObject, { apiVersion, kind, name }: OwnerReference): readonly string[] {
   const ref = { group: groupOf(apiVersion), kind, name };
