@@ -178,7 +178,7 @@ export const OUTAGE_ACTIONS: Actions = {
           world.faults.endAll();
           await world.wait(1);
           for (const cluster of [world.objective, ...world.regions]) cutPower(world, cluster, days * 86_400);
-          world.shutDownUntil = world.now + days * 86_400_000;
+          world.shutdowns.push({ from: world.now, until: world.now + days * 86_400_000 });
           await world.wait(days * 86_400 + 1);
         }),
       ),

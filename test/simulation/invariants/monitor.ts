@@ -34,7 +34,7 @@ export function monitor(world: World): Stopwatch {
   const { scheduler, objective, regions } = world;
   const stopwatch = new Stopwatch(scheduler);
   const every = (seconds: number, run: () => void): void =>
-    void scheduler.after(Math.max(seconds * 1000, world.shutDownUntil - world.now), () => {
+    void scheduler.after(Math.max(seconds * 1000, (world.shutdowns.at(-1)?.until ?? 0) - world.now), () => {
       run();
       every(seconds, run);
     });

@@ -79,7 +79,12 @@ export function checkRetired(world: World): void {
           spec?.kind === 'Failover' && spec.group?.region === region.name && spec.approval !== 'Required',
       )
       .map(({ metadata }) => Date.parse(metadata.creationTimestamp));
-    const knownFor = Math.min(world.now, lostAt, ...confirmedAt) - at;
+    const end = Math.min(world.now, lostAt, ...confirmedAt);
+    // Nothing can notice a deletion while everything is shut down.
+    const knownFor = world.shutdowns.reduce(
+      (left, { from, until }) => left - Math.max(0, Math.min(until, end) - Math.max(from, at)),
+      end - at,
+    );
     const isWrong = started !== undefined && !isAnnounced && knownFor > world.rpoSeconds * 1000;
     world.judge(
       'retired-application-started',

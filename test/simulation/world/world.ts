@@ -74,8 +74,8 @@ export class World {
   /** When each cluster last lost power. */
   readonly lostAt = new Map<ModelCluster, number>();
   readonly returnedAt = new Map<ModelCluster, number>();
-  /** Nothing has power until then. */
-  shutDownUntil = 0;
+  /** The periods in which nothing has power. */
+  readonly shutdowns: { readonly from: number; readonly until: number }[] = [];
   readonly violations: Violation[] = [];
   /** How often each check had something to judge. */
   readonly judged: Partial<Record<Check, number>> = {};
