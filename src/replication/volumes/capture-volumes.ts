@@ -30,7 +30,7 @@ import {
   mustAbandon,
   type VolumeCapturePlan,
 } from './plan-capture.ts';
-import { protectGroups, readGroupSnapshots } from './snapshot/groups.ts';
+import { protectGroups, readGroupSnapshots, withGroupPurpose } from './snapshot/groups.ts';
 import { type RequestedSnapshots, requestAllSnapshots } from './snapshot/request-snapshots.ts';
 import {
   pvcKey,
@@ -231,7 +231,13 @@ async function settle(cut: CaptureRun, signal: AbortSignal): Promise<Settled> {
     new Map(withoutHandle.map((key) => [key, problems.get(key) ?? 'its snapshot has no handle'])),
   );
   if (mustAbandon(capture)) return incomplete(capture.failed);
-  await retainContents([...taken.values()], point, maker, regions.source, signal);
+  await retainContents(
+    withGroupPurpose(taken.values(), requested.groups),
+    point,
+    maker,
+    regions.source,
+    signal,
+  );
   await protectGroups(requested.groups, point, maker, regions.source, signal);
   const pair = regionPairOf(spec, regions);
   const byHandle = capture.wanted.filter(

@@ -1,15 +1,22 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { fateOf } from '../../../domain/mover/leftovers.ts';
+import { removeOne } from '../../../kube/requests.ts';
 import {
   SNAPSHOT_API as apiVersion,
   CONTENT,
+  GROUP,
+  GROUP_CONTENT,
   ownerMetadataFor,
   SNAPSHOT,
   snapshotMetadata,
 } from '../kinds.ts';
-import { findTemporaries } from './temporaries.ts';
+import { protectGroups, withGroupPurpose } from '../snapshot/groups.ts';
+import { pvcKey, retainContents } from '../snapshot/snapshots.ts';
+import { lateContents } from './late-contents.ts';
+import { findTemporaries, removeTemporary } from './temporaries.ts';
 
 const maker = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: '' };
 const snapshot = anObject(SNAPSHOT.kind, 'shop/data', {
@@ -36,4 +43,57 @@ test.each([
 
   const removed = found.filter((one) => fateOf({ ...one, owner: 'working' }).kind === 'remove');
   expect(removed.map(({ object }) => object.metadata.name)).toEqual(expected);
+});
+
+test.each([
+  ['are removed once the group is gone', true, true, 0],
+  ['stay with the group', true, false, 3],
+  ['stay if a point is restored from one member', false, true, 3],
+])('the contents of a group and its members %s', async (_, isAllInput, isGone, left) => {
+  const [{ signal }, clock] = [new AbortController(), manualClock()];
+  const {
+    cluster: region,
+    put,
+    objects,
+  } = memoryCluster('west', {
+    '': ['Pod'],
+    [SNAPSHOT.group]: [SNAPSHOT.kind, CONTENT.kind],
+    [GROUP.group]: [GROUP.kind, GROUP_CONTENT.kind],
+  });
+  const [namespace, groupApi] = ['shop', { apiVersion: `${GROUP.group}/v1` }];
+  const group = anObject(GROUP.kind, 'shop/all', {
+    ...groupApi,
+    metadata: { ...snapshotMetadata(maker, 'p', isAllInput) },
+    status: { boundVolumeGroupSnapshotContentName: 'all' },
+  });
+  put(group, anObject(GROUP_CONTENT.kind, 'all', groupApi));
+  const members = [true, isAllInput].map((isMoverInput, index) => ({
+    claim: anObject('PersistentVolumeClaim', `shop/data-${index}`),
+    driver: 'disk',
+    snapshotClass: 'disk',
+    isMoverInput,
+  }));
+  const taken = members.map(({ claim }) => {
+    const { name } = claim.metadata;
+    put(anObject(CONTENT.kind, name, { apiVersion, spec: { volumeSnapshotRef: { namespace, name } } }));
+    return {
+      claim: pvcKey(claim),
+      namespace,
+      name,
+      content: name,
+      handle: name,
+      cutAt: clock.now(),
+      restoreSize: '1Gi',
+    };
+  });
+  const groups = [{ namespace, name: 'all', members }];
+  await retainContents(withGroupPurpose(taken, groups), 'p', maker, region, signal);
+  await protectGroups(groups, 'p', maker, region, signal);
+  if (isGone) await removeOne(region, group, signal);
+
+  for (const one of await findTemporaries(region, signal))
+    if (fateOf({ ...one, owner: 'working' }).kind === 'remove')
+      await removeTemporary(one, { region, late: lateContents(clock), now: clock.now() }, signal);
+
+  expect([...objects.values()].filter(({ kind }) => kind.endsWith('Content'))).toHaveLength(left);
 });

@@ -1,7 +1,7 @@
 /** Finds the temporary objects of all scenarios in a region by their labels, and removes single ones. */
 import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { PURPOSE_LABEL, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { Temporary } from '../../../domain/mover/leftovers.ts';
 import { podState } from '../../../domain/mover/pod.ts';
 import { claimNamesOf } from '../../../domain/mover/scheduling.ts';
@@ -38,7 +38,7 @@ const PLACES: readonly (readonly [KindName, Parameters<typeof listOf>[2]])[] = [
     [MOVER_NAMESPACE, CHECK_NAMESPACE].map((namespace) => [kind, { namespace, labelSelector }] as const),
   ),
   ...[VOLUME, CONTENT, GROUP_CONTENT].map((kind) => [kind, { labelSelector }] as const),
-  ...[GROUP, SNAPSHOT, CONTENT].map(
+  ...[GROUP, SNAPSHOT, GROUP_CONTENT, CONTENT].map(
     (kind) => [kind, { labelSelector: `${PURPOSE_LABEL}=point,${MOVER_INPUT_LABEL}=true` }] as const,
   ),
 ];
@@ -55,9 +55,15 @@ const workOf = (object: KubeObject): string =>
 const isDelivered = (object: KubeObject): boolean =>
   object.kind === VOLUME.kind && handOverStage(object, undefined).kind === 'Delivered';
 
+const familyOf = ({ kind }: KubeObject) =>
+  kind === GROUP.kind || kind === GROUP_CONTENT.kind ? GROUPED : SINGLE;
+
 /** The content of a snapshot for the mover. It is retained, so it outlives the application's namespace. */
 const isInputContent = (object: KubeObject): boolean =>
-  object.kind === CONTENT.kind && labelOf(object, PURPOSE_LABEL) === 'point';
+  object.kind === familyOf(object).content.kind && labelOf(object, PURPOSE_LABEL) === 'point';
+
+const captureIn = (namespace: string | undefined, { metadata }: KubeObject): string =>
+  `${namespace} ${metadata.annotations?.[RECOVERY_POINT_ANNOTATION]}`;
 
 function roleOf(object: KubeObject): Temporary['role'] {
   if (isInputContent(object)) return 'run';
@@ -94,8 +100,11 @@ export async function findTemporaries(
   for (const pod of objects.filter(({ kind }) => kind === POD.kind))
     if (pods.get(workOf(pod)) !== 'running' && !(await lacksTask(pod, region, signal)))
       pods.set(workOf(pod), podState(pod).kind);
-  const bound = new Set(
-    lists.flat().flatMap((one) => (one.kind === SNAPSHOT.kind ? contentNameOf(one, SINGLE) : [])),
+  const snapshots = lists.flat().filter((one) => one.kind === familyOf(one).snapshot.kind);
+  const bound = new Set(snapshots.map((one) => contentNameOf(one, familyOf(one))));
+  // The snapshots of a group's members have none of our labels, so the group stands for them.
+  const grouped = new Set(
+    snapshots.flatMap((one) => (one.kind === GROUP.kind ? captureIn(one.metadata.namespace, one) : [])),
   );
   const copying = new Set(
     objects.flatMap((one) => (labelOf(one, PURPOSE_LABEL) === 'backup' ? labelOf(one, SCENARIO_LABEL) : [])),
@@ -103,7 +112,9 @@ export async function findTemporaries(
   // A content goes with its snapshot if it has one, and a copy in progress may still clone it.
   const isUsedContent = (object: KubeObject): boolean =>
     isInputContent(object) &&
-    (bound.has(object.metadata.name) || copying.has(labelOf(object, SCENARIO_LABEL)));
+    (bound.has(object.metadata.name) ||
+      grouped.has(captureIn(textAt(object, 'spec', SINGLE.ref, 'namespace'), object)) ||
+      copying.has(labelOf(object, SCENARIO_LABEL)));
   return objects
     .filter((object) => !isUsedContent(object))
     .map((object) => ({
@@ -121,9 +132,8 @@ export async function removeTemporary(
   { region, late, now }: { readonly region: Cluster; readonly late: LateContents; readonly now: Instant },
   signal: AbortSignal,
 ): Promise<void> {
-  if (isInputContent(object)) return removeContent(object, SINGLE, region, signal);
-  if (purpose === 'point')
-    return removeObjects([object], object.kind === GROUP.kind ? GROUPED : SINGLE, region, late, signal);
+  if (isInputContent(object)) return removeContent(object, familyOf(object), region, signal);
+  if (purpose === 'point') return removeObjects([object], familyOf(object), region, late, signal);
   if (object.kind === PVC.kind) return removeClaim(object, region, signal);
   if (object.kind === POD.kind && purpose === 'staging')
     await recordUnattendedFill(object, region, now, signal);

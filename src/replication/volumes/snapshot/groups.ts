@@ -16,7 +16,6 @@ import {
   GROUP,
   GROUP_CLASS,
   GROUP_CONTENT,
-  ownerMetadataFor,
   type PointOwner,
   PVC,
   SNAPSHOT,
@@ -24,7 +23,7 @@ import {
   snapshotMetadata,
 } from '../kinds.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
-import { isRefusal, pvcKey, type SnapshotRequest } from './snapshots.ts';
+import { isRefusal, pvcKey, type SnapshotRequest, type TakenSnapshot } from './snapshots.ts';
 
 const CONCURRENCY = 8;
 const NAME_LIMIT = 63;
@@ -34,6 +33,23 @@ export interface RequestedGroup {
   /** Name of the VolumeGroupSnapshot. */
   readonly name: string;
   readonly members: readonly SnapshotRequest[];
+}
+
+/** A group is deleted as a whole, so it is temporary only if all its members are. */
+const areMoverInput = (members: readonly SnapshotRequest[]): boolean =>
+  members.every(({ isMoverInput }) => isMoverInput);
+
+/** The members' snapshots do not inherit the labels of their group. */
+export function withGroupPurpose(
+  taken: Iterable<TakenSnapshot>,
+  groups: readonly RequestedGroup[],
+): readonly TakenSnapshot[] {
+  const inputs = new Set(
+    groups.flatMap(({ members }) =>
+      areMoverInput(members) ? members.map(({ claim }) => pvcKey(claim)) : [],
+    ),
+  );
+  return [...taken].map((one) => (inputs.has(one.claim) ? { ...one, isMoverInput: true } : one));
 }
 
 /** A group snapshot that can be requested. */
@@ -109,11 +125,10 @@ async function possibleGroup(
   if (labels === undefined || apiVersion === undefined) return undefined;
   if (await isAnyStuck(groupClass, namespace, { maker, source }, signal)) return undefined;
   const name = boundedName(`${point}-${first.driver}`, NAME_LIMIT);
-  const isMoverInput = members.every((member) => member.isMoverInput);
   const object = {
     apiVersion,
     kind: GROUP.kind,
-    metadata: { namespace, name, ...snapshotMetadata(maker, point, isMoverInput) },
+    metadata: { namespace, name, ...snapshotMetadata(maker, point, areMoverInput(members)) },
     spec: { volumeGroupSnapshotClassName: groupClass, source: { selector: { matchLabels: labels } } },
   };
   return { namespace, name, members, object };
@@ -216,8 +231,9 @@ export async function protectGroups(
 ): Promise<void> {
   const type = await typeOf(source, GROUP_CONTENT, signal);
   if (type === undefined) return;
-  const patch = { metadata: ownerMetadataFor(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
-  await inParallel(groups, CONCURRENCY, async ({ namespace, name }) => {
+  await inParallel(groups, CONCURRENCY, async ({ namespace, name, members }) => {
+    const metadata = snapshotMetadata(maker, point, areMoverInput(members));
+    const patch = { metadata, spec: { deletionPolicy: 'Retain' } };
     const group = await getOne(source, GROUP, { namespace, name }, signal);
     const content = textAt(group, 'status', 'boundVolumeGroupSnapshotContentName');
     if (content !== undefined) await source.mergePatch(type, { name: content }, patch, signal);
