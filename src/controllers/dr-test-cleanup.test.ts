@@ -1,12 +1,17 @@
 import { beforeEach, expect, it } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { anObject } from '../../test/support/objects.ts';
 import { partialCluster } from '../../test/support/region.ts';
 import { silent } from '../../test/support/silent-log.ts';
 import type { KubeObject } from '../api/object.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { systemClock } from '../clock.ts';
+import { minutes, seconds } from '../domain/time.ts';
 import { drTestMetadata } from '../dr-test/ownership.ts';
 import { KubeError } from '../kube/errors.ts';
+import { after } from '../kube/reconciler.ts';
+import { createRestoreRecord } from '../pvc-restore/record.ts';
 import { drTestCleanupReconciler } from './dr-test-cleanup.ts';
 
 const never = new AbortController().signal;
@@ -126,4 +131,31 @@ it.each([
   );
 
   expect(removed).toHaveLength(count);
+});
+
+it('a stuck rollback is checked less often, until its obstacle changes', async () => {
+  const clock = manualClock();
+  const { cluster, put } = memoryCluster('west', { '': ['ConfigMap', 'PersistentVolume', 'Namespace'] });
+  const shop = { namespace: 'dr', name: 'shop' };
+  const pvcs = ['a', 'b'].map((name) =>
+    anObject('PersistentVolumeClaim', `${name}/data`, { spec: { volumeName: name } }),
+  );
+  await createRestoreRecord(
+    cluster,
+    { id: 'x', execution: 'oops', scenario: shop, keptUntil: '', pvcs, members: [], state: 'Stopped' },
+    { ...shop, uid: '1', objective },
+    never,
+  );
+  put(anObject('Namespace', 'b'));
+  const clusters = {
+    objective: partialCluster('objective', { get: async () => undefined }),
+    region: () => ({ kind: 'available', cluster }) as const,
+  };
+  const reconcile = drTestCleanupReconciler({ clock, clusters, objectiveUid: objective, log: silent });
+
+  expect(await reconcile({ name: 'west' }, never)).toEqual(after(seconds(1)));
+  await clock.advance(minutes(5));
+  expect(await reconcile({ name: 'west' }, never)).toEqual(after(seconds(15)));
+  put(anObject('Namespace', 'a'));
+  expect(await reconcile({ name: 'west' }, never)).toEqual(after(seconds(1)));
 });

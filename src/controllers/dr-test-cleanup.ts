@@ -7,7 +7,8 @@ import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { copyKeptUntil } from '../domain/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
-import { type Clock, type Millis, millis, minutes, seconds } from '../domain/time.ts';
+import { rollbackPoll } from '../domain/execution/pacing.ts';
+import { between, type Clock, type Millis, millis, minutes, seconds, type Tick } from '../domain/time.ts';
 import { drTestOwnerOf } from '../dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../dr-test/remove.ts';
 import { releaseVolumes } from '../fencing/divergence/kept-volumes.ts';
@@ -32,6 +33,11 @@ export interface DrTestCleanupDeps {
   readonly clock: Clock;
 }
 
+interface Sweep extends DrTestCleanupDeps {
+  /** By region: since when each rollback has had its current obstacle. */
+  readonly waits: Map<string, ReadonlyMap<string, Tick>>;
+}
+
 /** The interval while a deletion is in progress. */
 const POLL_INTERVAL = seconds(5);
 /** The interval while the region is unreachable, or has something that will expire. */
@@ -39,13 +45,14 @@ const RETRY_DELAY = seconds(30);
 
 /** The reconciler's keys are region names. */
 export function drTestCleanupReconciler(deps: DrTestCleanupDeps): Reconcile {
+  const waits: Sweep['waits'] = new Map();
   return async ({ name: region }, signal) => {
     const access = deps.clusters.region(region);
     if (access.kind === 'unavailable') return done;
     const delays: Millis[] = [];
     for (const sweep of [sweepRestores, sweepTests]) {
       try {
-        delays.push(...(await sweep(access.cluster, deps, signal)));
+        delays.push(...(await sweep(access.cluster, { ...deps, waits }, signal)));
       } catch (error) {
         if (!(error instanceof KubeError)) throw error;
         // Without these permissions, no such execution can have run in this region.
@@ -83,12 +90,9 @@ async function sweepTests(
 }
 
 /** @returns when to look again. @throws KubeError */
-async function sweepRestores(
-  cluster: Cluster,
-  deps: DrTestCleanupDeps,
-  signal: AbortSignal,
-): Promise<readonly Millis[]> {
+async function sweepRestores(cluster: Cluster, deps: Sweep, signal: AbortSignal): Promise<readonly Millis[]> {
   const delays: Millis[] = [];
+  const waits = new Map<string, Tick>();
   for (const record of await listRestoreRecords(cluster, signal)) {
     if ((await fateOf(record.object, deps, signal)) !== 'leftover') continue;
     const place = { cluster, scenario: record.scenario };
@@ -100,9 +104,13 @@ async function sweepRestores(
     if (waiting === undefined) await removeOne(cluster, record.object, signal);
     else {
       deps.log.info({ cluster: cluster.name, waiting }, 'rolling back an interrupted restore of PVCs');
-      delays.push(seconds(1));
+      const [key, now] = [`${record.id} ${waiting}`, deps.clock.tick()];
+      const since = deps.waits.get(cluster.name)?.get(key) ?? now;
+      waits.set(key, since);
+      delays.push(rollbackPoll(between(since, now)));
     }
   }
+  deps.waits.set(cluster.name, waits);
   const kept = await releaseVolumes({ cluster }, deps.clock.now(), signal);
   return kept === 0 ? delays : [...delays, minutes(60)];
 }

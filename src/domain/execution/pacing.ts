@@ -25,3 +25,7 @@ export const plannedMovePoll = (stepAge: Millis): Millis => millis(stepAge < sec
 
 /** Each round of health checks starts a client in every member of every database. */
 export const VERIFY_INTERVAL = millis(2000);
+
+/** Pods are down during the rollback of a restore, so it is checked often until one obstacle has lasted a while. */
+export const rollbackPoll = (waited: Millis): Millis =>
+  millis(Math.min(Math.max(seconds(1), Math.round(waited / 5)), seconds(15)));
