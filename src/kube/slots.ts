@@ -14,10 +14,13 @@ export interface SlotRequest {
 export interface Slots {
   /** @throws the signal's reason while waiting, and what `work` throws */
   run<T>(request: SlotRequest, signal: AbortSignal, work: () => Promise<T>): Promise<T>;
+  /** For work that outlasts one call. @returns a function that must be called once to free the slot */
+  take(request: SlotRequest, signal: AbortSignal): Promise<() => void>;
   isAwaited(key: string): boolean;
 }
 
 interface Waiter extends SlotRequest {
+  readonly signal: AbortSignal;
   readonly start: () => void;
 }
 
@@ -36,7 +39,7 @@ export function createSlots(): Slots {
   const startNext = (key: string): void => {
     // Later work does not take what earlier work waits for, or small amounts would starve a large one.
     const awaited = new Set<string>();
-    const queue = [...waiting].filter((waiter) => waiter.key === key);
+    const queue = [...waiting].filter((waiter) => waiter.key === key && !waiter.signal.aborted);
     for (const waiter of queue.toSorted((a, b) => (a.deadline ?? 0) - (b.deadline ?? 0))) {
       if ((running.get(key) ?? 0) >= waiter.limit) continue;
       const lacking = (waiter.shares ?? []).filter(({ key: name, amount, limit }) => {
@@ -55,6 +58,7 @@ export function createSlots(): Slots {
       signal.throwIfAborted();
       const waiter = {
         ...request,
+        signal,
         start: () => {
           stopListening();
           resolve();
@@ -63,19 +67,25 @@ export function createSlots(): Slots {
       const stopListening = onAbort(signal, () => {
         waiting.delete(waiter);
         reject(signal.reason);
+        // Later work may have been held back for its shares.
+        if (request.shares !== undefined) startNext(request.key);
       });
       waiting.add(waiter);
       startNext(request.key);
     });
+  const release = (request: SlotRequest): void => {
+    hold(request, -1);
+    startNext(request.key);
+  };
   return {
+    take: (request, signal) => acquire(request, signal).then(() => () => release(request)),
     isAwaited: (key) => [...waiting].some((waiter) => waiter.key === key),
     run: async (request, signal, work) => {
       await acquire(request, signal);
       try {
         return await work();
       } finally {
-        hold(request, -1);
-        startNext(request.key);
+        release(request);
       }
     },
   };

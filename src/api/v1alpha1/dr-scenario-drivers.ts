@@ -32,6 +32,12 @@ export const driver = z.object({
     .describe(
       'Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.',
     ),
+  thickSnapshots: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether a snapshot reserves its volume's full size. With true, snapshots are taken only if their pool has room.",
+    ),
   clone: z
     .enum(['Instant', 'ReadOnly', 'BlockCopy', 'FileCopy', 'Never'])
     .optional()

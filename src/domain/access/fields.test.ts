@@ -116,7 +116,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication.volumes', 'snapshotTimeout firstSnapshotTimeout minSnapshotInterval'),
     ...below(
       'replication.volumes.drivers',
-      'name atomicSnapshots minSnapshotInterval keepSnapshot clone setsOwners',
+      'name atomicSnapshots minSnapshotInterval keepSnapshot thickSnapshots clone setsOwners',
     ),
     ...below(
       'replication.volumes.mover',

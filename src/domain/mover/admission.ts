@@ -10,7 +10,7 @@ import { matches, selectorAt } from '../graph/labels.ts';
 import { parseQuantity } from '../quantity.ts';
 import { nodesFor, nodesReaching } from './scheduling.ts';
 
-interface Share {
+export interface Share {
   readonly key: string;
   readonly amount: number;
   /** For all running work with this key together. */
@@ -26,7 +26,9 @@ export interface MoverDemand {
   readonly volume?: KubeObject | undefined;
   /** The CSI driver of which it needs an attachment. */
   readonly driver?: string | undefined;
-  readonly clone?: { readonly storageClass: string | undefined; readonly bytes: number } | undefined;
+  readonly clone?:
+    | { readonly storageClass: string | undefined; readonly bytes: number; readonly isThick?: boolean }
+    | undefined;
 }
 
 export interface RegionCapacity {
@@ -38,6 +40,8 @@ export interface RegionCapacity {
 
 /** First copies get this part of the free attachments and storage, and so do all others. The rest stays free. */
 const PART = 1 / 3;
+/** Thick snapshots may have taken two thirds of the space since it was measured. */
+const THICK_PART = PART / 3;
 
 export function sharesOf(demand: MoverDemand, capacity: RegionCapacity, maxPods: number): readonly Share[] {
   const { kind } = demand;
@@ -100,18 +104,31 @@ function freeAttachments(
   return (numberAt(entry, 'allocatable', 'count') ?? Number.POSITIVE_INFINITY) - attached.length;
 }
 
-/** Classes of one driver often share a pool, so it is identified by its topology. */
-function poolShares(demand: MoverDemand, nodes: readonly KubeObject[], { pools }: RegionCapacity): Share[] {
+function poolShares(demand: MoverDemand, nodes: readonly KubeObject[], capacity: RegionCapacity): Share[] {
   const { clone, driver } = demand;
-  if (clone === undefined) return [];
-  const shares = pools
-    .filter((pool) => textAt(pool, 'storageClassName') === clone.storageClass)
+  const pool = clone && poolOf(clone.storageClass, driver, nodes, capacity);
+  if (clone === undefined || pool === undefined) return [];
+  const limit = pool.free * (clone.isThick === true ? THICK_PART : PART);
+  return [{ key: `${laneOf(demand)} ${pool.key}`, amount: clone.bytes, limit }];
+}
+
+export const bytesOf = (volume: KubeObject): number =>
+  parseQuantity(textAt(volume, 'spec', 'capacity', 'storage')) ?? 0;
+
+/** The emptiest pool on these nodes. Classes of one driver often share a pool, so it is identified by its topology. */
+export function poolOf(
+  storageClass: string | undefined,
+  driver: string | undefined,
+  nodes: readonly KubeObject[],
+  { pools }: RegionCapacity,
+): { readonly key: string; readonly free: number } | undefined {
+  return pools
+    .filter((pool) => textAt(pool, 'storageClassName') === storageClass)
     .flatMap((pool) => {
       const [topology, free] = [selectorAt(pool, 'nodeTopology'), parseQuantity(at(pool, 'capacity'))];
       if (topology === undefined || free === undefined) return [];
       if (!nodes.some(({ metadata }) => matches(topology, metadata.labels ?? {}))) return [];
-      const key = `${laneOf(demand)} pool ${driver} ${JSON.stringify(topology)}`;
-      return [{ key, amount: clone.bytes, limit: free * PART }];
-    });
-  return shares.toSorted((a, b) => b.limit - a.limit).slice(0, 1);
+      return [{ key: `pool ${driver} ${JSON.stringify(topology)}`, free }];
+    })
+    .toSorted((a, b) => b.free - a.free)[0];
 }

@@ -21,6 +21,7 @@ const KNOWN_DRIVERS: readonly DriverSpec[] = [
   // By default its snapshots are incremental backups.
   { name: 'driver.longhorn.io', clone: 'BlockCopy', keepSnapshot: true },
   { name: 'file.csi.azure.com', clone: 'FileCopy' },
+  { name: 'local.csi.openebs.io', thickSnapshots: true },
   // A snapshot is a tar archive of the live directory.
   { name: 'nfs.csi.k8s.io', atomicSnapshots: false },
   // An access point, or the mount options, decide the owner of every file.
@@ -39,6 +40,7 @@ export function driverProperties(name: string | undefined, spec: Pick<VolumesSpe
     minSnapshotInterval: first('minSnapshotInterval'),
     // A kept snapshot can do harm: vSphere refuses to expand or delete a volume that has one.
     keepSnapshot: first('keepSnapshot') ?? false,
+    thickSnapshots: first('thickSnapshots') ?? false,
     clone: first('clone') ?? 'Instant',
     cloneStorageClass: first('cloneStorageClass'),
     setsOwners: first('setsOwners') ?? true,

@@ -248,3 +248,13 @@ test('the mover takes no snapshot of a stopped volume, but SnapshotHandle does',
   expect(chooseStrategy(stopped, 'Mover', able)).toEqual({ kind: 'mover', reason: expect.any(String) });
   expect(chooseStrategy(stopped, 'Auto', able).kind).toBe('snapshot');
 });
+
+test.each([
+  ['CopyLive', 'Auto', 'mover'],
+  ['CopyLive', 'SnapshotHandle', 'impossible'],
+  ['Fail', 'Auto', 'impossible'],
+] as const)('a PVC with the shortage %s gets no snapshot with %s', (shortage, request, kind) => {
+  const choice = chooseStrategy({ ...bound, shortage }, request, abilities({}, { moverProblem: undefined }));
+
+  expect([choice.kind, snapshotFor(choice)]).toEqual([kind, undefined]);
+});

@@ -8,6 +8,7 @@ import type { MethodName, VolumeStrategy } from '../../api/v1alpha1/dr-scenario-
 import type { SourceVolume } from '../protection/point.ts';
 import { type DriverProperties } from './drivers.ts';
 import { sharedReason } from './shared-storage.ts';
+import { NO_SPACE, NO_SPACE_REMEDY, type Shortage } from './snapshot-space.ts';
 
 /** The volume behind a PVC in the source region. */
 export type PvcVolume =
@@ -41,6 +42,8 @@ export interface PvcFacts {
   readonly isStopped?: boolean;
   /** No Pod has used it since the mover copied it, so it is not read again. */
   readonly isUnused?: boolean;
+  /** Set if its pool has no room for its snapshot. */
+  readonly shortage?: Shortage | undefined;
 }
 
 /** Whether the recovery region can provision volumes from the source region's snapshots. */
@@ -134,6 +137,7 @@ export function chooseStrategy(
         }
       : { kind: 'exclude', reason, hasData: true };
   }
+  if (facts.shortage !== undefined) return withoutSpace(facts, request, abilities);
   if (request !== 'Auto') return orImpossible(METHOD_CHECKS[request](facts, abilities, ''), facts, request);
   if (facts.shared !== undefined)
     return {
@@ -141,6 +145,15 @@ export function chooseStrategy(
       reason: sharedReason(facts.shared, abilities.source, abilities.recovery),
     };
   return firstThatWorks(facts, abilities);
+}
+
+/** Only the mover can do without a snapshot. */
+function withoutSpace(facts: PvcFacts, request: VolumeStrategy, abilities: ReplicationCapabilities): Choice {
+  const isAllowed = facts.shortage === 'CopyLive' && (request === 'Auto' || request === 'Mover');
+  const live = checkMover(facts, { ...abilities, sourceSnapshotProblem: NO_SPACE }, `, because ${NO_SPACE}`);
+  return isAllowed && live.kind !== 'no'
+    ? live
+    : { kind: 'impossible', message: `${facts.claim}: ${NO_SPACE}. ${NO_SPACE_REMEDY}` };
 }
 
 /** The snapshot controller must add a finalizer to the PVC, which is impossible once that is being deleted. */

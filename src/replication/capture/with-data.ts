@@ -9,6 +9,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import type { LastCopies } from '../../domain/volumes/carry-forward.ts';
 import { previouslyCopiedPvcs } from '../../domain/volumes/previously-copied.ts';
+import { FINISHED } from '../../kube/deadline.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';
@@ -67,16 +68,20 @@ export async function captureWithData(
   const { busy } = capture;
   const context = { ...capture, ...(await learnFromNewest(capture, signal)) };
   const names: string[] = [];
-  try {
+  const attempt = async (claims: readonly KubeObject[]): Promise<AttemptResult> => {
     // Each attempt uses its own name, because the first attempt's snapshots may still be terminating.
-    const first = await captureOnce(context, await reserveName(capture, names, signal), pvcs, signal);
+    const name = await reserveName(capture, names, signal);
+    const ending = new AbortController();
+    try {
+      return await captureOnce({ ...context, ended: ending.signal }, name, claims, signal);
+    } finally {
+      ending.abort(FINISHED);
+    }
+  };
+  try {
+    const first = await attempt(pvcs);
     if (first.kind !== 'missed') return first;
-    const second = await captureOnce(
-      context,
-      await reserveName(capture, names, signal),
-      first.claims,
-      signal,
-    );
+    const second = await attempt(first.claims);
     if (second.kind !== 'missed') return second;
     const named = second.unseen.join(', ');
     return {
@@ -128,7 +133,7 @@ type AttemptResult =
   | { readonly kind: 'missed'; readonly claims: readonly KubeObject[]; readonly unseen: readonly string[] };
 
 async function captureOnce(
-  capture: DataCapture & LastCopies,
+  capture: DataCapture & LastCopies & { readonly ended: AbortSignal },
   name: string,
   pvcs: readonly KubeObject[],
   signal: AbortSignal,
@@ -143,6 +148,7 @@ async function captureOnce(
     previous,
     previousPoint,
     podWatch,
+    ended: capture.ended,
   };
   const result = await captureVolumesWithHooks(request, volumes, signal);
   if (result.kind === 'incomplete') return result;

@@ -24,6 +24,7 @@ import { byMethod } from './methods/methods.ts';
 import type { Mover } from './mover/access.ts';
 import { planDatabases } from './plan-databases.ts';
 import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
+import { reserveSpace, type SpaceRequest } from './snapshot/reserve-space.ts';
 import type { SnapshotRequest } from './snapshot/snapshots.ts';
 
 export interface VolumeDeps {
@@ -34,7 +35,10 @@ export interface VolumeDeps {
   readonly mover?: Mover | undefined;
 }
 
-export interface VolumeCaptureRequest extends Omit<FactsRequest, 'maker' | 'mover'>, LastCopies {
+export interface VolumeCaptureRequest
+  extends Omit<FactsRequest, 'maker' | 'mover'>,
+    Pick<SpaceRequest, 'ended'>,
+    LastCopies {
   /** Name of the recovery point being captured. */
   readonly point: string;
 }
@@ -76,9 +80,16 @@ export async function planVolumeCapture(
   signal: AbortSignal,
 ): Promise<VolumeCapturePlan | Incomplete> {
   const { spec } = request;
-  const facts = await volumeFacts({ ...request, ...deps }, signal);
-  const regions = { ...request.regions, recovery: facts.recovery };
-  const choices = chooseAll(facts, spec, regionPairOf(spec, regions), deps.trials);
+  const found = await volumeFacts({ ...request, ...deps }, signal);
+  const regions = { ...request.regions, recovery: found.recovery };
+  const choose = (known: VolumeFacts) => chooseAll(known, spec, regionPairOf(spec, regions), deps.trials);
+  const shortages = await reserveSpace(choose(found), { ...request, ...deps }, signal);
+  const claims = found.claims.map((pvc) => ({
+    ...pvc,
+    facts: { ...pvc.facts, shortage: shortages.get(pvc.facts.claim) },
+  }));
+  const facts = { ...found, claims };
+  const choices = choose(facts);
   let failed = unmetRequests(choices);
   if (mustAbandon({ ...request, choices, failed })) return incomplete(failed);
   const timeout = snapshotTimeoutOf(spec.replication.volumes);

@@ -102,6 +102,7 @@ const template = (
     ...(setup.database === 'cluster' && { databases: { enabled: true, profiles: [PROFILE] } }),
     volumes: {
       strategy: 'Mover',
+      ...(setup.storage === 'local' && { drivers: [{ name: '*', thickSnapshots: true }] }),
       mover: {
         ...(setup.database === 'none' && {
           allowLiveCopy: applications.map((application) => `${application}/*`),

@@ -988,6 +988,9 @@ spec:
                                   keepSnapshot:
                                     description: Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental.
                                     type: boolean
+                                  thickSnapshots:
+                                    description: Whether a snapshot reserves its volume's full size. With true, snapshots are taken only if their pool has room.
+                                    type: boolean
                                   clone:
                                     description: 'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.'
                                     type: string

@@ -1,6 +1,6 @@
 /** Queues the mover's work until its region has room. Restores for a DRExecution do not pass through here. */
 import { type MoverDemand, type RegionCapacity, sharesOf } from '../../../domain/mover/admission.ts';
-import { between, laterBy, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import { between, laterBy, type Millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -15,7 +15,7 @@ const MAX_AGE = seconds(30);
 const DEFAULT_WAIT = minutes(5);
 const UNKNOWN: RegionCapacity = { nodes: [], csiNodes: [], pools: [] };
 
-/** Shared by all scenarios. Nothing of it reaches a status. */
+/** Shared by all scenarios. No name or figure of it reaches a status. */
 const readings = new WeakMap<Cluster, RegionCapacity & { readonly at: Tick }>();
 
 /** The earliest deadline goes first. @throws what `work` throws, and the signal's reason */
@@ -27,19 +27,32 @@ export async function admitted<T>(
 ): Promise<T> {
   const { mover, region, settings } = access;
   const { kind, deadline = laterBy(mover.clock.now(), DEFAULT_WAIT) } = demand;
-  if (kind !== 'Urgent')
-    await mover.slots.run({ key: `capacity ${region.name}`, limit: 1 }, signal, () =>
-      readCapacity(access, signal),
-    );
+  if (kind !== 'Urgent') await capacityOf(access, signal);
   const shares = sharesOf(demand, readings.get(sharedClient(region)) ?? UNKNOWN, settings.maxPods);
   const slot = { key: `region ${region.name}`, limit: Number.POSITIVE_INFINITY, shares, deadline };
   return mover.slots.run(slot, signal, work);
 }
 
-async function readCapacity({ mover, region }: MoverAccess, signal: AbortSignal): Promise<void> {
+type Place = Pick<MoverAccess, 'mover' | 'region'>;
+
+/** Whatever cannot be read keeps its last known value. @throws the signal's reason */
+export const capacityOf = (
+  place: Place,
+  signal: AbortSignal,
+  maxAge: Millis = MAX_AGE,
+): Promise<RegionCapacity> =>
+  place.mover.slots.run({ key: `capacity ${place.region.name}`, limit: 1 }, signal, () =>
+    readCapacity(place, maxAge, signal),
+  );
+
+async function readCapacity(
+  { mover, region }: Place,
+  maxAge: Millis,
+  signal: AbortSignal,
+): Promise<RegionCapacity> {
   const shared = sharedClient(region);
   const last = readings.get(shared);
-  if (last !== undefined && between(last.at, mover.clock.tick()) < MAX_AGE) return;
+  if (last !== undefined && between(last.at, mover.clock.tick()) < maxAge) return last;
   const read = (kind: KindName, field: keyof RegionCapacity) =>
     listOf(shared, kind, {}, signal).catch((error: unknown) => {
       if (signal.aborted || !(error instanceof KubeError)) throw error;
@@ -55,4 +68,5 @@ async function readCapacity({ mover, region }: MoverAccess, signal: AbortSignal)
     read(POOL, 'pools'),
   ]);
   readings.set(shared, { nodes, csiNodes, pools, at: mover.clock.tick() });
+  return { nodes, csiNodes, pools };
 }

@@ -1,14 +1,13 @@
 /** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
 
-import { fieldsAt, textAt } from '../../../api/fields.ts';
+import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Consistency } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { MoverDemand } from '../../../domain/mover/admission.ts';
+import { bytesOf, type MoverDemand } from '../../../domain/mover/admission.ts';
 import { isCopiedAsBlocks } from '../../../domain/mover/block-copy.ts';
 import { nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { podToFollow } from '../../../domain/mover/source-node.ts';
 import type { PointVolume, ResticCopy } from '../../../domain/protection/point.ts';
-import { parseQuantity } from '../../../domain/quantity.ts';
 import {
   fromRfc3339,
   type Instant,
@@ -224,13 +223,16 @@ function demandOf({ claim, volume, users, clone, parent }: BackupRequest, isUrge
   const pod = fieldsAt(podToFollow(claim, users, false).user, 'spec');
   // Beside its application, a volume is attached already.
   if (clone === undefined && pod !== undefined) return { kind, pod };
-  const bytes = parseQuantity(textAt(volume, 'spec', 'capacity', 'storage')) ?? 0;
   return {
     kind,
     pod: nodeConstraints(pod),
     volume,
     driver: driverOf(volume),
-    clone: clone && { storageClass: cloneClassOf(clone), bytes },
+    clone: clone && {
+      storageClass: cloneClassOf(clone),
+      bytes: bytesOf(volume),
+      isThick: clone.properties.thickSnapshots,
+    },
   };
 }
 

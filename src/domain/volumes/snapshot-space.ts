@@ -1,0 +1,63 @@
+/**
+ * Decides whether the snapshots of a capture fit into pools in which each reserves its volume's full size. All of them
+ * exist before the first is copied, and that copy needs room for a clone. Pure.
+ */
+import type { KubeObject } from '../../api/object.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { bytesOf, poolOf, type RegionCapacity, type Share } from '../mover/admission.ts';
+import { nodesReaching } from '../mover/scheduling.ts';
+import { driverOf } from './drivers.ts';
+
+export interface ThickPvc {
+  /** Its refKey. */
+  readonly claim: string;
+  readonly volume: KubeObject;
+  readonly storageClass: string;
+  readonly mayCopyLive: boolean;
+}
+
+/** What happens to a PVC whose snapshot does not fit. */
+export type Shortage = 'CopyLive' | 'Fail';
+
+/** All captures together get this part of a pool's free space. */
+const PART = 2 / 3;
+
+export const NO_SPACE =
+  "its storage pool has too little free space for the scenario's snapshots and one clone";
+export const NO_SPACE_REMEDY =
+  'Enlarge the pool, split the scenario, or copy without snapshots: set strategy: Mover, and clone: Never for the driver, in spec.replication.volumes';
+
+/** One share for each pool that publishes its free space. */
+export function spaceFor(
+  pvcs: readonly ThickPvc[],
+  capacity: RegionCapacity,
+): readonly (Share & { readonly pvcs: readonly ThickPvc[] })[] {
+  const placed = pvcs.flatMap((pvc) => {
+    const nodes = nodesReaching(pvc.volume, capacity.nodes);
+    const pool = poolOf(pvc.storageClass, driverOf(pvc.volume), nodes, capacity);
+    return pool === undefined ? [] : [{ ...pool, pvc }];
+  });
+  return [...groupBy(placed, ({ key }) => key)].map(([key, members]) => {
+    const sizes = members.map(({ pvc }) => bytesOf(pvc.volume));
+    return {
+      key,
+      amount: sizes.reduce((total, size) => total + size, Math.max(...sizes)),
+      limit: Math.min(...members.map(({ free }) => free)) * PART,
+      pvcs: members.map(({ pvc }) => pvc),
+    };
+  });
+}
+
+/** By refKey. PVCs that may be copied live give up their snapshots first, which may leave room for the others. */
+export function shortagesOf(
+  pvcs: readonly ThickPvc[],
+  capacity: RegionCapacity,
+): ReadonlyMap<string, Shortage> {
+  const shortOf = (some: readonly ThickPvc[]) =>
+    spaceFor(some, capacity).flatMap((pool) => (pool.amount > pool.limit ? pool.pvcs : []));
+  const short = shortOf(pvcs);
+  return new Map<string, Shortage>([
+    ...short.filter(({ mayCopyLive }) => mayCopyLive).map(({ claim }) => [claim, 'CopyLive'] as const),
+    ...shortOf(short.filter(({ mayCopyLive }) => !mayCopyLive)).map(({ claim }) => [claim, 'Fail'] as const),
+  ]);
+}
