@@ -10,6 +10,7 @@ import {
   type CopiedObjects,
   coldStartStatus,
   copiedPrimary,
+  labelledPrimary,
   RESTART_PHASE,
 } from './cloudnative-pg/cold-start.ts';
 import { kindOf } from './graph/kinds.ts';
@@ -86,19 +87,26 @@ function lacksIdentity(restored: Restored): boolean {
   return (isNew && requiresIdentity(captured)) || hasVolumeData(restored);
 }
 
-/** The status fields that a marked resource gets before its operator is resumed. */
+/**
+ * The status fields that a marked resource gets before its operator is resumed.
+ * @param pvcs those in its namespace, which a selective restore may have left newer than the point
+ */
 export function restoredStatus(
   captured: KubeObject,
   live: KubeObject,
   point: CopiedObjects,
+  pvcs: readonly KubeObject[],
 ): Fields | undefined {
   const primary = copiedPrimary(captured, point);
-  return primary === undefined || !isPaused(live) ? identityOf(captured) : coldStartStatus(live, primary);
+  return primary === undefined || !isPaused(live)
+    ? identityOf(captured)
+    : coldStartStatus(live, labelledPrimary(live, pvcs) ?? primary);
 }
 
 /** Whether a status field may come from a restore, and is therefore no sign of an operator. */
 export const isRestoredField = (live: KubeObject, field: string): boolean =>
-  isIdentityField(live, field) || at(live, 'status', field) === RESTART_PHASE;
+  isIdentityField(live, field) ||
+  (at(live, 'status', 'phase') === RESTART_PHASE && field in coldStartStatus(live, ''));
 
 function hasVolumeData({ key, point: { manifest } }: Restored): boolean {
   return [

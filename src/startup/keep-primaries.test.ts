@@ -78,7 +78,15 @@ test('a new Cluster waits for its primary from the start', async () => {
 
   await target.restore();
 
-  expect(target.seen).toEqual([{ phase: RESTART_PHASE }]);
+  expect(target.seen).toEqual([{ phase: RESTART_PHASE, currentPrimary: 'db-2', targetPrimary: 'db-2' }]);
+});
+
+test('a Cluster that is recreated over existing PVCs gets their primary', async () => {
+  const target = region([aPvc('db-1', 'primary'), aPvc('db-2', 'replica')]);
+
+  await target.restore();
+
+  expect(target.seen).toEqual([{ phase: RESTART_PHASE, ...oldStatus }]);
 });
 
 test('a Cluster does not wait for a primary that has no data', async () => {

@@ -25,18 +25,24 @@ export function copiedPrimary(cluster: KubeObject, point: CopiedObjects): string
   if (kindOf(cluster) !== CLUSTER_KIND) return undefined;
   const { objects, volumesWithoutData } = point.manifest;
   const prefix = `PersistentVolumeClaim/${cluster.metadata.namespace}/${cluster.metadata.name}-`;
-  const names = objects
+  const pvcs = objects
     .filter(({ key }) => key.startsWith(prefix) && !volumesWithoutData.includes(key))
-    .flatMap(({ key }) => point.object(key) ?? [])
+    .flatMap(({ key }) => point.object(key) ?? []);
+  return labelledPrimary(cluster, pvcs);
+}
+
+export function labelledPrimary(cluster: KubeObject, pvcs: readonly KubeObject[]): string | undefined {
+  const names = pvcs
     .filter((pvc) => isOfCluster(pvc, cluster) && pvc.metadata.labels?.['cnpg.io/instanceRole'] === 'primary')
     .map(({ metadata }) => metadata.labels?.['cnpg.io/instanceName']);
   return new Set(names).size === 1 ? names[0] : undefined;
 }
 
-/** A new Cluster finds its primary by the labels of the PVCs that it adopts, which may be newer than the point's. */
+/** A new Cluster needs the primary too: it looks only at PVCs without an owner, and a restore sets their owner. */
 export const coldStartStatus = (live: KubeObject, primary: string): Fields => ({
   ...(!isHalted(live) && { phase: RESTART_PHASE }),
-  ...(hasInstance(live) && { currentPrimary: primary, targetPrimary: primary }),
+  currentPrimary: primary,
+  targetPrimary: primary,
 });
 
 /** @returns the primary of a Cluster whose Pods were all stopped, unless it was being replaced */

@@ -8,7 +8,9 @@ import {
   resumingAnnotations,
 } from '../../domain/status-identity.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { listOf } from '../../kube/requests.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
+import { PVC } from '../volumes/kinds.ts';
 import { applyStatus } from './apply-status.ts';
 import { notServed } from './blockers.ts';
 import type { RestoreContext } from './context.ts';
@@ -29,7 +31,9 @@ export async function restoreIdentity(
   if (!isIdentityPending(live) || !isOurs(live, scenario)) return outcome;
   const type = await cluster.typeFor(live, signal);
   if (type === undefined) return notServed(objectKey(live), live.apiVersion, cluster.name);
-  const status = restoredStatus(captured, live, point);
+  const { namespace } = live.metadata;
+  const pvcs = namespace === undefined ? [] : await listOf(cluster, PVC, { namespace }, signal);
+  const status = restoredStatus(captured, live, point, pvcs);
   const written =
     status === undefined
       ? live
