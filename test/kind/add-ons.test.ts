@@ -38,6 +38,11 @@ const ordersInEachInstance = (region: string) =>
     for pod in $($k get pods -l cnpg.io/podRole=instance -o name); do $k exec $pod -c postgres -- psql app -Atc 'SELECT count(*) FROM orders'; done`);
 const primaryIn = (region: string) =>
   get(region, '-n store cluster/db', '.status.currentPrimary}{" on timeline "}{.status.timelineID');
+/** CloudNativePG lets the standby log in again when the primary next starts. */
+const disconnectStandby = (region: string) =>
+  site.run(
+    `kubectl --context ${region} -n store exec db-2 -c postgres -- psql -c 'ALTER ROLE streaming_replica NOLOGIN' -c 'SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_replication'`,
+  );
 const untilVerdict = (verdict: string) =>
   site.run(`kubectl wait --for=jsonpath={.status.verdict}=${verdict} --timeout=10m rh/eu-west`);
 
@@ -137,10 +142,7 @@ describe.each([
     expect(await get('eu-west', '-n store pods', '.items[?(@.status.phase=="Running")].metadata.name')).toBe(
       '',
     );
-    // CloudNativePG lets the standby log in again when the primary next starts.
-    await site.run(
-      `kubectl --context eu-north -n store exec db-2 -c postgres -- psql -c 'ALTER ROLE streaming_replica NOLOGIN' -c 'SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_replication'`,
-    );
+    await disconnectStandby('eu-north');
     await order('eu-north', 1);
     expect(await ordersInEachInstance('eu-north')).toBe('1500\n1501');
 
@@ -152,5 +154,23 @@ describe.each([
     await expect.poll(() => ordersInEachInstance('eu-west'), POLLING).toBe('1502\n1502');
     await expectWorkingAddOns('eu-west');
     await untilSynced();
+  });
+
+  test('a cancelled switchover keeps the data that only the primary has', { timeout }, async () => {
+    for (const condition of ['Fenced', 'Ready', 'Feasible'])
+      await site.run(`kubectl -n dr wait --for=condition=${condition} --timeout=10m drs/store`);
+    await disconnectStandby('eu-west');
+    await order('eu-west', 1);
+    const { name } = JSON.parse(await dr('switchover store --yes --no-wait -o json')).execution;
+    await site.run(
+      `kubectl -n dr wait drx/${name} --timeout=6m --for=jsonpath='{.status.steps[?(@.id=="close")].finishedAt}'`,
+    );
+
+    await site.run(
+      `kubectl -n dr patch drx/${name} --type=merge -p '{"spec":{"control":{"cancelled":true}}}'`,
+    );
+
+    await expect.poll(() => ordersInEachInstance('eu-west'), POLLING).toBe('1503\n1503');
+    expect(await primaryIn('eu-west')).toBe('db-2 on timeline 2');
   });
 });
