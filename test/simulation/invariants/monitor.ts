@@ -95,6 +95,8 @@ export function monitor(world: World): Stopwatch {
   for (const region of regions)
     region.api.onChange(({ object }) => {
       if (object.kind === 'Pod') checkHandOver(world, region);
+      // By the next round, the failover and the outage that explain a start may have ended.
+      if (object.kind === 'Pod') checkRetired(world);
       if (object.kind === 'Pod' && object.metadata.namespace?.startsWith('drill-')) checkTestCopies(world);
     });
   if (world.setup.database === 'cluster') watchServing(world);
