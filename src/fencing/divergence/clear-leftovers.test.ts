@@ -12,7 +12,7 @@ const [CLAIM, VOLUME] = ['PersistentVolumeClaim/shop/db', 'PersistentVolume/old'
 const until = '2030-01-01T00:00:00Z';
 const listed = (key: string) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 });
 
-function aRegion(owner = 'dr.shop') {
+function aRegion(owner = 'dr.shop', metadata = {}) {
   const region = memoryCluster('eu-west', { '': ['PersistentVolumeClaim', 'PersistentVolume', 'Pod'] });
   region.put(
     {
@@ -24,7 +24,7 @@ function aRegion(owner = 'dr.shop') {
     {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
-      metadata: { namespace: 'shop', name: 'db', labels: { [SCENARIO_LABEL]: owner } },
+      metadata: { namespace: 'shop', name: 'db', labels: { [SCENARIO_LABEL]: owner }, ...metadata },
       spec: { volumeName: 'old' },
     },
   );
@@ -96,4 +96,10 @@ test('a PVC that a foreign Pod uses is kept, and the Pod is named', async () => 
 
   expect(await region.clear()).toEqual([expect.stringContaining('used by Pod theirs')]);
   expect(region.objects.has(CLAIM)).toBe(true);
+});
+
+test("another controller's finalizer on a replaced PVC is named", async () => {
+  const region = aRegion('dr.shop', { finalizers: ['example.com/backup'], deletionTimestamp: until });
+
+  expect(await region.clear()).toEqual([expect.stringContaining('example.com/backup')]);
 });

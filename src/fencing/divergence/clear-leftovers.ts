@@ -132,7 +132,11 @@ export async function clear(
       return `${key} is used by Pod ${user.metadata.name}, which does not belong to the scenario`;
     await preventImport(place, object, signal);
     if (object.metadata.deletionTimestamp === undefined) await retirePvc(place, object, until, signal);
-    return `${key} is being deleted`;
+    const { namespace, name, finalizers = [] } = object.metadata;
+    const foreign = finalizers.filter((one) => !one.includes('kubernetes.io/'));
+    return foreign.length === 0
+      ? `${key} is being deleted`
+      : `${key} is being deleted, but has the finalizers ${foreign.join(', ')}. If they stay, remove them in ${cluster.name} with: kubectl -n ${namespace} edit pvc ${name}`;
   });
   // Deleting the owners now would garbage-collect their PVCs before the volumes are set to Retain.
   if (awaited.length > 0) return awaited;
