@@ -61,6 +61,13 @@ export function controllerOf({ metadata }: KubeObject): OwnerReference | undefin
 export const mainOwnerOf = (object: KubeObject): OwnerReference | undefined =>
   controllerOf(object) ?? object.metadata.ownerReferences?.[0];
 
+/** An owner reference does not say whether its owner has a namespace. */
+export function ownerKeys(object: KubeObject, { apiVersion, kind, name }: OwnerReference): readonly string[] {
+  const ref = { group: groupOf(apiVersion), kind, name };
+  const { namespace } = object.metadata;
+  return namespace === undefined ? [refKey(ref)] : [refKey({ ...ref, namespace }), refKey(ref)];
+}
+
 /** Whether the object exists and is not being deleted. */
 export const isPresent = (object: KubeObject | undefined): boolean =>
   object !== undefined && object.metadata.deletionTimestamp === undefined;

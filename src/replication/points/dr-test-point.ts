@@ -3,7 +3,7 @@
  * isolated (domain/dr-test/isolate-object.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
  */
 
-import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import { type KubeObject, ownerKeys, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts';
 import { guarded } from '../../domain/dr-test/isolation-guard.ts';
@@ -23,7 +23,6 @@ import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
-import { withoutOwnersIn } from '../restore/owner-references.ts';
 import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
 
 export interface DrTestPoint extends TransformedPoint {
@@ -212,3 +211,12 @@ const servicesIn = ({ manifest }: OpenPoint, namesOf: NamesOf) =>
         : [];
     },
   );
+
+/** Drops the references to owners that are left out on purpose, so that a restore does not report them as missing. */
+function withoutOwnersIn(keys: ReadonlySet<string>, object: KubeObject): KubeObject {
+  const all = object.metadata.ownerReferences ?? [];
+  const ownerReferences = all.filter((owner) => !ownerKeys(object, owner).some((key) => keys.has(key)));
+  return ownerReferences.length === all.length
+    ? object
+    : { ...object, metadata: { ...object.metadata, ownerReferences } };
+}

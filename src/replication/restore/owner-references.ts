@@ -2,7 +2,14 @@
  * Resolves the owners of restored objects to their uids in the target. Also tracks objects that are restored before an
  * owner that depends on them, because their owner references must be written afterwards.
  */
-import { groupOf, type KubeObject, type OwnerReference, objectKey, refKey } from '../../api/object.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type OwnerReference,
+  objectKey,
+  ownerKeys,
+  refKey,
+} from '../../api/object.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -73,22 +80,6 @@ export class Owners {
     pending.catch(() => this.#uids.delete(id));
     return pending;
   }
-}
-
-/** Drops the references to owners that are left out on purpose, so that a restore does not report them as missing. */
-export function withoutOwnersIn(keys: ReadonlySet<string>, object: KubeObject): KubeObject {
-  const all = object.metadata.ownerReferences ?? [];
-  const ownerReferences = all.filter((owner) => !ownerKeys(object, owner).some((key) => keys.has(key)));
-  return ownerReferences.length === all.length
-    ? object
-    : { ...object, metadata: { ...object.metadata, ownerReferences } };
-}
-
-/** An owner reference does not say whether its owner has a namespace. */
-function ownerKeys(object: KubeObject, { apiVersion, kind, name }: OwnerReference): readonly string[] {
-  const ref = { group: groupOf(apiVersion), kind, name };
-  const { namespace } = object.metadata;
-  return namespace === undefined ? [refKey(ref)] : [refKey({ ...ref, namespace }), refKey(ref)];
 }
 
 function earlyDependentsByOwner(point: OpenPoint): ReadonlyMap<string, readonly string[]> {
