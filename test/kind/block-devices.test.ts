@@ -33,7 +33,8 @@ test.for([
   const { disk, mount } = aDisk('300M');
   const loop = shell(`${mkfs} ${disk}; losetup --find --show --sector-size ${sectorBytes} ${disk}`).trim();
   const device = await Device.open(loop, 'read');
-  const format = await device.format().finally(() => device.close());
+  const format = await device.format();
+  await device.close();
 
   expect(format).toMatchObject({ content: 'FileSystem', sectorBytes });
   expect(whyUnmountable('ext4', format) === undefined).toBe(mounts);

@@ -26,5 +26,9 @@ export const freeInBitmaps = (disk: string, isDirty = false): readonly Range[] =
 
 export async function freeForMover(disk: string): Promise<readonly Range[]> {
   const device = await Device.open(disk, 'read');
-  return freeRanges(device).finally(() => device.close());
+  try {
+    return await freeRanges(device);
+  } finally {
+    await device.close();
+  }
 }

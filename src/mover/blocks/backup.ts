@@ -85,9 +85,11 @@ export async function backUpBlocks(
     claimed && (omittedSample(claimed, read, start.image) ?? (await firstOmission(claimed, swept, copying)));
   const tracked = omittedAt === undefined ? claimed : undefined;
   const writer = new ImageWriter(start.image, start.parent && operation.parent, operation, place);
-  const { changed, unmerged } = await copyZones(tracked, writer, copying).finally(() =>
-    writer.untilUploaded(),
-  );
+  const { changed, unmerged } = await copyZones(tracked, writer, copying).catch(async (error: unknown) => {
+    await writer.untilUploaded();
+    throw error;
+  });
+  await writer.untilUploaded();
   const samples = withZerosIn(read, skipped);
   return {
     kind: 'BackedUp',
