@@ -62,7 +62,10 @@ export const mainOwnerOf = (object: KubeObject): OwnerReference | undefined =>
   controllerOf(object) ?? object.metadata.ownerReferences?.[0];
 
 /** An owner reference does not say whether its owner has a namespace. */
-export function ownerKeys(object: KubeObject, { apiVersion, kind, name }: OwnerReference): readonly string[] {
+export function ownerKeys(
+  object: KubeObject,
+  { apiVersion, kind, name }: Pick<OwnerReference, 'apiVersion' | 'kind' | 'name'>,
+): readonly string[] {
   const ref = { group: groupOf(apiVersion), kind, name };
   const { namespace } = object.metadata;
   return namespace === undefined ? [refKey(ref)] : [refKey({ ...ref, namespace }), refKey(ref)];

@@ -4,7 +4,7 @@
  * conflict with it. If no operator runs there, those copies are all that is left of the application. Pure.
  */
 import { fieldsAt } from '../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, objectKey, parseRefKey, refKey } from '../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, ownerKeys, parseRefKey } from '../api/object.ts';
 import { groupBy } from './graph/group-by.ts';
 import { OWNER_RULE } from './graph/infer/structure.ts';
 import { isCustom, kindOf } from './graph/kinds.ts';
@@ -29,13 +29,10 @@ const SEALED_SECRET = 'SealedSecret';
 
 /** @returns the key of the custom resource in the point that the object is created from, or undefined if there is none */
 export function owningCustomResource(object: KubeObject, point: Pick<Point, 'object'>): string | undefined {
-  const { namespace } = object.metadata;
   const owner = controllerOf(object) ?? ownerByLabel(object);
   if (owner === undefined || !isCustom(groupOf(owner.apiVersion))) return undefined;
   if (STATEFUL_KINDS.has(kindOf(object)) && owner.kind !== SEALED_SECRET) return undefined;
-  const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-  const keys = [refKey(namespace === undefined ? ref : { ...ref, namespace }), refKey(ref)];
-  return keys.find((key) => point.object(key) !== undefined);
+  return ownerKeys(object, owner).find((key) => point.object(key) !== undefined);
 }
 
 export const hasOperatorStatus = (live: KubeObject): boolean =>

@@ -3,7 +3,7 @@
  * objects that must outlive their resource, so labels, annotations and names count too. A false match only delays a
  * resource until the object is restored, whereas a missed one starts a database on an empty volume.
  */
-import { groupOf, type KubeObject, mainOwnerOf, objectKey, refKey } from '../../../api/object.ts';
+import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys } from '../../../api/object.ts';
 import { isHelmRecord, isTrackingKey } from '../../gitops/tracking.ts';
 import { DATA_VOLUME } from '../../kubevirt/kinds.ts';
 import { groupBy } from '../group-by.ts';
@@ -135,9 +135,6 @@ export function ownerKey(
   inventory: Inventory,
 ): string | undefined {
   if (owner === undefined) return undefined;
-  const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-  if (OWNER_FIRST_KINDS.includes(kindName(ref.group, ref.kind))) return undefined;
-  const { namespace } = object.metadata;
-  const namespacedRef = namespace === undefined ? ref : { ...ref, namespace };
-  return [refKey(namespacedRef), refKey(ref)].find((candidate) => inventory.objects.has(candidate));
+  if (OWNER_FIRST_KINDS.includes(kindName(groupOf(owner.apiVersion), owner.kind))) return undefined;
+  return ownerKeys(object, owner).find((candidate) => inventory.objects.has(candidate));
 }
