@@ -68,6 +68,9 @@ function isPaused(object: KubeObject): boolean {
   return pause !== undefined && object.metadata.annotations?.[pause.key] === pause.value;
 }
 
+export const isPausedForIdentity = (object: KubeObject): boolean =>
+  isIdentityPending(object) && isPaused(object);
+
 export function pausingAnnotations(object: KubeObject): Readonly<Record<string, string>> {
   const pause = STATUS_IDENTITIES.get(kindOf(object))?.pausedBy;
   const before = object.metadata.annotations;
@@ -80,7 +83,7 @@ function lacksIdentity(restored: Restored): boolean {
   const { captured, existing, point } = restored;
   // An existing Cluster is marked when its PVCs are replaced. Otherwise its own primary has the newest data.
   if (copiedPrimary(captured, point) !== undefined)
-    return existing === undefined || (isIdentityPending(existing) && isPaused(existing));
+    return existing === undefined || isPausedForIdentity(existing);
   if (lostFields(captured, existing).length === 0) return false;
   // The identity follows the data: one that the target already has may belong to volumes that stay there.
   const isNew = existing === undefined || identityOf(existing) === undefined;

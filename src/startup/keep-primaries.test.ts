@@ -5,8 +5,9 @@ import { anObject } from '../../test/support/objects.ts';
 import { silent } from '../../test/support/silent-log.ts';
 import { type KubeObject, objectKey } from '../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../api/ownership.ts';
-import { RESTART_PHASE } from '../domain/cloudnative-pg/cold-start.ts';
+import { describeUnknownPrimary, RESTART_PHASE } from '../domain/cloudnative-pg/cold-start.ts';
 import { clear, clearingFor } from '../fencing/divergence/clear-leftovers.ts';
+import { KubeError } from '../kube/errors.ts';
 import { restoreObjects } from '../replication/restore/restore.ts';
 import { Target } from '../replication/restore/target.ts';
 import { keepPrimaries } from './keep-primaries.ts';
@@ -64,10 +65,11 @@ function region(existing: readonly KubeObject[], volumesWithoutData: string[] = 
         [key],
         signal,
       ),
-    reopen: () =>
+    remark: describeUnknownPrimary(captured, point),
+    reopen: (more = {}) =>
       keepPrimaries(
         { region: 'eu-west', namespaces: ['shop'] },
-        { cluster, warn: expect.unreachable },
+        { cluster, warn: expect.unreachable, isOverdue: false, ...more },
         signal,
       ),
   };
@@ -95,17 +97,22 @@ test('a Cluster does not wait for a primary that has no data', async () => {
   await target.restore();
 
   expect(target.seen).toEqual([undefined]);
+  expect(target.remark).toBeDefined();
+  expect(region([]).remark).toBeUndefined();
 });
 
-test('a Cluster that returns never acts on its old status', async () => {
-  const target = region([leftover]);
+test.each([{}, { 'antipode.dev/identity-pending': 'paused' }])(
+  'a Cluster that returns with %o never acts on its old status',
+  async (annotations) => {
+    const target = region([marked(leftover, {}, annotations)]);
 
-  await target.clear();
-  await target.clear();
-  await target.restore();
+    await target.clear();
+    await target.clear();
+    await target.restore();
 
-  expect(target.seen).toEqual([{ phase: RESTART_PHASE, currentPrimary: 'db-2', targetPrimary: 'db-2' }]);
-});
+    expect(target.seen).toEqual([{ phase: RESTART_PHASE, currentPrimary: 'db-2', targetPrimary: 'db-2' }]);
+  },
+);
 
 test('a repeated move keeps the primary that has run on the restored volumes', async () => {
   const target = region([leftover, marked(primary, {}, { [RECOVERY_POINT_ANNOTATION]: 'new' })]);
@@ -134,4 +141,20 @@ test.each([
   await source.reopen();
 
   expect(source.status()).toEqual(status);
+});
+
+test('a rollback that cannot read the Cluster retries, and warns once it is overdue', async () => {
+  const source = region([leftover, primary]);
+  const error = new KubeError('Unreachable', 'connection reset', { cluster: 'eu-west' });
+  const cluster: typeof source.cluster = {
+    ...source.cluster,
+    list: (type, ...rest) =>
+      type.kind === 'Cluster' ? Promise.reject(error) : source.cluster.list(type, ...rest),
+  };
+  const warnings: string[] = [];
+
+  await expect(source.reopen({ cluster })).rejects.toBe(error);
+  await source.reopen({ cluster, isOverdue: true, warn: (text: string) => warnings.push(text) });
+
+  expect(warnings).toHaveLength(1);
 });

@@ -12,29 +12,35 @@ import { CNPG_CLUSTERS } from '../replicators/cloudnative-pg/site.ts';
 import { outcomeOf } from '../request-outcome.ts';
 import type { StartContext } from './context.ts';
 
-/** Idempotent. A refusal only warns, because the application must start again. @throws KubeError */
+/**
+ * Idempotent. The application must start again, so a refusal only warns, as does any failure once it is overdue.
+ * @throws KubeError
+ */
 export async function keepPrimaries(
   side: Side,
-  { cluster, warn }: Pick<StartContext, 'cluster' | 'warn'>,
+  { cluster, warn, isOverdue }: Pick<StartContext, 'cluster' | 'warn'> & { readonly isOverdue: boolean },
   signal: AbortSignal,
 ): Promise<void> {
+  const attempt = async (subject: string, work: Promise<unknown>): Promise<void> => {
+    const outcome = await outcomeOf(work, signal);
+    if (outcome.kind === 'done') return;
+    if (outcome.kind !== 'refused' && !isOverdue) throw outcome.error;
+    warn(`${subject} may promote a standby: ${outcome.error.message}. Check that its primary is unchanged`);
+  };
   const pvcs = (await listIn(cluster, PVCS, side, signal))
     .filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] !== undefined)
     .filter(belongsTo(side));
-  for (const namespace of new Set(pvcs.flatMap(({ metadata }) => metadata.namespace ?? []))) {
+  const keepIn = async (namespace: string): Promise<void> => {
     const pods = (await listOf(cluster, PODS, { namespace }, signal)).filter((pod) => !hasTerminated(pod));
     for (const live of await listOf(cluster, CNPG_CLUSTERS, { namespace }, signal)) {
       const primary = stoppedPrimary(live, pods);
       if (primary === undefined || !pvcs.some((pvc) => isOfCluster(pvc, live))) continue;
-      const outcome = await outcomeOf(
+      await attempt(
+        `${objectKey(live)}, whose primary was ${primary},`,
         applyStatus(cluster, live, coldStartStatus(live, primary), signal),
-        signal,
       );
-      if (outcome.kind === 'refused')
-        warn(
-          `${objectKey(live)} may promote a standby: ${outcome.error.message}. Check that ${primary} is still its primary`,
-        );
-      else if (outcome.kind !== 'done') throw outcome.error;
     }
-  }
+  };
+  for (const namespace of new Set(pvcs.flatMap(({ metadata }) => metadata.namespace ?? [])))
+    await attempt(`A CloudNativePG Cluster in ${namespace}`, keepIn(namespace));
 }

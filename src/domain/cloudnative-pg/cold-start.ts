@@ -2,7 +2,7 @@
  * Keeps the primary of a Cluster whose instances all start at once. CloudNativePG would promote the instance that is
  * ready first, or the one that an old status names, and rewind the real primary. That loses a standby's lag. Pure.
  */
-import { type Fields, textAt } from '../../api/fields.ts';
+import { at, type Fields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
 import type { PointManifest } from '../protection/point.ts';
@@ -20,15 +20,28 @@ export const isOfCluster = ({ metadata }: KubeObject, cluster: KubeObject): bool
   metadata.namespace === cluster.metadata.namespace &&
   metadata.labels?.[CLUSTER_LABEL] === cluster.metadata.name;
 
-/** @returns undefined unless the object is a Cluster, and the point has the data of exactly one primary instance */
-export function copiedPrimary(cluster: KubeObject, point: CopiedObjects): string | undefined {
-  if (kindOf(cluster) !== CLUSTER_KIND) return undefined;
+function copiedPvcs(cluster: KubeObject, point: CopiedObjects): readonly KubeObject[] {
+  if (kindOf(cluster) !== CLUSTER_KIND) return [];
   const { objects, volumesWithoutData } = point.manifest;
   const prefix = `PersistentVolumeClaim/${cluster.metadata.namespace}/${cluster.metadata.name}-`;
-  const pvcs = objects
+  return objects
     .filter(({ key }) => key.startsWith(prefix) && !volumesWithoutData.includes(key))
-    .flatMap(({ key }) => point.object(key) ?? []);
-  return labelledPrimary(cluster, pvcs);
+    .flatMap(({ key }) => point.object(key) ?? [])
+    .filter((pvc) => isOfCluster(pvc, cluster));
+}
+
+/** @returns undefined unless the object is a Cluster, and the point has the data of exactly one primary instance */
+export const copiedPrimary = (cluster: KubeObject, point: CopiedObjects): string | undefined =>
+  labelledPrimary(cluster, copiedPvcs(cluster, point));
+
+/** @returns a remark that follows the Cluster's name, if its restore leaves the choice of primary to CloudNativePG */
+export function describeUnknownPrimary(cluster: KubeObject, point: CopiedObjects): string | undefined {
+  const pvcs = copiedPvcs(cluster, point);
+  return pvcs.length === 0 ||
+    at(cluster, 'spec', 'instances') === 1 ||
+    labelledPrimary(cluster, pvcs) !== undefined
+    ? undefined
+    : "may start from a standby's copy, because the copied PVCs name no single primary. Check that it has its latest transactions";
 }
 
 export function labelledPrimary(cluster: KubeObject, pvcs: readonly KubeObject[]): string | undefined {

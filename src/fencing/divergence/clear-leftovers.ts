@@ -15,7 +15,7 @@ import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
-import { isIdentityPending, pausingAnnotations } from '../../domain/status-identity.ts';
+import { isPausedForIdentity, pausingAnnotations } from '../../domain/status-identity.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../../kube/requests.ts';
@@ -116,7 +116,7 @@ export async function clear(
   await inParallel(await ours(paused), MAX_PARALLEL_REQUESTS, async ({ type, object }) => {
     // After an earlier attempt with the same point, the database may have run, and chosen another primary.
     const hasNewData = pvcs.some((pvc) => isOfCluster(pvc.object, object) && !old.includes(pvc));
-    if (hasNewData || isIdentityPending(object)) return;
+    if (hasNewData || isPausedForIdentity(object)) return;
     await cluster.mergePatch(
       type,
       object.metadata,

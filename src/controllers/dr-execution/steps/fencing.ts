@@ -111,7 +111,7 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
     const preparing = await prepareAll(await own(STATEFUL_SETS), preparation, signal);
     if (preparing !== undefined) return preparing;
   }
-  if (age < limit && !start.memory.has('unfenced')) await keepPrimaries(side, start, signal);
+  if (!start.memory.has('unfenced')) await keepPrimaries(side, { ...start, isOverdue: age >= limit }, signal);
   const opened = await liftFence(wakePods)(fence, context, signal);
   if (opened.kind !== 'done') return opened;
   start.memory.set('unfenced', deps.clock.tick());

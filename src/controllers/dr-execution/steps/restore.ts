@@ -2,6 +2,7 @@
 
 import { at } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
+import { describeUnknownPrimary } from '../../../domain/cloudnative-pg/cold-start.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
@@ -234,7 +235,8 @@ function objectState(
   if (state.kind === 'progressing' && silence !== undefined)
     return { key, state: { ...state, message: `${state.message}; ${silence}` } };
   const captured = isCustom(groupOf(object.apiVersion)) ? point.object(key) : undefined;
-  const lost = captured && describeLostIdentity(captured, object);
+  const lost =
+    captured && (describeLostIdentity(captured, object) ?? describeUnknownPrimary(captured, point));
   if (lost !== undefined && state.kind !== 'ready')
     return { key, state: { ...state, message: `${state.message}; it ${lost}` } };
   const remarks = [remark, ran?.note, lost].filter((text) => text !== undefined);
