@@ -17,7 +17,7 @@ import { kindReadiness } from '../src/domain/graph/readiness.ts';
 import { executionReport, REPORT_FORMAT } from '../src/report/report.ts';
 import { builtInProfilesModule } from './generate/built-in-profiles.ts';
 import { catalogues } from './generate/catalogues.ts';
-import { commonOptions, program } from './generate/cli-definition.ts';
+import { commonOptions, defineProgram } from './generate/cli-definition.ts';
 import { commandsPage } from './generate/commands-page.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 import { readinessPage } from './generate/readiness-page.ts';
@@ -42,7 +42,7 @@ process.exitCode = await writeOrCheck(
   [
     ...kindPages(),
     { path: 'src/domain/databases/built-in.ts', text: builtInProfilesModule(path.join(ROOT, 'profiles')) },
-    { path: `${PAGES}/commands.md`, text: commandsPage(program, commonOptions) },
+    { path: `${PAGES}/commands.md`, text: commandsPage(defineProgram(), commonOptions) },
     { path: `${PAGES}/reasons.md`, text: reasonsPage(catalogues) },
     {
       path: `${PAGES}/readiness.md`,

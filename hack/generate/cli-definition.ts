@@ -11,29 +11,31 @@ function unavailable(): never {
 
 export const commonOptions: readonly Option[] = withCommonOptions(new Command()).options;
 
-export const program: Command = createProgram(
-  {
-    name: 'antipode',
-    stdout: unavailable,
-    stderr: unavailable,
-    isTerminal: false,
-    rows: unavailable,
-    ask: undefined,
-    environment: {},
-    read: unavailable,
-    createPrivateFile: unavailable,
-    connect: unavailable,
-    outside: systemOutside(systemClock, unavailable, {}),
-    console: {
-      serve: unavailable,
-      openTransport: unavailable,
-      readPage: unavailable,
-      randomBytes: unavailable,
-      openBrowser: unavailable,
+export const defineProgram = (name = 'antipode'): Command =>
+  createProgram(
+    {
+      name,
+      stdout: unavailable,
+      stderr: console.error,
+      isTerminal: false,
+      rows: unavailable,
+      columns: unavailable,
+      ask: unavailable,
+      environment: {},
+      read: unavailable,
+      createPrivateFile: unavailable,
+      connect: unavailable,
+      outside: systemOutside(systemClock, unavailable, {}),
+      console: {
+        serve: unavailable,
+        openTransport: unavailable,
+        readPage: unavailable,
+        randomBytes: unavailable,
+        openBrowser: unavailable,
+      },
+      clock: systemClock,
+      random: unavailable,
+      signal: AbortSignal.abort(),
     },
-    clock: systemClock,
-    random: unavailable,
-    signal: AbortSignal.abort(),
-  },
-  unavailable,
-);
+    unavailable,
+  );

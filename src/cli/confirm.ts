@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { gatherScenarioFacts, type ScenarioFacts } from '../domain/overview/facts.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { CliContext } from './context.ts';
+import { noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
@@ -47,6 +48,6 @@ export async function readSurveyed(
   const { value, notes } = await readFacts(objective, { namespace, name }, signal);
   const scenario = value.scenarios.find((one) => one.name === name);
   return scenario === undefined
-    ? { ...problem(`there is no DRScenario ${namespace}/${name}: choose its namespace with -n`), notes }
+    ? { ...noScenario({ namespace, name }), notes }
     : { kind: 'found', facts: gatherScenarioFacts(scenario, { ...value, now: clock.now() }) };
 }

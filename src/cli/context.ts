@@ -30,6 +30,8 @@ export interface CliContext {
   readonly isTerminal: boolean;
   /** The terminal's current height. Undefined if stdout is not a terminal. */
   readonly rows: () => number | undefined;
+  /** The terminal's current width. Undefined if stdout is not a terminal. */
+  readonly columns: () => number | undefined;
   /** Prompts for a line. Undefined if stdin is not a terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;

@@ -56,7 +56,7 @@ describe('execution control commands', () => {
   });
 
   it.each([
-    [['pause', 'crm'], 'no execution has that name or scenario'],
+    [['pause', 'crm'], 'no running execution for dr/crm'],
     [['retry', 'old'], 'Start a new execution; it continues from the current state'],
     [['skip', 'shop', 'prepare', '--comment', 'x'], `Steps that can: ${step.id}`],
   ])('antipode %j fails with an explanation', async (args, message) => {

@@ -1,6 +1,7 @@
 /** `antipode pause`, `resume`, `approve`, `switch-dns`, `cancel`, `retry` and `skip`: control a running execution. */
 
 import type { Command } from 'commander';
+import type { KubeObject } from '../api/object.ts';
 import type { Control } from '../api/v1alpha1/dr-execution-control.ts';
 import { maySkip } from '../domain/execution/control.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
@@ -143,18 +144,23 @@ async function findRunning(
 ): Promise<Found> {
   const { items } = await objective.list(EXECUTIONS, { namespace }, signal);
   const all = items.flatMap((object) => executionOf(object) ?? []);
-  const matching = all.filter(
-    ({ name, spec }) => name === target || (spec.group?.region ?? spec.scenario) === target,
-  );
+  const isTarget = ({ name, spec }: ReadExecution): boolean =>
+    name === target || (spec.group?.region ?? spec.scenario) === target;
+  const matching = all.filter(isTarget);
   const running = matching.filter((one) => !hasEnded(one));
   // If a failover has interrupted a DR test, the user means the failover.
   const [execution] = running.toSorted(
     (a, b) => PRECEDENCE.indexOf(a.spec.kind) - PRECEDENCE.indexOf(b.spec.kind),
   );
   if (execution !== undefined) return { kind: 'running', execution };
-  const why =
-    matching.length === 0
-      ? 'no execution has that name or scenario'
-      : 'it has already finished. Start a new execution; it continues from the current state';
-  return problem(`no running execution for ${namespace}/${target}: ${why}`);
+  const none = `no running execution for ${namespace}/${target}`;
+  if (matching.length > 0)
+    return problem(
+      `${none}: it has already finished. Start a new execution; it continues from the current state`,
+    );
+  const matches = (object: KubeObject): boolean => {
+    const other = executionOf(object);
+    return other !== undefined && isTarget(other) && !hasEnded(other);
+  };
+  return { ...problem(none), missing: { types: [EXECUTIONS], matches } };
 }

@@ -7,6 +7,7 @@ import { KubeError } from '../kube/errors.ts';
 import { CONFIG_MAPS } from '../kube/resource-types.ts';
 import { verifiedDownload } from '../report/verified-download.ts';
 import type { CliContext } from './context.ts';
+import { noExecution } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
@@ -31,10 +32,7 @@ export async function downloadReport(
   const publicKey = keyFile === undefined ? undefined : await keyIn(keyFile, read);
   if (publicKey?.kind === 'invalid') return problem(`${keyFile} ${publicKey.message}`);
   const object = await objective.get(EXECUTIONS, key, signal);
-  if (object === undefined)
-    return problem(
-      `DRExecution ${namespace}/${name} not found: list executions with kubectl get drx -A, and set the namespace with -n`,
-    );
+  if (object === undefined) return noExecution(key);
   const execution = executionOf(object);
   if (execution === undefined)
     return problem(`DRExecution ${namespace}/${name} cannot be read by this version of the CLI`);

@@ -7,6 +7,7 @@ import { readSurveyed, withYesOption, type YesOption } from './confirm.ts';
 import { confirmFailover } from './confirm-failover.ts';
 import { confirmMove, VERBS } from './confirm-move.ts';
 import type { CliContext } from './context.ts';
+import { isScenarioAbsent, noScenario } from './find-namespace.ts';
 import type { Outcome } from './outcome.ts';
 import { specDuration } from './parse-time.ts';
 import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
@@ -51,7 +52,8 @@ export const startFor = (
     options,
     cli,
     async (objective, namespace) => {
-      const point = await resolvePoint(options, { namespace, name: request.scenario }, objective, cli);
+      const key = { namespace, name: request.scenario };
+      const point = await resolvePoint(options, key, objective, cli);
       if (typeof point === 'object') return point;
       const begin = () =>
         start(
@@ -61,8 +63,9 @@ export const startFor = (
           options,
           cli,
         );
-      if (confirm === undefined) return begin();
-      const found = await readSurveyed(objective, { namespace, name: request.scenario }, cli);
+      if (confirm === undefined)
+        return (await isScenarioAbsent(objective, key, cli.signal)) ? noScenario(key) : begin();
+      const found = await readSurveyed(objective, key, cli);
       return found.kind === 'problem'
         ? found
         : ((await confirm(found.facts, point === undefined ? {} : { point })) ?? begin());

@@ -4,6 +4,7 @@ import { hasEnded } from '../domain/execution/ended.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { recordOf } from '../report/build-report.ts';
 import type { ExecutionRecord } from '../report/report.ts';
+import { noExecution } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
@@ -20,10 +21,7 @@ export async function showReport(
 ): Promise<Outcome> {
   const object = await objective.get(EXECUTIONS, key, signal);
   const place = `${key.namespace}/${key.name}`;
-  if (object === undefined)
-    return problem(
-      `there is no DRExecution ${place}: see kubectl get drx -A, and choose its namespace with -n`,
-    );
+  if (object === undefined) return noExecution(key);
   const execution = executionOf(object);
   if (execution === undefined) return problem(`DRExecution ${place} cannot be parsed by this CLI version`);
   const { status } = execution;

@@ -8,6 +8,7 @@ import type { Style } from '../domain/graph/render/style.ts';
 import { renderTree } from '../domain/graph/render/tree.ts';
 import { newestFirst } from '../domain/protection/point-order.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import { noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { directionNotes, readPublishedGraph, readScenario, type ScenarioKey } from './read-scenario.ts';
 
@@ -33,11 +34,7 @@ export async function showGraph(
   signal: AbortSignal,
 ): Promise<Outcome> {
   const found = await readScenario(objective, scenario, signal);
-  if (found === undefined)
-    return problem(
-      `there is no DRScenario ${scenario.namespace}/${scenario.name} in ${objective.server}: ` +
-        'see kubectl get drscenarios --all-namespaces, and choose its namespace with -n',
-    );
+  if (found === undefined) return noScenario(scenario);
   const graph = await readPublishedGraph(objective, scenario, found, signal);
   if (graph.kind === 'none') return problem(graph.message);
   const { record } = graph;

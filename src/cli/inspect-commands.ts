@@ -13,6 +13,7 @@ import { printableName } from '../inspect/file-names.ts';
 import { folderMark, mayBeArchive, peek } from '../inspect/folder-archive.ts';
 import { visible } from '../report/text.ts';
 import type { CliContext } from './context.ts';
+import { isScenarioAbsent, noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { parseTime } from './parse-time.ts';
 import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
@@ -135,6 +136,7 @@ function read(
 ): Promise<Outcome> {
   return withObjective(options, cli, async (objective, namespace, connection) => {
     const key = { namespace, name: scenario };
+    if (await isScenarioAbsent(objective, key, cli.signal)) return noScenario(key);
     const recoveryPoint = await resolvePoint(options, key, objective, cli);
     if (typeof recoveryPoint === 'object') return recoveryPoint;
     const against = await resolvePoint(wanted.against ?? {}, key, objective, cli);

@@ -92,6 +92,7 @@ try {
     stderr: (output) => void process.stderr.write(output),
     isTerminal: process.stdout.isTTY,
     rows: () => (process.stdout.isTTY ? process.stdout.rows : undefined),
+    columns: () => (process.stdout.isTTY ? process.stdout.columns : undefined),
     ask: process.stdin.isTTY ? ask : undefined,
     console: {
       openTransport,

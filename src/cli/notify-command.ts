@@ -12,6 +12,7 @@ import type { Cluster } from '../kube/cluster.ts';
 import type { Key } from '../kube/reconciler.ts';
 import { CONFIG_MAPS } from '../kube/resource-types.ts';
 import type { CliContext } from './context.ts';
+import { noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { REGIONS } from './read-overview.ts';
 import { SCENARIOS, type ScenarioKey } from './read-scenario.ts';
@@ -56,7 +57,7 @@ async function runTest(
   cli: CliContext,
 ): Promise<Outcome> {
   const target = await annotationTarget(objective, scenario, cli.signal);
-  if (typeof target === 'string') return problem(target);
+  if ('kind' in target) return target;
   const now = cli.clock.now();
   const id = `${now.toString(36)}${Math.floor(cli.random() * 2 ** 32).toString(36)}`;
   const request: TestRequest = { id, at: toRfc3339(now), receiver: options.receiver };
@@ -90,14 +91,14 @@ async function annotationTarget(
   objective: Cluster,
   scenario: ScenarioKey | undefined,
   signal: AbortSignal,
-): Promise<Key | string> {
+): Promise<Key | Outcome> {
   if (scenario !== undefined)
-    return (await objective.get(SCENARIOS, scenario, signal)) === undefined
-      ? `there is no DRScenario ${scenario.namespace}/${scenario.name}: choose its namespace with -n`
-      : scenario;
+    return (await objective.get(SCENARIOS, scenario, signal)) === undefined ? noScenario(scenario) : scenario;
   const [region] = (await objective.list(REGIONS, {}, signal)).items;
   return region === undefined
-    ? 'there is no RegionHealth, which is needed to pass the request to the operator: add a region first'
+    ? problem(
+        'there is no RegionHealth, which is needed to pass the request to the operator: add a region first',
+      )
     : { name: region.metadata.name };
 }
 

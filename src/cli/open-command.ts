@@ -9,6 +9,7 @@ import {
 import type { Cluster } from '../kube/cluster.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
 import type { CliContext } from './context.ts';
+import { noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario, SCENARIOS, type ScenarioKey } from './read-scenario.ts';
 import { progressPrinter } from './start-execution.ts';
@@ -69,10 +70,9 @@ async function readOpening(
   region: string,
   signal: AbortSignal,
 ): Promise<Opening> {
-  const { name, namespace } = key;
+  const { name } = key;
   const scenario = await readScenario(objective, key, signal);
-  if (scenario === undefined)
-    return problem(`there is no DRScenario ${namespace}/${name}: choose its namespace with -n`);
+  if (scenario === undefined) return noScenario(key);
   const executions = await executionsOf(key, objective, signal);
   const current = { uid: scenario.object.metadata.uid, status: scenario.status };
   const preview = previewActivation(current, executions);

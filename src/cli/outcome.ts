@@ -1,5 +1,15 @@
 /** The result of a command: text for stdout and notes for stderr, or a problem with its fix. */
+import type { KubeObject } from '../api/object.ts';
+import type { ResourceType } from '../kube/cluster.ts';
 import type { KubeError } from '../kube/errors.ts';
+
+/** Identifies an object that a command has not found, so that other namespaces can be searched for it. */
+export interface Missing {
+  readonly types: readonly ResourceType[];
+  readonly matches: (object: KubeObject) => boolean;
+  /** The command has the option -A. */
+  readonly acceptsAll?: true;
+}
 
 export type Outcome =
   | { readonly kind: 'done'; readonly text: string; readonly notes: readonly string[] }
@@ -9,6 +19,7 @@ export type Outcome =
       readonly message: string;
       /** A DR test has neither passed nor failed, which has its own exit code. */
       readonly isIncomplete?: true;
+      readonly missing?: Missing;
       readonly text?: string;
       readonly notes?: readonly string[];
     };

@@ -9,6 +9,7 @@ import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { CliContext } from './context.ts';
+import { noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { parseTime } from './parse-time.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';
@@ -55,7 +56,7 @@ export async function resolvePoint(
   if (at !== undefined) {
     const found = await readScenario(objective, scenario, cli.signal);
     return found === undefined
-      ? problem(`there is no DRScenario ${scenario.namespace}/${scenario.name}: choose its namespace with -n`)
+      ? noScenario(scenario)
       : pointAt(at, found.status.recoveryPoints?.filter(isIntact) ?? [], cli);
   }
   if (point === undefined || point === 'latest' || !objectName.safeParse(point).success) return point;

@@ -12,6 +12,7 @@ import { newestFirst } from '../domain/protection/point-order.ts';
 import type { Instant } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { since } from './durations.ts';
+import { noScenario } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario, type ScenarioKey } from './read-scenario.ts';
 import { listStoredPoints } from './store-commands.ts';
@@ -102,7 +103,7 @@ async function pointsOf(
 async function whyNone(objective: Cluster, key: ScenarioKey, signal: AbortSignal): Promise<Outcome> {
   const place = `${key.namespace}/${key.name}`;
   return (await readScenario(objective, key, signal)) === undefined
-    ? problem(`there is no DRScenario ${place}: choose its namespace with -n`)
+    ? noScenario(key)
     : problem(
         `${place} has no recovery point yet: run kubectl dr status ${key.name} -n ${key.namespace} to see why`,
       );

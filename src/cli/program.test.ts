@@ -26,7 +26,7 @@ describe('antipode', () => {
     const { code, stdout } = await run(['--help']);
 
     expect(code).toBe(0);
-    expect(stdout).toContain('graph [options] <scenario>');
+    expect(stdout).toMatch(/^ {2}graph /m);
   });
 
   it.each<[string, World & { args?: readonly string[] }, RegExp]>([
@@ -36,7 +36,7 @@ describe('antipode', () => {
       /no kubeconfig at .*pass --kubeconfig FILE/,
     ],
     ['the context is unknown', { args: ['--context', 'x'] }, /has no context "x"/],
-    ['there is no such scenario', { objective: [] }, /no DRScenario dr\/shop .*choose its namespace with -n/],
+    ['there is no such scenario', { objective: [] }, /no DRScenario dr\/shop.*kubectl get drscenarios -A/],
     [
       'there is no recovery point yet',
       { objective: [scenario({ status: {} })] },
@@ -48,11 +48,7 @@ describe('antipode', () => {
       /ConfigMap dr\/antipode-graph-shop is missing/,
     ],
     ['the user may not read it', { options: { forbidden: ['ConfigMap'] } }, /ask a cluster administrator/],
-    [
-      'the context names another namespace',
-      { args: ['--context', 'elsewhere'] },
-      /no DRScenario other\/shop/,
-    ],
+    ['-n names another namespace', { args: ['-n', 'other'] }, /no DRScenario other\/shop/],
   ])('exits with 1 and explains the problem when %s', async (_, { args = [], ...world }, message) => {
     const { code, stdout, stderr } = await run(['graph', 'shop', ...args], world);
 

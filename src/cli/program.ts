@@ -21,6 +21,8 @@ import {
   addTestCommand,
 } from './execution-commands.ts';
 import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
+import { helpPage, helpPages } from './help/describe.ts';
+import { HELP_PAGES, helpText } from './help/page.ts';
 import { addInspectCommands } from './inspect-commands.ts';
 import { addKeyCommand } from './key-command.ts';
 import { addNotifyCommand } from './notify-command.ts';
@@ -90,9 +92,10 @@ interface PlanOptions extends CommonOptions {
 /** Defines all commands. docs/reference/commands.md is generated from the result. */
 export function createProgram(cli: CliContext, ended: (outcome: Outcome) => void): Command {
   const program = new Command(cli.name)
-    .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back.')
-    .version(ANTIPODE_VERSION, '--version', 'Print the version')
+    .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back')
+    .version(ANTIPODE_VERSION, '--version', 'print the version')
     .exitOverride()
+    .configureHelp({ formatHelp: (command) => helpText(helpPage(command), cli.name, cli.columns()) })
     .configureOutput({ writeOut: cli.stdout, writeErr: cli.stderr });
   for (const add of COMMANDS) add(program, cli, ended);
   addGraphCommand(program, cli, async (scenario, options) => ended(await runGraph(scenario, options, cli)));
@@ -114,8 +117,14 @@ export async function runProgram(args: readonly string[], cli: CliContext): Prom
     cli.stdout(await complete(program, args.slice(1), cli));
     return OK;
   }
+  if (args[0] === HELP_PAGES) {
+    cli.stdout(JSON.stringify(helpPages(program)));
+    return OK;
+  }
+  // Commander's own `help` ignores all words but the first.
+  const isNestedHelp = args[0] === 'help' && args.length > 2;
   try {
-    await program.parseAsync([...args], { from: 'user' });
+    await program.parseAsync(isNestedHelp ? [...args.slice(1), '--help'] : [...args], { from: 'user' });
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? OK : USAGE;
     if (!(error instanceof KubeError)) throw error;

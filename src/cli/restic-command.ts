@@ -17,6 +17,7 @@ import type { Keyring } from '../domain/recovery-key.ts';
 import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
 import { OVERLAY_TAG, POINT_TAG } from '../mover/backup.ts';
 import type { CliContext } from './context.ts';
+import { noScenario } from './find-namespace.ts';
 import { readKeyFile } from './key-file.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario } from './read-scenario.ts';
@@ -64,9 +65,10 @@ const fromCluster = (
   withObjective(options, cli, async (objective, namespace) => {
     const scenario = await readScenario(objective, { namespace, name }, cli.signal);
     if (scenario === undefined)
-      return problem(
-        `there is no DRScenario ${namespace}/${name}: choose its namespace with -n, or pass its YAML with -f`,
-      );
+      return {
+        ...noScenario({ namespace, name }),
+        notes: ['-f reads the scenario from a YAML file instead'],
+      };
     const { acceptedSpec, volumes = [] } = scenario.status;
     const copied = volumes.filter(({ repository }) => repository !== undefined);
     const volume = copied.find((one) => pvcNameFromKey(one.claim) === claim);

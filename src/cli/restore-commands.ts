@@ -6,11 +6,13 @@ import { announcement, promptForName, withYesOption, type YesOption } from './co
 import type { CliContext } from './context.ts';
 import { since } from './durations.ts';
 import { startFor, withStartOptions } from './execution-commands.ts';
+import { noExecution } from './find-namespace.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';
 import {
   type ExecutionRequest,
   executionRequest,
+  executionsOnly,
   progressPrinter,
   type StartOptions,
 } from './start-execution.ts';
@@ -67,22 +69,24 @@ export const addRestoreCommands: AddCommand = (program, cli, ended) => {
 };
 
 const undo = (name: string, options: StartOptions & YesOption, cli: CliContext): Promise<Outcome> =>
-  withObjective(options, cli, async (objective, namespace) => {
-    const object = await objective.get(EXECUTIONS, { namespace, name }, cli.signal);
-    const earlier = object && executionOf(object);
-    if (earlier === undefined)
-      return problem(
-        `there is no DRExecution ${namespace}/${name}: see kubectl get drx -A, and choose its namespace with -n`,
-      );
-    const undoing = undoRequest(earlier);
-    if (undoing === undefined)
-      return problem(`${name} has not replaced any volume, so there is nothing to undo`);
-    const request = {
-      ...executionRequest(earlier.spec.scenario, 'Restore', options),
-      ...undoing,
-    };
-    return startFor(request, options, cli, (facts) => confirm(request, facts, options, cli));
-  });
+  withObjective(
+    options,
+    cli,
+    async (objective, namespace) => {
+      const object = await objective.get(EXECUTIONS, { namespace, name }, cli.signal);
+      const earlier = object && executionOf(object);
+      if (earlier === undefined) return noExecution({ namespace, name });
+      const undoing = undoRequest(earlier);
+      if (undoing === undefined)
+        return problem(`${name} has not replaced any volume, so there is nothing to undo`);
+      const request = {
+        ...executionRequest(earlier.spec.scenario, 'Restore', options),
+        ...undoing,
+      };
+      return startFor(request, options, cli, (facts) => confirm(request, facts, options, cli));
+    },
+    executionsOnly,
+  );
 
 function confirm(
   { objects = [], undo: undone }: ExecutionRequest,

@@ -2,7 +2,8 @@
 import { overviewOf, type ScenarioLine } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type CliContext, styleOf } from './context.ts';
-import { type Outcome, problem } from './outcome.ts';
+import { noScenario } from './find-namespace.ts';
+import type { Outcome } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
 import { detailOf } from './scenario-detail.ts';
 import { detailText, overviewText } from './status-text.ts';
@@ -64,9 +65,7 @@ async function show(
   const scenario = facts.scenarios.find((one) => one.name === name);
   if (scenario === undefined)
     return {
-      ...problem(
-        `there is no DRScenario ${namespace}/${name}: see ${cli.name} status -A, and choose its namespace with -n`,
-      ),
+      ...noScenario({ namespace, name }),
       notes,
     };
   const detail = detailOf(scenario, facts);

@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import type { CliContext } from './context.ts';
+import { findingNamespace } from './find-namespace.ts';
 import { type ClusterOptions, chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { type AllowedWrites, restrictedClient } from './restricted-client.ts';
@@ -62,7 +63,7 @@ export const withAnswerOptions = (command: Command): Command =>
 
 /**
  * Connects to the objective cluster for the duration of `use`. The client can write only what `rights` allows.
- * @param rights default: read-only
+ * @param rights default: read-only, and `use` runs again if only another namespace has its object
  */
 export async function withObjective(
   options: CommonOptions,
@@ -75,7 +76,11 @@ export async function withObjective(
   if (chosen.kind === 'problem') return problem(chosen.message);
   const objective = restrictedClient(connect(chosen.connection, 'objective'), rights);
   try {
-    return await use(objective, options.namespace ?? chosen.namespace, chosen.connection);
+    const maySwitch = rights === undefined && options.namespace === undefined;
+    return await findingNamespace(
+      { ...cli, objective, namespace: options.namespace ?? chosen.namespace, maySwitch },
+      (namespace) => use(objective, namespace, chosen.connection),
+    );
   } finally {
     await objective.close();
   }

@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { ALL_SCENARIOS, type GroupSpec, group } from '../../api/v1alpha1/dr-execution-group.ts';
 import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { counted } from '../../domain/counted.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
@@ -27,6 +28,8 @@ import { type Outcome, problem } from '../outcome.ts';
 import { parseTime } from '../parse-time.ts';
 import { atOption } from '../point-options.ts';
 import { type Read, readFacts } from '../read-overview.ts';
+import { SCENARIOS } from '../read-scenario.ts';
+import type { AllowedWrites } from '../restricted-client.ts';
 import {
   type ExecutionRequest,
   executionRequest,
@@ -128,7 +131,16 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
       .option('--reason <text>', 'reason, recorded in the report')
       .option('--no-wait', 'return immediately instead of waiting for the result')
       .action(async (region: string, options: RegionOptions) =>
-        ended(await withRegion(kind, region, options, cli, (surveyed) => operate(surveyed, options, cli))),
+        ended(
+          await withRegion(
+            kind,
+            region,
+            options,
+            cli,
+            (surveyed) => operate(surveyed, options, cli),
+            executionsOnly,
+          ),
+        ),
       );
   const move = (kind: GroupRequest['kind'], description: string): Command =>
     withYesOption(operation(kind, description), 'move the applications', cli).option(
@@ -175,6 +187,7 @@ function withRegion(
   options: RegionOptions,
   cli: CliContext,
   use: (surveyed: Surveyed) => Promise<Outcome>,
+  rights?: AllowedWrites,
 ): Promise<Outcome> {
   const { only, except, selector, allNamespaces, atOnce, skipPreflight } = options;
   return withObjective(
@@ -205,9 +218,20 @@ function withRegion(
           (spec) => spec.source.region === region || spec.recovery.region === region,
         )
       )
-        return problem(
-          `no scenario or policy${scope === undefined ? '' : ` in the namespace ${scope}`} uses the region ${region}: check its name, and choose the namespace with -n or -A`,
-        );
+        return {
+          ...problem(
+            `no scenario or policy${scope === undefined ? '' : ` in the namespace ${scope}`} uses the region ${region}`,
+          ),
+          missing: {
+            types: [SCENARIOS, resourceOf(drPolicyKind)],
+            // A policy names its regions in the same fields as a scenario.
+            matches: (object) =>
+              (['source', 'recovery'] as const).some(
+                (side) => storedScenario(object).spec?.[side]?.region === region,
+              ),
+            acceptsAll: true,
+          },
+        };
       const unknown = unknownPattern(request, facts.scenarios);
       const outcome =
         unknown === undefined
@@ -215,7 +239,7 @@ function withRegion(
           : problem(unknown);
       return { ...outcome, notes: [...read.notes, ...policies.notes] };
     },
-    executionsOnly,
+    rights,
   );
 }
 

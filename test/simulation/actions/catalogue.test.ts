@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { program } from '../../../hack/generate/cli-definition.ts';
+import { defineProgram } from '../../../hack/generate/cli-definition.ts';
 import { drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { ACTIONS } from './catalogue.ts';
 
@@ -39,7 +39,7 @@ it('has an action for every kind of execution', () => {
 it('has an action for every command that writes', () => {
   const covered = new Set([...actions.flatMap(({ command }) => command ?? []), ...WITHOUT_OWN_WRITES]);
 
-  expect(covered).toEqual(new Set(commandsOf(program)));
+  expect(covered).toEqual(new Set(commandsOf(defineProgram())));
 });
 
 it('names only existing actions as prerequisites', () => {

@@ -54,6 +54,7 @@ export async function dr(world: World, command: string): Promise<CommandResult> 
       printed.output += part;
     },
     isTerminal: false,
+    columns: () => undefined,
     rows: () => undefined,
     ask: undefined,
     read: async (path) => laptop.get(path),

@@ -61,7 +61,7 @@ export function fakeCluster(
         const ref = { group: type.group, kind: type.kind, name: object };
         return withNextStatus(byKey.get(refKey(namespace === undefined ? ref : { ...ref, namespace })));
       },
-      list: async (type, { namespace }) => {
+      list: async (type, { namespace, keep = () => true }) => {
         assertReadable(type);
         const items = objects.filter(
           ({ apiVersion, kind, metadata }) =>
@@ -69,7 +69,7 @@ export function fakeCluster(
             kind === type.kind &&
             (namespace === undefined || metadata.namespace === namespace),
         );
-        return { items, resourceVersion: '1' };
+        return { items: items.filter(keep), resourceVersion: '1' };
       },
       apply: async (object, options) => {
         recordApply(state, object, options);

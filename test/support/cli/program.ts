@@ -149,6 +149,7 @@ export async function run(args: readonly string[], world: World = {}) {
       return undefined;
     },
     connect: (_, name) => (name === 'objective' ? objective.cluster : source.cluster),
+    columns: () => undefined,
     rows: () => (world.isTerminal === true ? 24 : undefined),
     ask:
       answer === undefined
