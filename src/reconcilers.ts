@@ -196,6 +196,7 @@ export function createReconcilers(
         watched,
         observer: metrics,
         observerName: objective.name,
+        operator: { namespace: options.namespace, shard: options.sharding.own },
         objectiveUid,
         observerLinks: deps.observerLinks,
         lifetime: leadership.signal,

@@ -5,6 +5,12 @@ import { storedExecution, storedScenario } from '../api/v1alpha1/stored.ts';
 /** On a RegionHealth, which only administrators can change. */
 export const SHARD_LABEL = 'antipode.dev/shard';
 
+/** The name of the operator's Lease, in the operator's namespace. */
+export const LEASE_NAME = 'antipode';
+
+export const leaseNameOf = (shard: string | undefined): string =>
+  shard === undefined ? LEASE_NAME : `${LEASE_NAME}-shard-${shard}`;
+
 export interface Sharding {
   /** Of all shards, apart from the main operator. */
   readonly names: readonly string[];
@@ -17,7 +23,7 @@ export const isAssigned = (region: KubeObject | undefined, { names, own }: Shard
   names.find((name) => name === region?.metadata.labels?.[SHARD_LABEL]) === own;
 
 /** After an edit, the earlier shard hands the scenario over by accepting it. */
-export function homeRegionOf(scenario: KubeObject): string {
+export function homeRegionOf(scenario: Pick<KubeObject, 'metadata'>): string {
   const { spec, status } = storedScenario(scenario);
   return (status?.acceptedSpec ?? spec)?.source?.region ?? '';
 }

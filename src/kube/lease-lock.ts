@@ -8,12 +8,6 @@ import { KubeError } from './errors.ts';
 import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
 import { LEASES } from './resource-types.ts';
 
-/** The name of the operator's Lease, in the operator's namespace. */
-export const LEASE_NAME = 'antipode';
-
-export const leaseNameOf = (shard: string | undefined): string =>
-  shard === undefined ? LEASE_NAME : `${LEASE_NAME}-shard-${shard}`;
-
 /** A renewal that waited behind the controllers' requests would make a busy leader lose its Lease and exit. */
 const URGENT: Urgency = { isUrgent: true };
 

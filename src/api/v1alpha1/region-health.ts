@@ -232,6 +232,13 @@ export const regionHealthStatus = z.object({
     .describe(
       'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.',
     ),
+  operator: z
+    .object({
+      namespace: z.string().max(63).describe('Namespace of its Pods and its Lease.'),
+      shard: z.string().max(63).optional().describe('Absent for the main operator.'),
+    })
+    .optional()
+    .describe('The operator that checks this region. Absent while the spec is invalid.'),
   objective: z
     .literal(true)
     .optional()

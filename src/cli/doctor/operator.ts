@@ -3,11 +3,11 @@
 import { textAt } from '../../api/fields.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { SHARD_LABEL } from '../../domain/shards.ts';
+import { leaseNameOf, SHARD_LABEL } from '../../domain/shards.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { ObservedLease } from '../../kube/lease.ts';
-import { leaseLock, leaseNameOf } from '../../kube/lease-lock.ts';
+import { leaseLock } from '../../kube/lease-lock.ts';
 import { DEPLOYMENTS } from '../../kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
 import { span } from '../durations.ts';

@@ -7,10 +7,10 @@ import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { LEASE_NAME } from '../../domain/shards.ts';
 import { type Millis, tick, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { kubeconfigDigest } from '../../kube/kubeconfig.ts';
-import { LEASE_NAME } from '../../kube/lease-lock.ts';
 import { tokenSecret } from './token.ts';
 
 const REGION = 'RegionHealth.antipode.dev/eu-west';

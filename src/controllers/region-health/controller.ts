@@ -9,6 +9,7 @@ import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { isAnsweredByFenced, tenancyOf } from '../../domain/health/fenced-probes.ts';
 import type { RegionObservation } from '../../domain/health/isolation.ts';
+import { REGION_REFRESH_INTERVAL } from '../../domain/liveness/signs.ts';
 import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster, ClusterAccess, Clusters } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
@@ -55,6 +56,8 @@ export interface RegionHealthDeps {
   readonly observer: RegionObserver;
   /** This observer's name in `status.observations`. */
   readonly observerName: string;
+  /** Tells readers which Lease shows that this process runs. Absent when running as an observer. */
+  readonly operator?: RegionHealthStatus['operator'];
   /** This cluster's UID, or undefined if it could not be read. */
   readonly objectiveUid: string | undefined;
   /** Undefined when running as an observer, which shares its view of every region and ignores `spec.quorum`. */
@@ -76,8 +79,6 @@ interface RegionStates {
 
 /** Retry delay while the client for a newly created region is not available yet. */
 const CLIENT_RETRY_DELAY = seconds(1);
-/** Status is refreshed at least this often. */
-const STATUS_REFRESH_INTERVAL = seconds(30);
 /** The minimum pause between two rounds for one region. */
 const MIN_PAUSE = millis(100);
 
@@ -220,11 +221,11 @@ async function publish(
   deps: RegionHealthDeps,
   signal: AbortSignal,
 ): Promise<Tick | undefined> {
-  const { clock, objective, accessPolicy } = deps;
+  const { clock, objective, accessPolicy, operator } = deps;
   const { object, status: before } = subject;
-  const surroundings = { accessPolicy, objectiveRegion: await deps.objectiveRegion(signal) };
+  const surroundings = { accessPolicy, operator, objectiveRegion: await deps.objectiveRegion(signal) };
   const status = statusOf(subject, results, decision, surroundings, clock.now());
-  const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < STATUS_REFRESH_INTERVAL;
+  const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < REGION_REFRESH_INTERVAL;
   if (recent && isSameRegionStatus(before, status)) return publishedAt;
   await publishStatus(objective, regionHealthKind, object, status, signal);
   report(object, before, status, deps);

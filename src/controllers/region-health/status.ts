@@ -33,6 +33,7 @@ type ZoneStatus = NonNullable<RegionHealthStatus['zones']>[number];
 
 /** Settings that apply to all regions. */
 export interface OperatorContext {
+  readonly operator?: RegionHealthStatus['operator'];
   readonly accessPolicy: AccessPolicy;
   /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
@@ -42,7 +43,7 @@ export function statusOf(
   subject: ValidSubject,
   results: RegionCheckResults,
   decision: QuorumDecision,
-  { accessPolicy, objectiveRegion }: OperatorContext,
+  { accessPolicy, objectiveRegion, operator }: OperatorContext,
   now: Instant,
 ): RegionHealthStatus {
   const { raw, verdict, cache, view, quorum } = decision;
@@ -69,6 +70,7 @@ export function statusOf(
     zonesTotal: raw.zones.length,
     zonesHealthy: `${healthy}/${raw.zones.length}`,
     provenProbes: passedProbesStatus(cache.proofs),
+    operator,
     clusterUid: cache.cluster?.uid,
     kubeconfigDigest: results.access.kind === 'available' ? results.access.kubeconfigDigest : undefined,
     ...(objectiveRegion === subject.spec.region ? { objective: true as const } : {}),
@@ -125,6 +127,7 @@ export function invalidStatus(
   ];
   return truncateToSchema(regionHealthStatus, {
     ...before,
+    operator: undefined,
     failingSince: undefined,
     outage: undefined,
     recoversAt: undefined,

@@ -215,6 +215,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
 };
 
 export const regionStatus: Whole<RegionHealthStatus> = {
+  operator: { namespace: 'antipode-system', shard: 'a' },
   observedGeneration: 1,
   verdict: 'Degraded',
   verdictSince: time,

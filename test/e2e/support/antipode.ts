@@ -13,7 +13,7 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { KEY_SECRET } from '../../../src/domain/recovery-key.ts';
-import { LEASE_NAME } from '../../../src/kube/lease-lock.ts';
+import { LEASE_NAME } from '../../../src/domain/shards.ts';
 
 export interface Antipode {
   /** Returns the running operator process. */

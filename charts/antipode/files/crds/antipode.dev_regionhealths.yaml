@@ -586,6 +586,20 @@ spec:
                   description: 'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.'
                   type: string
                   maxLength: 64
+                operator:
+                  description: The operator that checks this region. Absent while the spec is invalid.
+                  type: object
+                  properties:
+                    namespace:
+                      description: Namespace of its Pods and its Lease.
+                      type: string
+                      maxLength: 63
+                    shard:
+                      description: Absent for the main operator.
+                      type: string
+                      maxLength: 63
+                  required:
+                    - namespace
                 objective:
                   description: True if Antipode itself runs in this region, which then cannot be a source or recovery region. Absent otherwise, or if the objective cluster's nodes have no region label.
                   type: boolean
