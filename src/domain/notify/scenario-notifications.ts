@@ -5,6 +5,7 @@ import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
 import { orientedRegions } from '../fencing/reverse-replication.ts';
+import { ATTENTION_ROWS, conditionFor } from '../overview/attention.ts';
 import { elapsed, fromRfc3339, parseDuration } from '../time.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
@@ -29,18 +30,6 @@ export function scenarioNotifications(scenario: KubeObject): readonly StatusNoti
   ];
 }
 
-/** The conditions whose cause only an administrator can remove, most urgent first. Each message ends with the remedy. */
-const NEEDS_ACTION: readonly (readonly [type: string, reason: DRScenarioReason])[] = [
-  ['Fenced', 'PersonDecides'],
-  ['Replicated', 'DatabaseLocked'],
-  ['Replicated', 'RestoreIncomplete'],
-  ['SourceIntact', 'MuchVanished'],
-  ['DNSReady', 'NamesElsewhere'],
-  ['Fenced', 'EarlierRegionNotFenced'],
-  ['Fenced', 'NodesUnconfirmed'],
-  ['VolumeDataProtected', 'VolumeDataDamaged'],
-];
-
 /** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */
 function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | undefined {
   const { reason, message, since } = conditionOf(scenario, 'Replicated');
@@ -64,10 +53,9 @@ function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | un
 
 /** Reports only the most urgent cause, because one notification of each event is remembered for an object. */
 function actionRequired(scenario: KubeObject): readonly StatusNotification[] {
-  const conditions = NEEDS_ACTION.map(([type]) => conditionOf(scenario, type));
-  const cause =
-    conditions.find(({ reason }, index) => reason === NEEDS_ACTION[index]?.[1]) ??
-    unprotectedAfterMove(scenario);
+  const { conditions } = storedScenario(scenario).status ?? {};
+  const [type] = ATTENTION_ROWS.flatMap((row) => (row.notifies && conditionFor(row, conditions)?.type) ?? []);
+  const cause = type === undefined ? unprotectedAfterMove(scenario) : conditionOf(scenario, type);
   if (cause === undefined || storedScenario(scenario).status?.phase === 'FailingOver') return [];
   const { name, about } = subjectOf(scenario);
   return [

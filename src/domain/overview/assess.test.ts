@@ -57,7 +57,7 @@ const rows: readonly Row[] = [
       plan: plan && { ...plan, namesOnRequest: true },
       steps: [{ ...stuck, phase: 'Pending' }],
     }),
-    is: 'Act: Failing over',
+    is: 'Act: DNS cutover required',
     and: { next: 'check the application, then run: kubectl dr switch-dns run -n dr' },
   },
   { when: 'it is suspended', spec: { suspend: true }, is: 'Look: Suspended' },

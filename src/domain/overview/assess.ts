@@ -10,6 +10,7 @@ import { describeSince, OWNERSHIP_STATES } from '../ownership/states.ts';
 import { type Gap } from '../protection/verdict.ts';
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
+import { ATTENTION, type Attention, assessmentOf, CONFIRMATION_REQUIRED, conditionFor } from './attention.ts';
 import { directionOf, isLost, isReversed, type ScenarioFacts, specOf } from './facts.ts';
 import {
   activeRegionUnclear,
@@ -19,6 +20,7 @@ import {
   moving,
   plannedMoveFailed,
 } from './moves.ts';
+import { outageOf, type RegionRole, roleBehind } from './outage.ts';
 import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
 import { describeReturn } from './returned-region.ts';
 import { gapsOf } from './scenario-verdict.ts';
@@ -26,36 +28,26 @@ import { gapsOf } from './scenario-verdict.ts';
 const MAX_LISTED_POINTS = 5;
 export const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
 
-const CONFIRMATION_REQUIRED = {
-  urgency: 'Act',
-  state: 'Confirmation required',
-  jsonState: 'Waits for your answer',
-} as const;
+const reported =
+  (attention: Attention): Rule =>
+  ({ scenario }) => {
+    const condition = conditionFor(attention, scenario.status.conditions);
+    return condition && { ...assessmentOf(attention), why: condition.message };
+  };
 
-const databaseLocked: Rule = (facts) => {
-  const replicated = conditionOf(facts, 'Replicated');
-  return replicated && hasReason<'Replicated'>(replicated, 'DatabaseLocked')
-    ? { urgency: 'Act', state: 'Database locked', why: replicated.message }
-    : undefined;
-};
-
-const confirmationRequired: Rule = (facts) => {
-  const unconfirmed = [conditionOf(facts, 'SourceIntact'), conditionOf(facts, 'Replicated')].find(
-    (condition) => hasReason<'SourceIntact' | 'Replicated'>(condition, 'MuchVanished', 'NamesElsewhere'),
-  );
-  return (
-    unconfirmed && {
-      ...CONFIRMATION_REQUIRED,
-      why: unconfirmed.message,
-      next: 'review the message, then confirm or fix what it reports',
-    }
-  );
-};
+/** Attributes a rule's result to the outage of the region with that role. Default: of the one that stops captures. */
+const inOutage =
+  (rule: Rule, role?: RegionRole): Rule =>
+  (facts) => {
+    const assessment = rule(facts);
+    const outage = assessment && outageOf(facts, role ?? roleBehind(conditionOf(facts, 'Replicated')));
+    return assessment && outage !== undefined ? { ...assessment, outage } : assessment;
+  };
 
 /** The message already ends with the remedy, so `next` is not set. */
 const restoreIncomplete: Rule = ({ scenario }) => {
   const why = scenario.status.unsettledRestore?.obstacle;
-  return why === undefined ? undefined : { urgency: 'Act', state: 'Restore incomplete', why };
+  return why === undefined ? undefined : { ...assessmentOf(ATTENTION.restoreIncomplete), why };
 };
 
 const pointsMissing: Rule = ({ scenario: { namespace, status } }) => {
@@ -66,19 +58,6 @@ const pointsMissing: Rule = ({ scenario: { namespace, status } }) => {
     why: `recovery points are missing from the store: ${firstFew(names, MAX_LISTED_POINTS)}`,
     next: `restore their files. If they are permanently lost, delete their remaining data with: kubectl -n ${namespace} delete recoverypoint ${names.slice(0, MAX_LISTED_POINTS).join(' ')}`,
   };
-};
-
-const notAccepted: Rule = (facts) => {
-  const accepted = conditionOf(facts, 'Accepted');
-  return accepted?.status === 'False'
-    ? {
-        urgency: 'Broken',
-        state: 'Invalid spec',
-        jsonState: 'Spec refused',
-        why: accepted.message,
-        next: 'correct the spec',
-      }
-    : undefined;
 };
 
 /** It precedes the rules for an outage, which would advise a failover. */
@@ -132,8 +111,9 @@ const recoveryLost: Rule = (facts) => {
     };
   const { from, to } = directionOf(scenario);
   const replication =
-    conditionOf(facts, 'Protected')?.status === 'True'
-      ? 'recovery points are still written to the store, but there is no region to fail over to'
+    conditionOf(facts, 'Protected')?.status === 'True' &&
+    !gapsOf(facts).some(({ kind }) => kind === 'Expired')
+      ? 'the newest recovery point meets the RPO, but there is no region to fail over to'
       : 'there is no current recovery point, and no region to fail over to';
   const fencing =
     fencingStateOf(scenario.status)?.kind === 'PreviousUnreachable' ? `${fencingAdvice(scenario)}; ` : '';
@@ -154,12 +134,11 @@ const UNFENCED: readonly FencingStateName[] = [
   'StandbyPending',
 ];
 
-/** The messages already end with the remedy, so `next` is not set. */
 const splitBrainRisk: Rule = (facts) => {
   const fenced = fencingStateOf(facts.scenario.status);
-  return fenced !== undefined && UNFENCED.includes(fenced.kind)
-    ? { urgency: 'Look', state: 'Split-brain risk', why: fenced.message }
-    : undefined;
+  if (fenced === undefined || !UNFENCED.includes(fenced.kind)) return undefined;
+  const outage = outageOf(facts, roleBehind(conditionOf(facts, 'Fenced')));
+  return { ...assessmentOf(ATTENTION.splitBrainRisk), why: fenced.message, ...(outage && { outage }) };
 };
 
 const noPointYet: Rule = (facts) => {
@@ -189,13 +168,6 @@ const noPointYet: Rule = (facts) => {
 const rpoExceeded: Rule = (facts) => {
   const protection = conditionOf(facts, 'Protected');
   if (protection?.status !== 'False') return undefined;
-  if (hasReason(protection, 'RecoveryKeyMissing'))
-    return {
-      urgency: 'Broken',
-      state: 'Recovery key missing',
-      why: protection.message,
-      next: 'install the key, or create a new one and give the scenario a new store prefix',
-    };
   const replicated = conditionOf(facts, 'Replicated');
   const why =
     replicated === undefined || replicated.status === 'True' ? protection.message : replicated.message;
@@ -206,14 +178,6 @@ const rpoExceeded: Rule = (facts) => {
     why,
     next: 'fix the problem that blocks replication',
   };
-};
-
-/** The messages already end with the remedy, so `next` is not set. */
-const protectionUnknown: Rule = (facts) => {
-  const protection = conditionOf(facts, 'Protected');
-  return protection?.status === 'Unknown'
-    ? { urgency: 'Look', state: 'Protection unconfirmed', why: protection.message }
-    : undefined;
 };
 
 const notFeasible: Rule = (facts) => {
@@ -227,40 +191,6 @@ const notFeasible: Rule = (facts) => {
     why: feasible.message,
     next: remedy,
   };
-};
-
-const dnsNotReady: Rule = (facts) => {
-  const ready = conditionOf(facts, 'DNSReady');
-  return ready?.status === 'False'
-    ? {
-        urgency: 'Broken',
-        state: 'DNS not ready',
-        jsonState: 'Names would not move',
-        why: ready.message,
-        next: 'fix the DNS record',
-      }
-    : undefined;
-};
-
-/** The message already ends with the remedy, so `next` is not set. */
-const databaseUnhealthy: Rule = (facts) => {
-  const healthy = conditionOf(facts, 'DatabasesHealthy');
-  return healthy?.status === 'False'
-    ? { urgency: 'Broken', state: 'Database unhealthy', why: healthy.message }
-    : undefined;
-};
-
-const drTestFailed: Rule = (facts) => {
-  const proven = conditionOf(facts, 'Proven');
-  return hasReason(proven, 'ProofFailed')
-    ? {
-        urgency: 'Broken',
-        state: 'Last test failed',
-        why: proven?.message ?? '',
-        next: 'fix the cause, then run the DR test again',
-        remedy: 'Test',
-      }
-    : undefined;
 };
 
 const testOrRestoreRunning: Rule = ({ running }) =>
@@ -280,7 +210,7 @@ const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
   RestoreUnsettled: { urgency: 'Look', state: 'Restore not captured' },
   PointIncomplete: NOT_VERIFIED,
   RestoreFailed: { urgency: 'Broken', state: 'Data restore failed' },
-  VolumeDataDamaged: { urgency: 'Broken', state: 'Data damaged' },
+  VolumeDataDamaged: assessmentOf(ATTENTION.dataDamaged),
   VolumeDataStale: { urgency: 'Broken', state: 'Data out of date' },
   RestoreNotVerified: NOT_VERIFIED,
   CheckOverdue: NOT_VERIFIED,
@@ -303,52 +233,16 @@ const notProtected: Rule = (facts) => {
   const gaps = gapsOf(facts);
   const gap = gaps.find(({ kind }) => GAP_STATES[kind]?.urgency === 'Broken') ?? gaps[0];
   const uncopied =
-    gap === undefined || gap.kind === 'VolumeDataNotCopied' ? volumeDataNotCopied(facts) : undefined;
+    gap === undefined || gap.kind === 'VolumeDataNotCopied'
+      ? reported(ATTENTION.volumeDataNotCopied)(facts)
+      : undefined;
   return uncopied ?? (gap && assessGap(gap));
-};
-
-const volumeDataNotCopied: Rule = (facts) => {
-  const volumes = conditionOf(facts, 'VolumeDataProtected');
-  return volumes?.status === 'False'
-    ? {
-        urgency: 'Look',
-        state: 'Volume data not replicated',
-        jsonState: 'Data left out',
-        why: volumes.message,
-        next: 'configure a replication method for these PVCs, or exclude them',
-      }
-    : undefined;
-};
-
-const retentionIgnored: Rule = (facts) => {
-  const valid = conditionOf(facts, 'RetentionValid');
-  return valid?.status === 'False'
-    ? { urgency: 'Look', state: 'Invalid retention', why: valid.message }
-    : undefined;
-};
-
-/** The messages already end with the remedy, so `next` is not set. */
-const moveRecordUnusable: Rule = (facts) => {
-  const recorded = conditionOf(facts, 'MovesRecorded');
-  return recorded?.status === 'False'
-    ? { urgency: 'Look', state: 'Move record unusable', why: recorded.message }
-    : undefined;
 };
 
 const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
   const next = { next: 'run a DR test', remedy: 'Test' } as const;
   const condition = conditionOf(facts, 'Proven');
-  if (hasReason(condition, 'DataNotVerified'))
-    return {
-      urgency: 'Look',
-      state: 'Last test incomplete',
-      why: condition?.message ?? '',
-      next: 'close these gaps, then run the DR test again',
-      remedy: 'Test',
-    };
-  if (hasReason(condition, 'NothingRan'))
-    return { urgency: 'Look', state: 'Last test ran no Pods', why: condition?.message ?? '' };
   if (proven !== undefined && hasReason(condition, 'NeverProven'))
     return { urgency: 'Look', state: 'Never tested', why: condition?.message ?? '', ...next };
   const at = fromRfc3339(proven?.at ?? '');
@@ -368,35 +262,38 @@ const formatAge = (age: number): string =>
   age < 86_400_000 ? formatDuration(millis(age)) : `${Math.floor(age / 86_400_000)}d`;
 
 const RULES: readonly Rule[] = [
-  failingOver,
+  inOutage(failingOver, 'active'),
   moving,
   activeRegionUnclear,
   notOwner,
   suspended,
-  regionDown,
+  inOutage(regionDown, 'active'),
   plannedMoveFailed,
-  moved,
-  databaseLocked,
+  inOutage(moved, 'previous'),
+  reported(ATTENTION.databaseLocked),
   restoreIncomplete,
-  confirmationRequired,
-  notAccepted,
-  recoveryLost,
-  noPointYet,
-  rpoExceeded,
-  protectionUnknown,
+  reported(ATTENTION.confirmationRequired),
+  reported(ATTENTION.notAccepted),
+  inOutage(recoveryLost, 'recovery'),
+  inOutage(noPointYet),
+  reported(ATTENTION.keyMissing),
+  inOutage(rpoExceeded),
+  reported(ATTENTION.protectionUnknown),
   pointUnusable,
   // Without a current recovery point, the remains of a missing one may be the last copy of the data.
   pointsMissing,
   notFeasible,
-  dnsNotReady,
+  reported(ATTENTION.dnsNotReady),
   // A running DR test takes precedence over a failed one, whose remedy is to test again.
   testOrRestoreRunning,
-  databaseUnhealthy,
-  drTestFailed,
+  reported(ATTENTION.databaseUnhealthy),
+  reported(ATTENTION.testFailed),
   splitBrainRisk,
   notProtected,
-  retentionIgnored,
-  moveRecordUnusable,
+  reported(ATTENTION.retentionIgnored),
+  reported(ATTENTION.moveRecordUnusable),
+  reported(ATTENTION.testIncomplete),
+  reported(ATTENTION.testRanNoPods),
   notTested,
   moveRolledBack,
 ];

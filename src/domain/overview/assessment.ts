@@ -20,6 +20,10 @@ export interface Assessment {
   readonly remedy?: 'Failover' | 'Test';
   /** The name of the DRExecution that the assessment refers to. */
   readonly execution?: string;
+  /** That execution waits for the approval of its DNS cutover. */
+  readonly awaitsDns?: true;
+  /** The failed or unreachable region that explains the state. */
+  readonly outage?: string;
 }
 
 export type Rule = (facts: ScenarioFacts) => Assessment | undefined;

@@ -47,6 +47,8 @@ export interface ScenarioFacts {
   /** The region where it runs; undefined when there is no RegionHealth of that name. */
   readonly active: RegionObject | undefined;
   readonly recovery: RegionObject | undefined;
+  /** The region that it left in its last move. */
+  readonly previous?: RegionObject | undefined;
   /** The last execution, if it has not ended. */
   readonly running: ExecutionObject | undefined;
   /** The last execution, if it was a move that did not succeed. */
@@ -91,6 +93,7 @@ export function gatherScenarioFacts(
     scenario,
     active: region(activeRegionOf(scenario)),
     recovery: region(directionOf(scenario).to),
+    previous: region(scenario.status.placement?.left?.region ?? ''),
     running: hasLastEnded ? undefined : last,
     failed: hasLastEnded && moves(last.spec.kind) && last.status.phase !== 'Succeeded' ? last : undefined,
   };

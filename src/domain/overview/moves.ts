@@ -6,6 +6,7 @@ import { isRollingBack, wasAborted, wasRolledBack } from '../execution/rollback-
 import { fencingStateOf } from '../fencing/state.ts';
 import { formatDuration } from '../time.ts';
 import { type Rule } from './assessment.ts';
+import { ATTENTION, assessmentOf } from './attention.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject, specOf } from './facts.ts';
 import { lastFailoverResult } from './figures.ts';
 import { assessRunningExecution, assessRunningMove } from './outage-rules.ts';
@@ -26,9 +27,11 @@ export const activeRegionUnclear: Rule = (facts) => {
   // Recommend a failover instead: it restores the data, and activating the other region does not.
   if (isLost(active) && !isMoved(scenario)) return undefined;
   return {
-    urgency: 'Act',
-    state: fenced.kind === 'ActiveFenced' ? 'Down, active region fenced' : 'Active region unclear',
-    jsonState: fenced.kind === 'ActiveFenced' ? 'Down, its region is closed' : 'Waits for your decision',
+    ...assessmentOf(ATTENTION.activeRegionUnclear),
+    ...(fenced.kind === 'ActiveFenced' && {
+      state: 'Down, active region fenced',
+      jsonState: 'Down, its region is closed',
+    }),
     why: fenced.message,
     next: fencingAdvice(scenario),
   };

@@ -66,8 +66,11 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
   )
     return {
       ...assessRunningExecution(running, state),
-      ...(failed.length > 0 && { state: `${state}, with failed steps` }),
+      ...(failed.length > 0
+        ? { state: `${state}, with failed steps` }
+        : { state: 'DNS cutover required', jsonState: state }),
       urgency: 'Act',
+      awaitsDns: true,
       why: `${name} waits for you to switch DNS${failed.length === 0 ? '' : `; failed: ${firstFew(failed, 3)}`}`,
       next: `check the application, then run: kubectl dr switch-dns ${name} -n ${running.namespace}`,
     };

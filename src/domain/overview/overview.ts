@@ -2,7 +2,7 @@
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../time.ts';
 import { assess } from './assess.ts';
-import { type Assessment, URGENCIES } from './assessment.ts';
+import { type Assessment, conditionOf, hasReason, URGENCIES } from './assessment.ts';
 import {
   activeRegionOf,
   directionOf,
@@ -29,7 +29,7 @@ export interface ScenarioLine extends Assessment, Figures {
   readonly region: string;
   /** The replication target. This is the primary region while replication is reversed. */
   readonly recovery: string;
-  /** The time of the last successful DR test. */
+  /** The time of the last successful DR test, unless it ran in another region than `recovery`. */
   readonly provenAt?: string;
 }
 
@@ -92,6 +92,7 @@ const isSame = (a: ScenarioFacts, b: ScenarioFacts): boolean =>
   a.now === b.now &&
   a.active === b.active &&
   a.recovery === b.recovery &&
+  a.previous === b.previous &&
   a.running === b.running &&
   a.failed === b.failed;
 
@@ -104,7 +105,9 @@ const rpoUsage = ({ lossMillis, rpoMillis }: ScenarioLine): number =>
 
 export function lineOf(surveyed: ScenarioFacts): ScenarioLine {
   const { scenario } = surveyed;
-  const { proven } = scenario.status;
+  const proven = hasReason(conditionOf(surveyed, 'Proven'), 'NeverProven')
+    ? undefined
+    : scenario.status.proven;
   return {
     namespace: scenario.namespace,
     name: scenario.name,

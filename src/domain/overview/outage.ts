@@ -1,0 +1,30 @@
+/** Decides which region's outage explains a problem of a scenario. Pure. */
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { isLost, type RegionObject, type ScenarioFacts } from './facts.ts';
+
+/** `previous` is the region that the application has left. */
+export type RegionRole = 'active' | 'recovery' | 'previous';
+
+/** The reasons that a scenario gets when the region with that role is out. */
+const FOLLOWS: Readonly<Record<string, RegionRole>> = {
+  SourceFailed: 'active',
+  SourceUnavailable: 'active',
+  RecoveryPointTooOld: 'active',
+  ReplicatorLagging: 'active',
+  AnnouncementFailed: 'active',
+  RecoveryUnavailable: 'recovery',
+  NotRehearsed: 'recovery',
+  FailedOver: 'previous',
+  RegionSilent: 'previous',
+  RegionClosing: 'previous',
+} satisfies Partial<Record<DRScenarioReason, RegionRole>>;
+
+export const isOut = (region: RegionObject | undefined): boolean =>
+  isLost(region) || region?.status.verdict === 'Unreachable';
+
+/** @returns the name of the region with that role, if it has failed or is unreachable */
+export const outageOf = (facts: ScenarioFacts, role: RegionRole | undefined): string | undefined =>
+  role !== undefined && isOut(facts[role]) ? facts[role]?.name : undefined;
+
+export const roleBehind = (condition: { readonly reason: string } | undefined): RegionRole | undefined =>
+  FOLLOWS[condition?.reason ?? ''];
