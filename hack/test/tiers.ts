@@ -84,7 +84,7 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^docs\//, ['api', 'chart', 'monitoring']],
   [/^(src\/|test\/)?console[/-]/, ['console', 'chart']],
   [/^src\/(emergency\/|cli\/(recover|store)-)/, ['emergency']],
-  [/^src\/(cli|domain\/overview)\//, ['cli', 'console']],
+  [/^src\/(cli|domain\/(overview|liveness))\//, ['cli', 'console']],
   [/^src\/(domain\/)?dns\//, ['dns', 'failover', 'moves']],
   [/^src\/(domain\/)?dr-test\//, ['dr-test', 'platforms']],
   [/^src\/(report|notify|domain\/notify|controllers\/notifications)\//, ['cli', 'failover']],

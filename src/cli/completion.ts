@@ -13,7 +13,7 @@ import { resourceOf } from '../controllers/resources.ts';
 import type { ResourceType } from '../kube/cluster.ts';
 import type { CliContext } from './context.ts';
 import { line } from './terminal-escape.ts';
-import { type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
+import { type CommonOptions, withCommonOptions, withUncheckedObjective } from './with-objective.ts';
 
 /** The hidden command that shells call. */
 export const COMPLETE = '__complete';
@@ -114,7 +114,7 @@ async function namesFromCluster(
   options.parseOptions([...words]);
   let names: readonly string[] = [];
   try {
-    await withObjective(options.opts<CommonOptions>(), cli, async (objective, namespace) => {
+    await withUncheckedObjective(options.opts<CommonOptions>(), cli, async (objective, namespace) => {
       const { items } = await objective.list(type, { namespace }, cli.signal);
       names = items.flatMap((object) => namesIn(object, argumentName, words));
       return { kind: 'done', text: '', notes: [] };

@@ -5,6 +5,7 @@ import { hasEnded } from '../domain/execution/ended.ts';
 import { describeStep } from '../domain/execution/step-kinds.ts';
 import { spanOf } from '../domain/execution/step-span.ts';
 import { withoutRepeatedCauses } from '../domain/first-few.ts';
+import { ifClusterIsLost } from '../domain/liveness/notice.ts';
 import { isQueuedMember } from '../domain/region/group.ts';
 import { elapsed, seconds, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -37,6 +38,7 @@ export async function follow(
   key: ScenarioKey,
   { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
   print: (text: string) => void,
+  whileWaiting?: () => Promise<void>,
 ): Promise<Followed> {
   const printedSteps = new Set<string>();
   const waitingLines = createWaitingLines(clock);
@@ -72,6 +74,7 @@ export async function follow(
         )
           printIfChanged(line(message));
       }
+      if (object !== 'silent') await whileWaiting?.();
       await clock.sleep(POLL_INTERVAL, signal);
     }
   } catch (error) {
@@ -108,7 +111,9 @@ async function readOrRetry(
     return await objective.get(EXECUTIONS, key, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.retry === 'never') throw error;
-    printIfChanged(`Cannot reach the API server, retrying: ${line(error.message)}`);
+    printIfChanged(
+      `Cannot reach the API server, retrying: ${line(error.message)}\n  ${ifClusterIsLost('kubectl dr')}`,
+    );
     return 'silent';
   }
 }

@@ -14,6 +14,7 @@ import { folderMark, mayBeArchive, peek } from '../inspect/folder-archive.ts';
 import { visible } from '../report/text.ts';
 import type { CliContext } from './context.ts';
 import { isScenarioAbsent, noScenario } from './find-namespace.ts';
+import { livenessMonitor } from './liveness.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { parseTime } from './parse-time.ts';
 import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
@@ -152,8 +153,11 @@ function read(
         request.error.issues.map(({ path, message }) => `${String(path.at(-1))}: ${message}`).join('; '),
       );
     const transport = cli.console.openTransport(connection);
+    const whileWaiting = livenessMonitor(objective, key, cli);
     try {
-      return await use(readInspection(request.data, { ...cli, transport, getLocal: cli.outside.getLocal }));
+      return await use(
+        readInspection(request.data, { ...cli, transport, whileWaiting, getLocal: cli.outside.getLocal }),
+      );
     } catch (error) {
       if (!(error instanceof InspectError)) throw error;
       return problem(error.message);

@@ -13,6 +13,7 @@ import type { Key } from '../kube/reconciler.ts';
 import { CONFIG_MAPS } from '../kube/resource-types.ts';
 import type { CliContext } from './context.ts';
 import { noScenario } from './find-namespace.ts';
+import { livenessMonitor } from './liveness.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { REGIONS } from './read-overview.ts';
 import { SCENARIOS, type ScenarioKey } from './read-scenario.ts';
@@ -70,12 +71,14 @@ async function runTest(
   // Fails before anyone is paged if the user may not read the result.
   await read();
   await annotate(JSON.stringify(request), cli.signal);
+  const monitor = livenessMonitor(objective, { ...options, ...scenario }, cli);
   try {
     for (let waited = 0; waited < WAIT_SECONDS; waited += 1) {
       await cli.clock.sleep(seconds(1), cli.signal);
       const result = await read();
       if (result?.id === id && result.answers !== undefined)
         return outcomeOf(result.answers, scenario, options);
+      await monitor();
     }
   } finally {
     // Also after an interrupt, so that an operator that starts later does not send the message.

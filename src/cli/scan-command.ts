@@ -23,7 +23,7 @@ import {
   type AddCommand,
   type CommonOptions,
   withImpersonationOptions,
-  withObjective,
+  withUncheckedObjective,
 } from './with-objective.ts';
 
 type Scanned = Scan & { readonly objects: UnheldObjects };
@@ -62,7 +62,7 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
     )
     .action(async (options: CommonOptions & { readonly output: 'text' | 'json' | 'policy' }) =>
       ended(
-        await withObjective(
+        await withUncheckedObjective(
           options,
           { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
           async (cluster) => {

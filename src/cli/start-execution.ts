@@ -13,6 +13,7 @@ import type { CliContext } from './context.ts';
 import { createExecution } from './create-execution.ts';
 import { describeEnd } from './execution-report.ts';
 import { follow } from './follow.ts';
+import { livenessMonitor } from './liveness.ts';
 import { type Outcome, problem } from './outcome.ts';
 import type { PointOptions } from './point-options.ts';
 import type { ScenarioKey } from './read-scenario.ts';
@@ -90,7 +91,8 @@ export async function start(
     return { kind: 'done', text, notes: [] };
   }
   print(`Started ${request.kind} ${key.name} of ${subject}\n`);
-  return outcomeOf(await follow(objective, key, cli, print), key, output, report);
+  const monitor = livenessMonitor(objective, key, cli);
+  return outcomeOf(await follow(objective, key, cli, print, monitor), key, output, report);
 }
 
 function outcomeOf(

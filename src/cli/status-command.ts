@@ -1,15 +1,22 @@
 /** `antipode status`: shows the state of regions and scenarios, and what needs attention. */
+import type { Liveness } from '../domain/liveness/liveness.ts';
 import { overviewOf, type ScenarioLine } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type CliContext, styleOf } from './context.ts';
 import { noScenario } from './find-namespace.ts';
+import { livenessNotes, readLiveness, staleBanner } from './liveness.ts';
 import type { Outcome } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
 import { detailOf } from './scenario-detail.ts';
 import { detailText, overviewText } from './status-text.ts';
 import { json } from './terminal-escape.ts';
 import { watch } from './watch.ts';
-import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
+import {
+  type AddCommand,
+  type AnswerOptions,
+  withAnswerOptions,
+  withUncheckedObjective,
+} from './with-objective.ts';
 
 interface StatusOptions extends AnswerOptions {
   readonly allNamespaces?: true;
@@ -27,13 +34,33 @@ export const addStatusCommand: AddCommand = (program, cli, ended) => {
     .option('-w, --watch', 'refresh until interrupted')
     .action(async (name: string | undefined, options: StatusOptions) => {
       ended(
-        await withObjective(options, cli, (objective, namespace) => {
-          const render = () => show(objective, { namespace, name }, options, cli);
+        await withUncheckedObjective(options, cli, (objective, namespace) => {
+          const render = () => showWithLiveness(objective, { namespace, name }, options, cli);
           return options.watch === true ? watch(render, cli) : render();
         }),
       );
     });
 };
+
+/** The warning is part of the text, so that it reaches a pager, a file and each frame of --watch. @throws KubeError */
+async function showWithLiveness(
+  objective: Cluster,
+  selected: { readonly namespace: string; readonly name: string | undefined },
+  options: StatusOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const read = await readLiveness(objective, options.allNamespaces ? {} : selected, cli);
+  const shown = await show(objective, selected, options, cli, read.liveness);
+  if (shown.kind === 'problem') return shown;
+  const outcome = { ...shown, notes: [...livenessNotes(read), ...shown.notes] };
+  const banner = staleBanner(read.liveness, cli.name);
+  if (banner !== '' && options.output === 'text')
+    return { ...outcome, text: `${styleOf(cli).bad(banner.trimEnd())}\nLast reported state:\n${shown.text}` };
+  // --watch prints notes on stdout, where they would break the JSON.
+  if (options.output === 'json' && options.watch === true) return shown;
+  cli.stderr(banner);
+  return outcome;
+}
 
 /** @throws KubeError */
 async function show(
@@ -41,6 +68,7 @@ async function show(
   { namespace, name }: { readonly namespace: string; readonly name: string | undefined },
   { output, allNamespaces }: StatusOptions,
   cli: CliContext,
+  liveness: Liveness,
 ): Promise<Outcome> {
   const isAll = allNamespaces === true && name === undefined;
   const { value, notes } = await readFacts(
@@ -57,7 +85,7 @@ async function show(
       kind: 'done',
       text:
         output === 'json'
-          ? json({ ...overview, scenarios: overview.scenarios.map(forJson) })
+          ? json({ liveness, ...overview, scenarios: overview.scenarios.map(forJson) })
           : overviewText(overview, renderOptions),
       notes,
     };
@@ -73,7 +101,7 @@ async function show(
     kind: 'done',
     text:
       output === 'json'
-        ? json({ ...detail, scenario: forJson(detail.scenario) })
+        ? json({ liveness, ...detail, scenario: forJson(detail.scenario) })
         : detailText(detail, renderOptions),
     notes,
   };

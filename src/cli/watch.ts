@@ -3,10 +3,12 @@
  * the previous output line by line to avoid flicker. Otherwise
  * it prints the output again whenever it changes.
  */
+import { ifClusterIsLost } from '../domain/liveness/notice.ts';
 import { seconds } from '../domain/time.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { CliContext } from './context.ts';
 import { explainFailure, type Outcome } from './outcome.ts';
+import { line } from './terminal-escape.ts';
 
 const REFRESH_INTERVAL = seconds(2);
 
@@ -31,7 +33,7 @@ export async function watch(render: () => Promise<Outcome>, cli: CliContext): Pr
       else if (text !== last) stdout(last === '' ? text : `\n${text}`);
       last = text;
       await clock.sleep(REFRESH_INTERVAL, signal);
-      outcome = await refresh(render, outcome);
+      outcome = await refresh(render, outcome, cli.name);
     }
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -42,18 +44,24 @@ export async function watch(render: () => Promise<Outcome>, cli: CliContext): Pr
 }
 
 const textOf = (outcome: Outcome): string => {
-  const failure = outcome.kind === 'problem' ? [`Not live: ${outcome.message}`] : [];
-  const notes = (outcome.notes ?? []).map((note) => `note: ${note}`);
-  return [outcome.text ?? '', ...[...notes, ...failure].map((text) => `${text}\n`)].join('');
+  const failure = outcome.kind === 'problem' ? `Not live: ${line(outcome.message)}\n` : '';
+  const notes = (outcome.notes ?? []).map((note) => `note: ${line(note)}\n`);
+  // The end of a long text does not fit on the screen.
+  return [failure, outcome.text ?? '', ...notes].join('');
 };
 
 /** While the cluster is unreachable, the last output stays on screen and is marked as stale. */
-async function refresh(render: () => Promise<Outcome>, before: Outcome): Promise<Outcome> {
+async function refresh(render: () => Promise<Outcome>, before: Outcome, program: string): Promise<Outcome> {
   try {
     return await render();
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    return { kind: 'problem', message: explainFailure(error), text: before.text ?? '' };
+    return {
+      kind: 'problem',
+      message: explainFailure(error),
+      text: before.text ?? '',
+      notes: [ifClusterIsLost(program)],
+    };
   }
 }
 

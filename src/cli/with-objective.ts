@@ -1,9 +1,12 @@
 /** Options and connection handling shared by commands that use the objective cluster. */
+
 import { type Command, Option } from 'commander';
+import { DEFAULT_OPERATOR_NAMESPACE } from '../domain/liveness/liveness.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import type { CliContext } from './context.ts';
 import { findingNamespace } from './find-namespace.ts';
+import { readLiveness, staleBanner } from './liveness.ts';
 import { type ClusterOptions, chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { type AllowedWrites, restrictedClient } from './restricted-client.ts';
@@ -30,7 +33,7 @@ export const operatorNamespaceOption = (): Option =>
   new Option(
     '--operator-namespace <name>',
     "namespace of the operator and of the regions' kubeconfig Secrets",
-  ).default('antipode-system');
+  ).default(DEFAULT_OPERATOR_NAMESPACE);
 
 /** Collects the values of an option that can be repeated. */
 export const repeated = (value: string, earlier: readonly string[] = []): readonly string[] => [
@@ -65,7 +68,7 @@ export const withAnswerOptions = (command: Command): Command =>
  * Connects to the objective cluster for the duration of `use`. The client can write only what `rights` allows.
  * @param rights default: read-only, and `use` runs again if only another namespace has its object
  */
-export async function withObjective(
+export async function withUncheckedObjective(
   options: CommonOptions,
   cli: CliContext,
   use: (objective: Cluster, namespace: string, connection: Connection) => Promise<Outcome>,
@@ -85,3 +88,19 @@ export async function withObjective(
     await objective.close();
   }
 }
+
+/** Like {@link withUncheckedObjective}, but first warns on stderr if the operator is not running. */
+export const withObjective: typeof withUncheckedObjective = (options, cli, use, rights) => {
+  let banner = '';
+  const warnAndUse: typeof use = async (objective, namespace, connection) => {
+    if (banner === '') {
+      banner = staleBanner(
+        (await readLiveness(objective, { ...options, namespace }, cli)).liveness,
+        cli.name,
+      );
+      if (banner !== '') cli.stderr(banner);
+    }
+    return use(objective, namespace, connection);
+  };
+  return withUncheckedObjective(options, cli, warnAndUse, rights);
+};

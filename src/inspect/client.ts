@@ -32,6 +32,8 @@ interface Client {
   readonly getLocal: GetLocal;
   readonly transport: Pick<Transport, 'relay'>;
   readonly clock: Clock;
+  /** Called before each poll. */
+  readonly whileWaiting?: () => Promise<void>;
   readonly signal: AbortSignal;
 }
 
@@ -69,6 +71,7 @@ export async function* readInspection(
     clock.tick(),
   ];
   while (between(since, clock.tick()) < TIMEOUT) {
+    await client.whileWaiting?.();
     await clock.sleep(POLL_INTERVAL, signal);
     // A console user needs `list` on executions, and may lack `get`.
     const [execution] = arrayAt(

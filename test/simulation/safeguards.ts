@@ -28,6 +28,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'server-time': {
+    description: "Dating a Lease by the API server's clock",
+    edits: [
+      { file: 'src/domain/liveness/signs.ts', from: "writtenAt(lease, 'spec', 'renewTime') ?? ", to: '' },
+    ],
+  },
+  'stale-warning': {
+    description: 'Warning that an operator is dead',
+    edits: [{ file: 'src/domain/liveness/notice.ts', from: 'stale.length === 0', to: 'true' }],
+  },
   prediction: {
     description: 'Predicting a failure from the findings of the preflight checks',
     edits: [{ file: 'src/domain/overview/prediction.ts', from: 'failsRecovery(one)', to: 'false' }],

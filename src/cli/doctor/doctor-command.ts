@@ -13,17 +13,17 @@ import {
   operatorNamespaceOption,
   outputOption,
   withClusterOptions,
-  withObjective,
+  withUncheckedObjective,
 } from '../with-objective.ts';
+import { type BundleOptions, saveBundle } from './bundle.ts';
 import { checkCrds } from './crds.ts';
 import { type Finding, runCheck, withoutCredentials } from './finding.ts';
-import { checkClock, checkLeader, checkShards, checkVersion } from './operator.ts';
+import { checkClock, checkOperators, checkVersion } from './operator.ts';
 import { checkRecoveryKey } from './recovery-key.ts';
 import { checkRegions } from './regions.ts';
 import { checkScenarios } from './scenarios.ts';
 
-interface DoctorOptions extends AnswerOptions {
-  readonly operatorNamespace: string;
+interface DoctorOptions extends AnswerOptions, BundleOptions {
   readonly key?: string;
 }
 
@@ -34,55 +34,63 @@ export const addDoctorCommand: AddCommand = (program, cli, ended) => {
     .addOption(outputOption())
     .addOption(operatorNamespaceOption())
     .option('--key <file>', 'also check that this copy of the recovery key matches the installed one')
+    .option(
+      '--bundle [file]',
+      'also save status, Events and logs for a bug report, without secrets (default: antipode-bundle-TIME.json)',
+    )
+    .option('-n, --namespace <name>', 'with --bundle, the namespace whose resources to save (default: all)')
     .action(async (options: DoctorOptions) => {
-      const examine = async (objective: Cluster): Promise<Outcome> => {
-        const findings = (await examineAll(objective, options, cli)).map(redactFinding);
+      const examine = async (objective: Cluster, namespace: string): Promise<Outcome> => {
+        const check = () => examineAll(objective, { ...options, namespace }, cli);
+        const isSaved = options.bundle !== undefined;
+        const findings = (await (isSaved ? runCheck('objective cluster', check) : check())).map(
+          redactFinding,
+        );
         const text = options.output === 'json' ? json({ findings }) : findingsText(findings, styleOf(cli));
+        const saved = isSaved ? await saveBundle(objective, findings, namespace, options, cli) : undefined;
+        if (saved?.kind === 'problem') return { ...saved, text };
+        const notes = saved?.notes ?? [];
         const wrong = findings.filter(({ state }) => state === 'Wrong').length;
         return wrong === 0
-          ? { kind: 'done', text, notes: [] }
-          : { ...problem(`found ${counted(wrong, 'error')}`), text };
+          ? { kind: 'done', text, notes }
+          : { ...problem(`found ${counted(wrong, 'error')}`), text, notes };
       };
-      ended(await withObjective(options, cli, examine));
+      ended(await withUncheckedObjective(options, cli, examine));
     });
 };
 
 /** @throws KubeError if the cluster is unreachable */
 async function examineAll(
   objective: Cluster,
-  { operatorNamespace: namespace, key }: DoctorOptions,
+  options: DoctorOptions,
   cli: CliContext,
 ): Promise<readonly Finding[]> {
+  const { operatorNamespace: namespace, key } = options;
   const { clock, signal } = cli;
   // Report an unreachable cluster once instead of once per check.
   await objective.raw('/version', signal);
-  const leaders = [
-    runCheck('operator', () => checkLeader(objective, namespace, clock, signal)),
-    runCheck('shards', () => checkShards(objective, namespace, clock, signal)),
-  ];
+  const operators = await checkOperators(objective, options, cli);
+  const down = operators.filter(({ state, about }) => state === 'Wrong' && about !== 'clocks');
   const findings = await Promise.all([
     runCheck('versions', () => checkVersion(objective, namespace, signal)),
     runCheck('definitions', () => checkCrds(objective, signal)),
-    ...leaders,
+    Promise.resolve(operators.filter((one) => !down.includes(one))),
     runCheck('clocks', () => checkClock(objective, clock, signal)),
     runCheck('recovery key', () => checkRecoveryKey(objective, namespace, key, cli)),
     runCheck('regions and scenarios', async () => {
       const { value, notes } = await readFacts(objective, { namespace: undefined }, signal);
-      const isUnattended = (await Promise.all(leaders))
-        .flat()
-        .some(({ state, about }) => state === 'Wrong' && about !== 'clocks');
-      const regions = checkRegions(value.regions).map((one) => (isUnattended ? asLastReported(one) : one));
+      const regions = checkRegions(value.regions);
       return [
         ...notes.map((message): Finding => ({ state: 'Unknown', about: 'reading', message })),
         ...(value.regions.length === 0 && notes.length > 0 ? [] : regions),
         ...checkScenarios({ ...value, now: clock.now() }),
-      ];
+      ].map((one) => (down.length > 0 ? asLastReported(one) : one));
     }),
   ]);
-  return findings.flat();
+  return [...down, ...findings.flat()];
 }
 
-/** A region's status keeps its last value while no operator updates it. */
+/** A status keeps its last value while no operator updates it. */
 const asLastReported = (finding: Finding): Finding =>
   finding.state === 'Good'
     ? {

@@ -21,12 +21,14 @@ export async function runCheck(
     return await check();
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    const { code, message } = error;
-    return code === 'Forbidden'
-      ? [{ state: 'Unknown', about, message, remedy: 'ask a cluster administrator for this RBAC permission' }]
-      : [{ state: 'Wrong', about, message: `the check could not run: ${message}`, remedy: 'try again' }];
+    return [failedCheck(about, error)];
   }
 }
+
+export const failedCheck = (about: string, { code, message }: KubeError): Finding =>
+  code === 'Forbidden'
+    ? { state: 'Unknown', about, message, remedy: 'ask a cluster administrator for this RBAC permission' }
+    : { state: 'Wrong', about, message: `the check could not run: ${message}`, remedy: 'try again' };
 
 /** Redacts credentials in URLs and JWTs, because findings get pasted into tickets. */
 export const withoutCredentials = (text: string): string =>

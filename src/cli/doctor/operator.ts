@@ -1,90 +1,89 @@
 /** Checks that the operator has a leader, that versions match, and that clocks agree. */
 
-import { textAt } from '../../api/fields.ts';
-import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { resourceOf } from '../../controllers/resources.ts';
-import { leaseNameOf, SHARD_LABEL } from '../../domain/shards.ts';
-import { type Clock, elapsed, type Instant, type Millis, millis, seconds } from '../../domain/time.ts';
+import { numberAt, textAt } from '../../api/fields.ts';
+import { type OperatorLiveness, operatorNamespaceOf, shardOf } from '../../domain/liveness/liveness.ts';
+import { describeSilence } from '../../domain/liveness/notice.ts';
+import { leaderClockLead, type Resource } from '../../domain/liveness/signs.ts';
+import { SHARD_LABEL } from '../../domain/shards.ts';
+import { type Clock, elapsed, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { ObservedLease } from '../../kube/lease.ts';
-import { leaseLock } from '../../kube/lease-lock.ts';
 import { DEPLOYMENTS } from '../../kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
+import type { CliContext } from '../context.ts';
 import { span } from '../durations.ts';
-import { type Finding, good } from './finding.ts';
+import { MAX_CLOCK_SKEW, readLiveness } from '../liveness.ts';
+import { type Finding, failedCheck, good } from './finding.ts';
 
-/** Longer than a leader takes to renew its lease. */
-const LEASE_RENEWAL_WAIT = seconds(5);
-/** Ages are displayed in seconds, so a larger skew would be misleading. */
-const MAX_CLOCK_SKEW = seconds(10);
-
-/** @throws KubeError */
-export async function checkLeader(
+/** Checks the main operator and every shard. */
+export async function checkOperators(
   objective: Cluster,
-  namespace: string,
-  clock: Clock,
-  signal: AbortSignal,
-  shard?: string,
+  scope: { readonly operatorNamespace: string; readonly namespace?: string },
+  cli: Pick<CliContext, 'clock' | 'signal'>,
 ): Promise<readonly Finding[]> {
-  const lock = leaseLock(objective, { namespace, name: leaseNameOf(shard) });
-  const lease = await lock.read(signal);
-  const about = shard === undefined ? 'operator' : `shard ${shard}`;
-  if (lease === undefined || lease.record.holder === '') {
-    const otherwise =
-      shard === undefined
-        ? 'if it runs in another namespace, pass --operator-namespace'
-        : `the label ${SHARD_LABEL} of a RegionHealth must be in the chart value shards`;
-    const remedy = `see kubectl -n ${namespace} get pods,leases; ${otherwise}`;
-    return [
-      {
+  const { liveness, facts, failure } = await readLiveness(objective, scope, cli);
+  const namespace = operatorNamespaceOf(facts.regions, scope.operatorNamespace);
+  const findingOf = (operator: OperatorLiveness): Finding => {
+    const { shard, state, leader } = operator;
+    const about = shard === undefined ? 'operator' : `shard ${shard}`;
+    if (state === 'Live')
+      return good(
+        about,
+        leader === undefined ? 'it has recently updated the status' : `${leader} is the leader`,
+      );
+    if (state === 'Stale') {
+      const remedy = `check kubectl -n ${namespace} get pods and the operator's log. For emergency recovery without it, see kubectl dr recover --help`;
+      return {
         state: 'Wrong',
         about,
-        message: `no operator holds the leader lease in namespace ${namespace}`,
+        message: `${describeSilence(operator)}, so the status is stale`,
         remedy,
-      },
-    ];
-  }
-  const { holder, leaseDuration } = lease.record;
-  const age = ageOf(lease, clock.now());
-  if (Math.abs(age) <= leaseDuration) return [good(about, `${holder} is the leader`)];
-  // The lease may only look stale because of clock skew, so check whether it is being renewed.
-  await clock.sleep(LEASE_RENEWAL_WAIT, signal);
-  const later = await lock.read(signal);
-  if (later === undefined || later.version === lease.version) {
-    const message = `${holder} was the last leader and has not renewed its lease for ${span(millis(Math.abs(age)))}`;
-    const remedy = `no recovery points are being captured. Check kubectl -n ${namespace} get pods and the operator's log`;
-    return [{ state: 'Wrong', about, message, remedy }];
-  }
+      };
+    }
+    if (failure !== undefined) return failedCheck(about, failure);
+    if (leader !== undefined)
+      return {
+        state: 'Unknown',
+        about,
+        message: `the lease of ${leader} was renewed in the future`,
+        remedy: "check the API server's clock",
+      };
+    const otherwise =
+      shard === undefined ? 'if it runs in another namespace, pass --operator-namespace' : LABEL_REMEDY;
+    const remedy = `see kubectl -n ${namespace} get pods,leases; ${otherwise}`;
+    return {
+      state: 'Wrong',
+      about,
+      message: `no operator holds the leader lease in namespace ${namespace}`,
+      remedy,
+    };
+  };
   return [
-    good(about, `${later.record.holder} is the leader`),
-    ...checkSkew('of the operator', ageOf(later, clock.now())),
+    ...liveness.operators.map(findingOf),
+    ...facts.regions.flatMap(checkShardLabel),
+    ...facts.leases.flatMap(checkLeaderClock),
   ];
 }
 
-/** @throws KubeError */
-export async function checkShards(
-  objective: Cluster,
-  namespace: string,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  const { items } = await objective.list(
-    resourceOf(regionHealthKind),
-    { labelSelector: SHARD_LABEL },
-    signal,
-  );
-  const shards = new Set(items.flatMap(({ metadata }) => metadata.labels?.[SHARD_LABEL] ?? []));
-  return (
-    await Promise.all([...shards].map((shard) => checkLeader(objective, namespace, clock, signal, shard)))
-  ).flat();
+const LABEL_REMEDY = `the label ${SHARD_LABEL} of a RegionHealth must be in the chart value shards`;
+
+function checkShardLabel(region: Resource): readonly Finding[] {
+  const label = region.metadata.labels?.[SHARD_LABEL];
+  if (label === undefined || label === shardOf(region)) return [];
+  const message = `it has not taken over the region ${region.metadata.name}`;
+  return [{ state: 'Wrong', about: `shard ${label}`, message, remedy: LABEL_REMEDY }];
 }
 
-const ageOf = ({ record }: ObservedLease, now: Instant): Millis => elapsed(record.renewed, now);
+/** A slow renewal looks like a clock that is behind, by up to the duration of the Lease. */
+function checkLeaderClock(lease: Resource): readonly Finding[] {
+  const lead = leaderClockLead(lease) ?? millis(0);
+  const tolerance = Math.max(MAX_CLOCK_SKEW, seconds(numberAt(lease, 'spec', 'leaseDurationSeconds') ?? 0));
+  return Math.abs(lead) <= tolerance ? [] : checkSkew("the operator's clock", lead);
+}
 
-function checkSkew(whose: string, ahead: Millis): readonly Finding[] {
+function checkSkew(clock: string, ahead: Millis): readonly Finding[] {
   const about = 'clocks';
-  if (Math.abs(ahead) <= MAX_CLOCK_SKEW) return [good(about, `the local clock matches that ${whose}`)];
-  const message = `the local clock is ${span(millis(Math.abs(ahead)))} ${ahead > 0 ? 'ahead of' : 'behind'} that ${whose}`;
+  if (Math.abs(ahead) <= MAX_CLOCK_SKEW) return [good(about, `${clock} matches that of the API server`)];
+  const message = `${clock} is ${span(millis(Math.abs(ahead)))} ${ahead > 0 ? 'ahead of' : 'behind'} that of the API server`;
   const remedy =
     'synchronise both with NTP; until then, the ages and data loss shown here are off by that much';
   return [{ state: 'Wrong', about, message, remedy }];
@@ -106,7 +105,7 @@ export async function checkClock(
           remedy: 'compare the clocks manually',
         },
       ]
-    : checkSkew('of the API server', elapsed(serverTime, clock.now()));
+    : checkSkew('the local clock', elapsed(serverTime, clock.now()));
 }
 
 /** Compares with the version label of the chart's Deployment. @throws KubeError */

@@ -56,6 +56,7 @@ export const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Entry>>>
     doctor: [
       'Check the installation and suggest fixes',
       ['Also check your copy of the key', 'doctor --key recovery.key'],
+      ['Save a file for a bug report', 'doctor --bundle'],
     ],
     console: ['Open the web console', ['Serve it on a fixed port', 'console --port 8080 --no-open']],
     graph: [

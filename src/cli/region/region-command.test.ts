@@ -89,6 +89,7 @@ function site({
   };
   const connect = (_: unknown, name: string): Cluster => ({
     ...(name === 'objective' ? objective : west).cluster,
+    time: async () => clock.now(),
     close: async () => undefined,
   });
   const cli = { connect, clock: { ...clock, sleep, tick: () => tick(now) } };

@@ -6,8 +6,8 @@ import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { pollUntil } from '../../kube/poll.ts';
 import type { CliContext } from '../context.ts';
-import { type Finding, runCheck } from '../doctor/finding.ts';
-import { checkLeader } from '../doctor/operator.ts';
+import type { Finding } from '../doctor/finding.ts';
+import { checkOperators } from '../doctor/operator.ts';
 import { checkRegions } from '../doctor/regions.ts';
 import { REGIONS } from '../read-overview.ts';
 
@@ -28,10 +28,12 @@ export async function verifyRegion(
   { name, digest, operatorNamespace, timeout }: Verification,
   { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
 ): Promise<readonly Finding[]> {
+  let shard = '';
   let firstReport: Millis | undefined;
   const findings = await pollUntil({ clock, interval: seconds(1) }, signal, async (elapsed) => {
     const region = await objective.get(REGIONS, { name }, signal);
     const status = regionHealthStatus.safeParse(region?.['status']).data;
+    shard = status?.operator?.shard ?? '';
     // There is no digest for an unusable kubeconfig, or from an earlier release of the operator.
     const isCurrent =
       status?.observedGeneration !== undefined &&
@@ -44,8 +46,9 @@ export async function verifyRegion(
     return isSettled ? checkRegions([{ name, status }]) : undefined;
   });
   // If nothing changed, the status could be from an operator that has stopped since.
-  const leader = await runCheck('operator', () => checkLeader(objective, operatorNamespace, clock, signal));
-  return [...findings, ...leader.filter(({ state }) => state !== 'Good')];
+  const leader = await checkOperators(objective, { operatorNamespace }, { clock, signal });
+  const concerned = ['operator', 'clocks', `shard ${shard}`];
+  return [...findings, ...leader.filter(({ state, about }) => state !== 'Good' && concerned.includes(about))];
 }
 
 const notChecked = (name: string, namespace: string, timeout: Millis): Finding => ({

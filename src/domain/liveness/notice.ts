@@ -53,3 +53,6 @@ export function staleNotice({ operators }: Liveness, program = 'kubectl dr'): St
     ],
   };
 }
+
+export const ifClusterIsLost = (program: string): string =>
+  `for emergency recovery without the objective cluster, see ${program} recover --help`;

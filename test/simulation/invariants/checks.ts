@@ -3,6 +3,7 @@
 export const CHECKS = {
   'not-recovered': 'Green means recoverable',
   'prediction-wrong': 'Green means recoverable',
+  'stale-not-shown': 'Green means recoverable',
   'need-not-shown': 'Green means recoverable',
   'loss-above-promise': 'Green means recoverable',
   'half-restored-point': 'Green means recoverable',
@@ -32,6 +33,7 @@ export const CHECKS = {
   'advice-lost-data': 'Protection returns',
   leak: 'Nothing leaks',
   'too-many-requests': 'Nothing leaks',
+  'falsely-stale': 'The programs are sound',
   'effect-repeated': 'The programs are sound',
   'member-outlives-group': 'The programs are sound',
   'test-lacks-dependency': 'The programs are sound',

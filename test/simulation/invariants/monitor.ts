@@ -21,6 +21,7 @@ import { checkMove } from './moves.ts';
 import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
+import { checkStaleness } from './staleness.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { checkHandOver, checkStarvation } from './storage.ts';
 import { checkTestCopies } from './teams.ts';
@@ -52,6 +53,7 @@ export function monitor(world: World): Stopwatch {
     checkListedSnapshots(world, stored);
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });
+  every(45, () => void checkStaleness(world));
   let [requestsBefore, lastExecutionAt, repairs] = [0, 0, 0];
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);

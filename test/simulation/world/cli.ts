@@ -24,7 +24,7 @@ const ENVIRONMENT = {
 };
 
 /** @param command the arguments of `kubectl dr`, separated by spaces. @throws for a usage error */
-export async function dr(world: World, command: string): Promise<CommandResult> {
+export async function dr(world: World, command: string, { isQuiet = false } = {}): Promise<CommandResult> {
   const { scheduler, timeline, laptop } = world;
   const process = newProcess('cli');
   const client = {
@@ -41,7 +41,7 @@ export async function dr(world: World, command: string): Promise<CommandResult> 
   const { connect, openTransport } = cliClients(ambient);
   const noConsole = (): never => world.notModelled('the web console');
   const printed = { stdout: '', output: '' };
-  const isQuery = command.endsWith('-o json');
+  const isQuery = isQuiet || command.endsWith('-o json');
   timeline.note(isQuery ? 'writes' : 'steps', `$ kubectl dr ${command}`);
   const running = runProgram(command.trim().split(/ +/), {
     ...ambient,

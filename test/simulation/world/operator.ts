@@ -22,6 +22,7 @@ export class Operator {
   readonly name: string;
   skewMillis = 0;
   requests = 0;
+  killedAt = 0;
   readonly #world: World;
   readonly #flags: readonly string[];
   readonly #processes: Process[] = [];
@@ -37,6 +38,7 @@ export class Operator {
   }
 
   kill(seconds: number): void {
+    this.killedAt = this.#world.now;
     for (const process of this.#processes) process.isKilled = true;
     this.#world.faults.begin(`${this.name} stopped`, seconds, () => this.start());
   }

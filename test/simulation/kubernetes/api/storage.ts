@@ -26,7 +26,7 @@ const HISTORY_LENGTH = 100;
 
 export const revisionOf = ({ metadata }: ApiObject): number => Number(metadata.resourceVersion);
 
-/** They are still enforced, but not sent: no client reads them, and parsing them slows the simulation down. */
+/** They are still enforced, but not sent: parsing them is slow, and a client with all rights reads only a region's. */
 function withoutStatusOwners(object: ApiObject): object {
   const managedFields = object.metadata.managedFields?.filter(({ subresource }) => subresource !== 'status');
   return { ...object, metadata: { ...object.metadata, managedFields } };
@@ -81,7 +81,9 @@ export class Storage {
     const known = this.#texts.get(object);
     if (known !== undefined) return known;
     const text = JSON.stringify(
-      object.apiVersion.startsWith('antipode.dev/') ? withoutStatusOwners(object) : object,
+      object.apiVersion.startsWith('antipode.dev/') && object.kind !== 'RegionHealth'
+        ? withoutStatusOwners(object)
+        : object,
     );
     this.#texts.set(object, text);
     return text;
